@@ -1,6 +1,9 @@
 import { afterAll, vi } from 'vitest';
 
-/** Quick tests share their world with the files before them, because loading it costs more than testing in it. */
+/**
+ * Quick test files share one module environment, because loading it costs more than the tests, so reset its
+ * globals.
+ */
 afterAll(() => {
   vi.useRealTimers();
   vi.restoreAllMocks();

@@ -1,4 +1,7 @@
-/** What differs between `npm run test:long` and the other tiers, and between a developer's machine and CI. */
+/**
+ * Settings that differ between `npm run test:long` and the other tiers, and between a developer's machine and
+ * CI.
+ */
 
 export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
 
@@ -6,8 +9,8 @@ export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
 
 /**
- * How long a test waits for a condition before it fails. No test measures speed by it. A developer wants to see a failure
- * soon; unattended runs may be on an overloaded machine. `PHR_WAIT_SECONDS` overrides both.
+ * How long a test waits for a condition before it fails. No test uses it to measure speed. A developer wants
+ * to see a failure soon; unattended runs may be on an overloaded machine. `PHR_WAIT_SECONDS` overrides both.
  */
 export const WAIT_MS =
   Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_LONG || process.env['CI'] !== undefined ? 180 : 30)) * 1000;

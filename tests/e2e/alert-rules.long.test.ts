@@ -24,7 +24,7 @@ const HEALTHY: Readonly<Record<string, string>> = {
   phr_block_ahead_seconds: '0x20',
 };
 
-/** What differs from a healthy node, and the only alert that may fire after 15 minutes. */
+/** The samples that differ from a healthy node, and the only alert that may fire after 15 minutes. */
 const CASES: readonly (readonly [Record<string, string>, string?])[] = [
   [{}],
   [{ phr_ready: '0x20' }, 'PhrCannotSave'],

@@ -82,7 +82,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-/** The number of her credentials that north has; 0 while she has no session there. */
+/** The number of the patient's credentials that north stores; 0 while she has no session there. */
 const waysIn = async (): Promise<number> => {
   await connection.session.signIn();
   const { wraps } = await connection.api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, {});
@@ -136,7 +136,7 @@ describe('a backup', () => {
     expect(made.code).toBe(0);
     expect(made.json).toMatchObject({ name: 'north' });
     expect(made.json['height']).toBeGreaterThan(0);
-    // It contains neither the journal nor the key, and other users cannot read it.
+    // The backup contains neither the journal nor the key, and other users cannot read it.
     const files = readdirSync(backup, { recursive: true }).map(String);
     expect(files.filter((file) => /journal|node\.key|-wal|-shm/.test(file))).toEqual([]);
     const before = readdirSync(join(backup, 'ledger'));
@@ -186,7 +186,7 @@ describe('a backup', () => {
     expect(running.err).toContain('another process uses this data directory');
   });
 
-  it('restores a node that lost its disk, which stays silent, catches up and then votes again', async () => {
+  it('restores a node that lost its disk, which abstains, catches up and then votes again', async () => {
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
     for (const part of ['ledger', 'blocks', 'journal', 'accounts'])

@@ -38,7 +38,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
 
   bucketScenarios(() => server.backend);
 
-  test('checks our signatures', async () => {
+  test('verifies our request signatures', async () => {
     const { url } = (await createTestBucket(server.backend)).settings;
     const client = new S3Client({ ...CREDENTIALS, url, secretAccessKey: 'wrong' });
     await expect(client.list('', new AbortController().signal)).rejects.toMatchObject({
@@ -47,7 +47,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
   });
 
   test(
-    'a node keeps working while its bucket hangs, erases there, backs it up and refills it',
+    'a node keeps working while its bucket hangs, and can erase from, back up and refill the bucket',
     { timeout: 600_000 },
     async () => {
       const s3 = await createTestBucket(server.backend);
@@ -57,7 +57,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
       const blocks = join(nodes.directoryOf('north'), 'data', 'blocks');
       const bucket = () => nodes.status('north')?.bucket;
       const run = (...words: string[]) => phr([...words, '--config', config]);
-      /** A start runs compaction and offloading at once. */
+      /** A restart runs compaction and offloading immediately. */
       const restart = async (): Promise<void> => {
         await nodes.stop('north');
         await nodes.start('north');
@@ -131,7 +131,8 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
       await s3.send('PUT');
       nodes.pass(10 * 60_000);
       await until('given up', () => bucket()?.packs === 0);
-      // Records that still have enough copies return with the sweep of charts: hourly, and at a start.
+      // Records that still have enough copies are restored by the chart sweep, which runs hourly and at
+      // start-up.
       await restart();
       await until('repaired', () => holdsBlock(blocks, kept.header));
       await until('a full pack', async () => {

@@ -7,7 +7,7 @@ import { FourNodes } from './support/four-nodes.ts';
 const OTHERS = ['east', 'south', 'west'] as const;
 const DAY_MS = 86_400_000;
 
-it('a doctor signs in, reads and writes at a node that has been alone for a day', async () => {
+it('a doctor signs in, reads and writes at a node that has been isolated for a day', async () => {
   const nodes = await FourNodes.open('day-long cut', 27_400);
   onTestFinished(() => nodes.close(false));
   const [maria, alice] = [

@@ -21,9 +21,9 @@ const start = async (name: NodeName): Promise<void> => void startDevnetNode(data
 const stop = async (name: NodeName): Promise<void> => void (await signalNode(dataDir, name, 'SIGKILL'));
 const disaster = new Disaster({ plan, dataDir, start, stop });
 
-/** A new program of the patient, which remembers nothing. */
+/** Creates a new client for the patient, with no stored state. */
 let patient: () => PhrClient;
-/** One program that runs through all disasters. */
+/** One client that keeps running through all disasters. */
 let writer: Writer;
 
 async function backUpInTurn(): Promise<void> {
@@ -55,7 +55,7 @@ afterAll(async () => {
 });
 
 describe('disaster recovery', () => {
-  it('after two lost disks reports that the network has stopped, and continues with every record', async () => {
+  it('reports that the network has stopped after two disks are lost, and continues with every record', async () => {
     await writer.write(1);
     const refused = await disaster.approve('north', (await disaster.look('north')).point);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('needs no restart') });
@@ -74,7 +74,7 @@ describe('disaster recovery', () => {
     expect(await patient().consortium.restarts()).toMatchObject([{ height: Number.parseInt(point, 10) }]);
   });
 
-  it('after the loss of all disks continues from the newest backup, which starts last', async () => {
+  it('continues from the newest backup after all disks are lost, even if that node starts last', async () => {
     await backUpInTurn();
     await writer.write(5);
     await disaster.restart(await disaster.loseDisks(NODE_NAMES));
@@ -143,7 +143,7 @@ describe('disaster recovery', () => {
     await expect
       .poll(() => readFileSync(nodeFiles(dataDir, 'west').log, 'utf8'))
       .toContain('branch-abandoned');
-    // It may have exited by itself already.
+    // The node may already have exited.
     await stop('west').catch(() => undefined);
     for (const part of ['ledger', 'journal'])
       rmSync(join(disaster.dataOf('west'), part), { recursive: true });

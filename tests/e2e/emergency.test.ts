@@ -26,7 +26,7 @@ const must = <T>(value: T | undefined): T => {
   return value;
 };
 
-/** Bob's attempt: the texts that it opens, or the reasons for failure. */
+/** Returns the texts that Bob's attempt opens, or the reasons why it failed. */
 async function attempt(client: PhrClient, emergency: Uint8Array): Promise<string[] | string> {
   try {
     return textsOf((await client.emergencies.open(emergency)).records);
@@ -101,7 +101,7 @@ describe('an emergency over four nodes', () => {
     expect(await attempt(must(first), emergency)).toBe('not-found');
   });
 
-  it('names a node that signs a false share, and opens without it', async () => {
+  it('identifies a node that signs a false share, and opens without it', async () => {
     const { records, liars } = await lying('south').emergencies.open(emergency);
     expect(textsOf(records)).toEqual(CARD.toSorted());
     expect(liars.map(({ node }) => toHex(node))).toEqual([toHex(nodes.keysOf('south').id)]);
@@ -135,7 +135,7 @@ describe('an emergency over four nodes', () => {
       return typeof came === 'string' ? undefined : came;
     }, 'opens with all back');
     expect(await again).toEqual(CARD.toSorted());
-    // West still reports its earlier refusals to the patient, and to nobody uninvolved.
+    // West still reports its earlier refusals to the patient, but not to uninvolved people.
     const refusalsFor = async (person: PhrClient) =>
       (await nodes.client(person.keys, 'west').audit.refusals()).map(
         ({ code, access }) => `${code} ${access}`,
@@ -149,7 +149,7 @@ describe('an emergency over four nodes', () => {
       'open',
     ]);
     nodes.pass(HOUR_MS);
-    // Nodes make a block when the newest is old, so no transaction is needed.
+    // Nodes create a block when the latest one is old, so no transaction is needed.
     await pollUntilDefined(
       async () => (await attempt(must(bob), emergency)) === 'emergency-over' || undefined,
       'over',

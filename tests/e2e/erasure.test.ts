@@ -28,7 +28,10 @@ const blocksOn = (name: NodeName): string[] => [...storeOf(name).keys()];
 
 const holdersOf = (digest: string): NodeName[] => NODE_NAMES.filter((name) => storeOf(name).has(digest));
 
-/** Reads each store once for all digests: reading one hashes megabytes, and blocks the nodes, which run in this process. */
+/**
+ * Reads each store once for all digests, because a read hashes megabytes and blocks the nodes, which run in
+ * this process.
+ */
 function copyCounts(digests: readonly string[], among: readonly NodeName[] = NODE_NAMES): number[] {
   const stores = among.map(storeOf);
   return digests.map((digest) => stores.filter((store) => store.has(digest)).length);
@@ -134,7 +137,7 @@ describe('erasure over four nodes', () => {
     const digests = await blocksOf(patient, long.header);
     expect(digests.length).toBeGreaterThan(4);
     const stored = must(await storedBlock(long.header));
-    // The control: it is there, on more than one node.
+    // Control: the record is stored on more than one node.
     for (const digest of digests) expect(holdersOf(digest).length, digest).toBeGreaterThan(1);
     // Alice reads it at west, so that west has a full copy when it goes down.
     const atWest = nodes.client(nodes.person('alice'), 'west');
@@ -191,10 +194,10 @@ describe('erasure over four nodes', () => {
     const hers = [...new Set(NODE_NAMES.flatMap(blocksOn))].filter((digest) => !before.has(digest));
     expect(hers.length).toBeGreaterThan(12);
     const slices = hers.map(sliceOf);
-    // The control: the very same search finds every one of them now, profile, keyrings and shares included.
+    // Control: the same search finds all of them now, including profile, keyrings and shares.
     const control = await scan(slices);
     expect(new Set(control.hits.map(({ encoding }) => encoding))).toEqual(new Set(hers));
-    // None of her plaintext was ever stored.
+    // None of Maria's plaintext was ever stored.
     expect((await scan(encodedNeedles(canaries.stem))).hits).toEqual([]);
 
     await patient.erasure.erasePerson(patient.keys.id);

@@ -54,10 +54,14 @@ async function saveAndErase() {
   return { ...record, erase: () => patient.erasure.erase(patient.keys.id, [record.recordId], LONG_RETRY) };
 }
 
-/** Waits until `phr status` says that all is well. After that, a sign-in, a save and every read must work at once. */
+/**
+ * Waits until `phr status` reports a healthy node. After that, a sign-in, a save and every read must work
+ * immediately.
+ */
 async function expectWorking(): Promise<void> {
   const status = async () => {
-    // A node that has lost votes waits for two blocks, and an idle network makes one a minute.
+    // A node that has lost its vote history waits for two blocks, and an idle network makes only one a
+    // minute.
     if (nodes.status('west')?.validators.some(({ self, silence }) => self && silence === 'lost-votes'))
       await save(nodes.client(patient.keys, 'north'));
     return await run('status');
@@ -116,7 +120,7 @@ async function crash(): Promise<void> {
   renameSync(image, dataDir);
 }
 
-/** Runs `phr check`, and does what it says. */
+/** Runs `phr check`, and follows its advice. */
 async function checkAndFollowAdvice(file: string): Promise<void> {
   // SQLite's shared memory, an empty log and the lock belong to whoever opens the files.
   const isData = (path: string): boolean =>
@@ -172,7 +176,7 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
     await expectWorking();
   });
 
-  it.each(FAULTS)('works again after each kind of its files was %s', async (fault) => {
+  it.each(FAULTS)('works again after each kind of file was %s', async (fault) => {
     const pending = async (): Promise<void> => {
       await (await saveAndErase()).erase();
       await expect.poll(() => kindsBelow(home).some((kind) => kind.endsWith('.deleted')), WAIT).toBe(true);
@@ -213,7 +217,7 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
 });
 
 describe('a backup', { timeout: 20 * WAIT_MS }, () => {
-  /** Restores on a new machine of the same member, and says what arrived. */
+  /** Restores on a new machine of the same member, and returns what was restored. */
   async function restore(backup: string, ...flags: string[]) {
     const machine = join(scratch, 'machine');
     rmSync(machine, { recursive: true, force: true });
@@ -248,7 +252,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
       const named = new Set(problems.map(({ part }) => part));
       expect(named.size).toBeGreaterThan(0);
       const { height, blocks, hasAccounts } = contents!;
-      // Whatever is not named has arrived in full.
+      // Every part that is not reported as a problem was restored in full.
       expect(whole).toMatchObject({
         ...(!named.has('files') && { height }),
         ...((!named.has('records') || height === 0) && { blocks }),
@@ -258,7 +262,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
     return false;
   }
 
-  it.each(FAULTS)('that is continuous repairs itself after each kind of its files was %s', async (fault) => {
+  it.each(FAULTS)('repairs itself, if continuous, after each kind of file was %s', async (fault) => {
     const backup = join(scratch, 'continuous');
     const update = async () =>
       expect(await run('backup', 'follow', '--once', '--backup', backup)).toMatchObject({ code: 0 });
@@ -283,7 +287,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
   });
 
   it.each(FAULTS)(
-    'that was made once gives back the rest after each kind of its files was %s',
+    'restores its intact parts, if made once, after each kind of file was %s',
     async (fault) => {
       const [original, backup] = [join(scratch, `once-${fault}`), join(scratch, 'spoiled')];
       expect(await run('backup', 'create', '--backup', original)).toMatchObject({ code: 0 });
@@ -307,7 +311,7 @@ it(
   'ends with a backup of every record, all copies, and nothing set aside',
   { timeout: 20 * WAIT_MS },
   async () => {
-    // Members take turns of a minute at making copies.
+    // Members take one-minute turns at making copies.
     const wait = { ...WAIT, timeout: WAIT_MS + 120_000 };
     await expect.poll(() => nodes.status('west')?.copies?.short, wait).toBe(0);
     await expect.poll(() => nodes.status('west')?.setAside, WAIT).toBeUndefined();

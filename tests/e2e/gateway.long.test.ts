@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 describe('a gateway process on four node processes', () => {
-  it('loses and duplicates no reading when it is killed midway, and then its node is', async () => {
+  it('loses and duplicates no reading when first the gateway and then its node is killed midway', async () => {
     const secrets = await devnet.secrets();
     await startGateway();
     const startMs = Date.now();
@@ -61,7 +61,7 @@ describe('a gateway process on four node processes', () => {
       startMs,
       signal: new AbortController().signal,
     });
-    // Kill it when only some readings are on the ledger.
+    // Kill the gateway when only some readings are on the ledger.
     await until(async () => expect((await devnet.status(secrets)).anchored).toBeGreaterThan(0));
     await devnet.killGateway('SIGKILL');
     await startGateway();
@@ -127,7 +127,7 @@ describe('the examples', () => {
     return name;
   };
 
-  it('nightly-import.sh puts each folder into its patient’s record, and nothing twice', async () => {
+  it('nightly-import.sh imports each folder into its patient’s record, without duplicates', async () => {
     const name = await withAccount(await devnet.admitDoctor(), 'keller');
     const patient = toHex(devnet.maria.keys.id);
     const folder = join(devnet.scratch, 'exports');

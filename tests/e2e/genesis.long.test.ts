@@ -170,7 +170,7 @@ function note(line: string, out: string): void {
 }
 
 it(
-  'the ceremony: all read the same fingerprints and the same chain id, and four nodes agree',
+  'in the ceremony, everyone reads the same fingerprints and chain id, and four nodes agree',
   { timeout: HALF_MS },
   async () => {
     const own = new Map<string, string>();

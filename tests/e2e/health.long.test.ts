@@ -130,7 +130,7 @@ describe('readiness', { timeout: 2 * WAIT_MS }, () => {
     await untilAllReady();
   });
 
-  it('ends when the block store vanishes, and returns with the restart that the status recommends', async () => {
+  it('is lost when the block store disappears, and returns after the restart that the status recommends', async () => {
     rmSync(join(disaster.dataOf('west'), 'blocks'), { recursive: true });
     await expect.poll(() => readyz('west'), WAIT).toBe(503);
     for (const command of ['status', 'doctor'])
@@ -154,7 +154,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
   const pausedAt = async (name: NodeName) =>
     (await statusAt(name))?.validators.flatMap((one) => (one.isClockPaused ? [one.name] : [])).toSorted();
 
-  it('a clock that is 1.5 seconds slow draws a warning', async () => {
+  it('a clock that is 1.5 seconds slow causes a warning', async () => {
     setFaults(['south'], { clockAheadMs: -1_500 });
     await expect.poll(async () => (await statusAt('south'))?.othersAheadMs, WAIT).toBeGreaterThan(1_000);
     expect(await run('south', 'doctor')).toMatch(/warning clock This node's clock is 1\.\d+ s behind/);
@@ -178,7 +178,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     expect((await statusAt('west'))?.timeMs).toBeLessThanOrEqual(Date.now());
   });
 
-  it('an operator confirms a jump', async () => {
+  it('an operator can confirm a clock jump', async () => {
     const clockAheadMs = 3_600_000;
     setFaults(['east'], { clockAheadMs });
     await expect.poll(() => pausedAt('east'), WAIT).toEqual(['east']);
@@ -187,16 +187,16 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     ).toMatch(/^exit 0 The clock is confirmed/);
     await untilAllReady();
     await save('east');
-    // Setting it right is another jump, which the voting quorum vouches for.
+    // Correcting the clock is another jump, which the voting quorum vouches for.
     setFaults(['east'], {});
     await expect.poll(async () => Math.abs((await statusAt('east'))!.othersAheadMs!), WAIT).toBeLessThan(500);
     await untilAllReady();
   });
 
-  it('a certified block from the future is reported at once, and a backup and a restart undo it', async () => {
+  it('a certified block from the future is reported immediately, and a backup and a restart undo it', async () => {
     const backup = ['--backup', join(scratch, 'continuous')];
     await run('west', 'backup', 'follow', '--once', ...backup);
-    // Nodes that start with the same wrong time cannot tell that from a year without power.
+    // Nodes that start with the same wrong time cannot distinguish that from a year without power.
     await restart(THREE, { clockAheadMs: YEAR_MS });
     await expect
       .poll(async () => (await statusAt('west'))?.timeMs, WAIT)

@@ -25,7 +25,7 @@ function openShell(node: 'system' | 'current') {
 }
 
 describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
-  it('the README leads from a git address to a phr that runs the demo', async () => {
+  it("the README's steps install a phr from a git URL that runs the demo", async () => {
     const shell = openShell(node);
     let output = '';
     for (const command of commandsOf('README.md')) output = await shell.run(command);
@@ -33,13 +33,13 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
     expectDemoPassed(output);
   });
 
-  it('the README leads from a packed file to a phr that runs the demo', async () => {
+  it("the README's steps install a phr from a packed file that runs the demo", async () => {
     const shell = openShell(node);
     await shell.packCheckout();
     expectDemoPassed(await shell.run(commandsOf('README.md').slice(1).join(' && ')));
   });
 
-  it('a global install from a git address fails with advice that then works', async () => {
+  it('a global install from a git URL fails with advice that then works', async () => {
     const shell = openShell(node);
     const failed = shell.run(`npm install -g --allow-git=root ${address}`);
     const [pack = '', install = ''] = installCommands('README.md');
@@ -52,11 +52,11 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
   });
 });
 
-it('INSTALL.md installs with the commands of the README', () => {
+it('INSTALL.md uses the same install commands as the README', () => {
   expect(commandsOf('docs/INSTALL.md').slice(0, 2)).toEqual(commandsOf('README.md').slice(0, 2));
 });
 
-it('SDK.md leads from a git address to a project that imports the SDK', async () => {
+it("SDK.md's steps create a project from a git URL that imports the SDK", async () => {
   const shell = openShell('system');
   writeFileSync(join(shell.folder, 'package.json'), '{ "name": "app", "private": true, "type": "module" }\n');
   for (const command of commandsOf('docs/SDK.md')) await shell.run(command);

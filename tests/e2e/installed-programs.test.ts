@@ -1,6 +1,7 @@
 /**
- * The stored network of release 0.3.0 runs on today's nodes and votes for today's rules. The SDK, `phr` and gateway that
- * release built must go on working. tests/unit/sdk/released-sdk.slow.test.ts tries that SDK against each newer act.
+ * The stored network of release 0.3.0 runs on the current nodes and votes for the current rules. The SDK,
+ * `phr` and gateway built by that release must keep working. tests/unit/sdk/released-sdk.slow.test.ts tests
+ * that SDK against each newer action.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -75,7 +76,7 @@ beforeAll(async () => {
 });
 afterAll(() => network.stop());
 
-it('lets the SDK write, search, share, open and prove who has read', async () => {
+it('lets the SDK write, search, share, open and prove who has read a record', async () => {
   const { id } = patient.keys;
   const delegate = await signIn('elena-petrova', NODE.west);
   await patient.createResource(allergy('Penicillin'), { patient: id });

@@ -145,7 +145,7 @@ describe('a large file', () => {
   let uploaded: Uploaded;
 
   it(
-    'is uploaded in spite of Ctrl-C and of a node that is killed midway',
+    'is uploaded despite Ctrl-C and a node that is killed midway',
     async () => {
       const first = phr('north', ['upload', file]);
       // The second part is submitted only after the first one is confirmed.
@@ -167,7 +167,7 @@ describe('a large file', () => {
       expect(uploaded.known).toBeGreaterThanOrEqual(FILE_PART_BYTES);
       expect(uploaded.holders).toBeGreaterThanOrEqual(2);
       expect(uploaded.rssBytes).toBeLessThan(CLIENT_RSS_MAX);
-      // Nothing but the part that Ctrl-C cut off was stored twice.
+      // Only the part that Ctrl-C interrupted was stored twice.
       expect(storedAt('north')).toBeLessThan(SIZE * 1.06 + 3 * FILE_PART_BYTES + 40_000_000);
     },
     TIMEOUT_MS,

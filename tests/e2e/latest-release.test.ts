@@ -10,7 +10,7 @@ describe('the network stored by release 0.3.0', () => {
   });
   afterAll(() => network.stop());
 
-  it('makes the program of that release print exactly what it printed then', async () => {
+  it("gives that release's program exactly the same output as before", async () => {
     await expectProgramOutput(network);
   });
 

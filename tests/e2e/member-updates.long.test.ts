@@ -1,4 +1,6 @@
-/** Types the commands of docs/RECOVERY.md that change a member, on four real nodes whose clock can be moved. */
+/**
+ * Runs the commands of docs/RECOVERY.md that change a member, on four real nodes with an adjustable clock.
+ */
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -40,7 +42,7 @@ const placeholders = (out: string): Words => ({
 });
 const scratch = (file = ''): string => join(nodes.dataDir, 'typed', file);
 
-/** The runbook's line that starts so, with some words replaced. */
+/** The runbook line with this prefix, with some words replaced. */
 const lineOf = (start: string, words: Words = {}): string[] =>
   RUNBOOK.find((line) => line.startsWith(start))!
     .split(' ')
@@ -68,7 +70,7 @@ async function succeeds(command: ReturnType<typeof phr>): Promise<string> {
   return out;
 }
 
-/** These voters are exactly those who are missing. */
+/** Casts the votes, and expects that exactly these voters are needed. */
 async function vote(words: Words, voters: PersonKeys[], at?: NodeName): Promise<void> {
   for (const [i, voter] of voters.entries()) {
     const out = await succeeds(type('vote', voter, words, at));
@@ -85,7 +87,7 @@ async function passDays(days: number, at: NodeName = 'north'): Promise<void> {
   );
 }
 
-/** Loses some of a member's administrators, and proposes successors. */
+/** Simulates the loss of some of a member's administrators, and proposes successors. */
 async function proposeSuccessors(member: NodeName, count: number, by: PersonKeys) {
   const lost = office[member].splice(-count).map(({ id }) => toHex(id).slice(0, 16));
   const successors: PersonKeys[] = [];
@@ -350,7 +352,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     expect((await signIn('bob', 'east')).keys.id).toEqual(bob.id);
   });
 
-  it('gives a node with a new key its ledger and passphrases back after it loses its disk', async () => {
+  it('restores the ledger and passphrases of a node with a new key after it loses its disk', async () => {
     const { config, data } = nodeFiles(nodes.dataDir, 'west');
     const peers: unknown = JSON.parse(
       await succeeds(type('list', office.west[0]!, { list: 'list --peers' })),

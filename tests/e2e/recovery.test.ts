@@ -98,7 +98,7 @@ describe('a lost device over four nodes', () => {
     const { hits } = await lost.phone.records.search(selection(lost.id));
     const opened = await lost.phone.records.openAll(hits);
     expect(opened.map(({ resource }) => new TextDecoder().decode(resource))).toEqual(['of maria']);
-    // New records use a generation that a finder of the old device cannot open.
+    // New records use a key generation that whoever finds the old device cannot open.
     await lost.phone.records.upload({ patient: lost.id, records: [note('later')] });
     const later = await lost.phone.records.search(selection(lost.id));
     expect(later.hits.map(({ compartment: { generation } }) => generation).toSorted()).toEqual([0, 1]);
@@ -106,7 +106,7 @@ describe('a lost device over four nodes', () => {
     await nodes.start('west');
   });
 
-  it('releases nothing after a veto, however long one waits', async () => {
+  it('releases nothing after a veto, however much time passes', async () => {
     const target = await patient('tom', 'east', null);
     const [first, second] = nodes.administrators('east');
     await startFor(first, target);

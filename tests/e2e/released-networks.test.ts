@@ -17,7 +17,7 @@ describe('the network stored by release 0.1.0', () => {
   });
   afterAll(() => network.stop());
 
-  it('gives the program of that release every record, byte for byte', async () => {
+  it("returns every record to that release's program, byte for byte", async () => {
     await expectFirstProgramOutput(network);
   });
 
@@ -38,7 +38,7 @@ describe('the network stored by release 0.2.0', () => {
   });
   afterAll(() => network.stop());
 
-  it('makes the program of that release print exactly what it printed then', async () => {
+  it("gives that release's program exactly the same output as before", async () => {
     await expectProgramOutput(network);
   });
 

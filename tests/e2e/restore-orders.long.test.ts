@@ -7,7 +7,7 @@ const permutations = <T>(items: readonly T[]): T[][] =>
     ? [[]]
     : items.flatMap((item, i) => permutations(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
 
-describe('four nodes that are restored from backups of different ages, north having the oldest', () => {
+describe('four nodes restored from backups of different ages, the oldest at north', () => {
   let nodes: FourNodes;
   let disaster: Disaster;
   beforeAll(async () => {
@@ -17,7 +17,7 @@ describe('four nodes that are restored from backups of different ages, north hav
   afterAll(() => nodes.close(false));
 
   it.each(permutations(NODE_NAMES))(
-    'continue after starting as %s, %s, %s, %s, and each record opens or is reported',
+    'resume when started in the order %s, %s, %s, %s, and every record either opens or is reported as lost',
     async (...order: NodeName[]) => {
       const writer = new Writer(await nodes.admit(order.join(), 'patient', 'north'));
       for (const name of NODE_NAMES) {
@@ -36,7 +36,7 @@ describe('four nodes that are restored from backups of different ages, north hav
         .toBeGreaterThanOrEqual(writer.client.vault.newestHeight);
       const { open, undone } = await writer.expectOpenOrReported(reader);
       expect(undone).toBe(4);
-      // Only the last four before the newest backup can be in no backup.
+      // Only the last four records written before the newest backup can be missing from all backups.
       expect(open).toBeGreaterThanOrEqual(13);
     },
   );

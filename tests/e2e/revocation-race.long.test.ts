@@ -22,7 +22,7 @@ import { ApiRefusedError, openRaceFixture, type RaceFixture } from './support/re
 const READS = 200;
 /** A node holds back at most 64 transactions of one sender. */
 const UNDER_WAY_MAX = 32;
-/** The revocation is sent after this many successful reads, or this many finished in any way. */
+/** The revocation is sent after this many successful reads, or this many reads with any outcome. */
 const READ_BEFORE = 50;
 const ENDED_BEFORE = 150;
 const BANKED = 3;
@@ -54,7 +54,7 @@ afterAll(async () => {
   if (passed) rmSync(scratch, { recursive: true, force: true });
 });
 
-it('gives each of 200 reads that race a revocation either an earlier receipt or nothing', async () => {
+it('each of 200 reads that race a revocation gets either a receipt from before it or nothing', async () => {
   const { bob, maria, grant } = fixture;
   for (const name of [...AWAKE, 'west']) await bob.at(name).signIn();
   await Promise.all([...AWAKE, 'west'].map((name) => bob.at(name).sharing.open(grant)));

@@ -79,7 +79,7 @@ it('an updated node is ready, and does not accuse the older members of refusing 
     const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === 'north');
     return view?.answers ? view.status : undefined;
   };
-  // By then it has probed them twice.
+  // After 15 seconds, north has probed the older members twice.
   await until(async () => expect(Date.now() - (await north())!.startedAtMs).toBeGreaterThan(15_000));
   const { isReady, validators } = (await north())!;
   expect([isReady, validators.filter(({ refusal }) => refusal !== undefined)]).toEqual([true, []]);

@@ -1,4 +1,4 @@
-/** Types the commands of docs/RECOVERY.md for disks, files and backups into a network of four real nodes. */
+/** Runs the commands of docs/RECOVERY.md for disks, files and backups against four real nodes. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -130,7 +130,7 @@ afterAll(async () => {
 });
 
 describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
-  it('prepares backups with more than the node holds, from which erased records go', async () => {
+  it('sets up backups that hold more records than the node, and removes erased records from them', async () => {
     await write(32);
     for (const lines of blocksUnder('Before a disaster')) await typeAll('west', lines);
     await backedUp();
@@ -192,7 +192,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     await expectAllOpen('south');
   });
 
-  it('brings back one lost disk', async () => {
+  it('recovers from one lost disk', async () => {
     await typeAll('south', ['phr status']);
     await kill('east');
     rmSync(dataOf('east'), { recursive: true });
@@ -200,7 +200,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     await expectAllOpen('east');
   });
 
-  it('brings back all four nodes from one backup, with every record', async () => {
+  it('restores all four nodes from one backup, with every record', async () => {
     await write(8);
     await backedUp();
     following.abort();

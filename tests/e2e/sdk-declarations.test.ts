@@ -1,4 +1,7 @@
-/** What an editor shows a developer who has installed the package. It asks TypeScript's language server about `lib/`. */
+/**
+ * Tests what an editor shows a developer who has installed the package, by querying TypeScript's language
+ * server about `lib/`.
+ */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -119,7 +122,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-it('every released value and type compiles, and is struck through unless client/index.ts lists it', async () => {
+it('every released value and type compiles, and is marked deprecated unless client/index.ts lists it', async () => {
   const { errors, deprecated } = await importAll('released.mts', [...RELEASED, 'NeverReleased']);
   expect(errors).toEqual(['NeverReleased']);
   expect(deprecated).toEqual(expect.arrayContaining(['withLine', 'Liar', 'statusSchema', 'wire']));

@@ -1,4 +1,4 @@
-/** The files that `phr setup` writes and the Compose file, judged by the tools that will read them. */
+/** Validates the files that `phr setup` writes and the Compose file with the tools that will read them. */
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -16,7 +16,7 @@ import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { holdsBlock } from '../support/packs.ts';
 
-/** More than a node would sync block by block. */
+/** More blocks than a node would sync one by one. */
 const LEDGER = { records: 20_480, together: 16, absence: { records: 16_384, idleBlocks: 1_500 } };
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-joining-'));
 const dataDir = join(scratch, 'data');
@@ -65,7 +65,7 @@ it('a node without a ledger and one that was long absent both vote before they h
   for (const name of [late, absent])
     expect(readFileSync(nodeFiles(dataDir, name).log, 'utf8')).toContain('"event":"state-taken"');
 
-  // A quorum now needs both of them.
+  // A quorum now needs both of the nodes that caught up.
   await signalNode(dataDir, others[0] ?? '', 'SIGKILL');
   await client.people.register({ role: 'patient', home: fromHex(node) }, { patienceMs: 120_000 });
 

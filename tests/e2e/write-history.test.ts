@@ -29,8 +29,8 @@ const PATIENTS = ['maria', 'omar'];
  */
 const PAUSE_MS = Math.max(1_500, MINUTES * 100);
 /**
- * Records are sent in batches, as by a device. Every so many turns include a document, or a record that is
- * erased later.
+ * Records are sent in batches, as a device sends them. Some turns also include a document, or a record that
+ * is erased later.
  */
 const TOGETHER = 5;
 const LARGE_EACH = 7;
@@ -300,11 +300,11 @@ describe('a history of writes', () => {
     );
   };
 
-  it('is replicated elsewhere when an institution stays down, whose copies count for as long as it may return', async () => {
+  it('is replicated elsewhere when an institution stays down, but counts its copies while it may still return', async () => {
     failed = true;
     const [patient] = patients as [Patient];
     const records = await written(patient);
-    // They were sent together, so they are on the same disks. Clients write through north.
+    // The records were sent together, so they are on the same disks. Clients write through north.
     const [away] = records[0]?.disks().filter((name) => name !== 'north') ?? [];
     if (away === undefined) throw new Error('no copy but one');
     await nodes.stop(away);
@@ -328,7 +328,7 @@ describe('a history of writes', () => {
   });
 });
 
-describe('its checker', () => {
+describe('the history checker', () => {
   it('detects missing, altered, duplicated, erased and invented records', () => {
     const known = new HistoryChecker();
     const [a, b, c] = ['a-1', 'a-2', 'a-3'].map((name) => known.begin(name, 100)) as [

@@ -7,7 +7,7 @@ const SOURCE_FOLDER =
   /^(?:base|crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
 const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
 
-/** The paths in inline code and link targets. A trailing `/` or `*` is removed. */
+/** Returns the paths in inline code and link targets. A trailing `/` or `*` is removed. */
 export function namedPaths(markdown: string): string[] {
   const prose = markdown.replaceAll(/^```[\s\S]*?^```$/gm, '');
   const marked = [...prose.matchAll(/`([^`\n]+)`/g)].map(([, text]) => text ?? '');
@@ -32,7 +32,7 @@ export interface RepositoryFiles {
   read: (path: string) => string;
 }
 
-/** The checkout. */
+/** Reads files from the current checkout. */
 export const CHECKOUT_FILES: RepositoryFiles = {
   exists: (path) => existsSync(join(ROOT, path)),
   read: (path) => readFileSync(join(ROOT, path), 'utf8'),
@@ -55,7 +55,7 @@ function holdsTitle(source: string, title: string): boolean {
   return plain(source).includes(plain(title));
 }
 
-/** `npm test`, `npm run x`. */
+/** Returns the scripts named by `npm test` and `npm run x`. */
 export function namedScripts(markdown: string): string[] {
   const named = [...markdown.matchAll(/\bnpm (?:run (?:--silent )?([\w:-]+)|(test)\b)/g)];
   return [...new Set(named.map(([, script, test]) => script ?? test ?? ''))];

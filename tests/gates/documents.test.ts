@@ -32,7 +32,7 @@ const DOCUMENTS = [
 /** Files that commands create, and that no checkout has. */
 const MADE = /(?:^|\/)(?:node\.key|config\.json|institution\.json)$/;
 const { read, exists } = CHECKOUT_FILES;
-/** Tests by claim, by the document or subject that makes it. */
+/** The tests for each claim, grouped by the document or subject that makes the claim. */
 const CLAIMS = JSON.parse(read('tests/claims.json')) as Record<string, Record<string, string[]>>;
 
 describe.each(DOCUMENTS)('%s', (document) => {
@@ -58,7 +58,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
 });
 
 it.each(['TUTORIAL', 'ACCOUNT', 'PATIENTS', 'CLINICIANS', 'ADMINISTRATORS', 'RESEARCHERS'])(
-  'docs/%s.md uses bold only for labels that the pages have',
+  'docs/%s.md uses bold only for labels that exist in the dashboard',
   (guide) => {
     const labels = new Set<unknown>(Object.values(englishCatalogue));
     const named = [...read(`docs/${guide}.md`).matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, path = '']) =>
@@ -69,12 +69,12 @@ it.each(['TUTORIAL', 'ACCOUNT', 'PATIENTS', 'CLINICIANS', 'ADMINISTRATORS', 'RES
   },
 );
 
-it('docs/screens/ has only pictures that the manual shows', () => {
+it('docs/screens/ has only pictures that the manual uses', () => {
   expect(shownPictures().size).toBeGreaterThan(0);
   expect(unusedPictures()).toEqual([]);
 });
 
-it('"npm run screens" can retake every picture of a page that the manual shows', () => {
+it('"npm run screens" can regenerate every screenshot in the manual', () => {
   const pages = [...shownPictures()].filter((path) => !path.startsWith('tutorial/'));
   const names = new Set(SCREENSHOTS.map(({ name }) => name));
   expect(pages.filter((path) => !names.has(path.replace(/-\d+\.png$/, '')))).toEqual([]);
@@ -93,7 +93,7 @@ describe('tests/claims.json', () => {
 
   // Each third-level heading in the threat model's detail pages is a claim.
   it.each(DOCUMENTS.filter((document) => dirname(document) === 'docs/security'))(
-    'has every claim of %s, and no other',
+    'lists exactly the claims of %s',
     (document) => {
       const sections = read(document).split(/^(?=#+ )/m);
       const made = sections
@@ -109,7 +109,7 @@ describe('tests/claims.json', () => {
     },
   );
 
-  it('has every claim of crypto/SCHEME.md, and no other', () => {
+  it('lists exactly the claims of crypto/SCHEME.md', () => {
     const document = 'crypto/SCHEME.md';
     const tables = read(document)
       .split(/^\| claim +\|.*$/m)

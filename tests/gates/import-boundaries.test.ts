@@ -51,14 +51,14 @@ describe('import boundaries', () => {
 
   const planted = sourcesPlanted.filter(
     ({ path, expected }) =>
-      // Only the linter looks at the names that are imported.
+      // Skip this file: only the linter checks the imported names.
       path !== 'consensus/sleep.ts' && IMPORT_RULES.some((rule) => expected.includes(rule)),
   );
   it.each(planted)('finds the planted import of $path', ({ path }) => {
     expect(importViolations(path, read(join('tests/gates/planted', path)))).not.toEqual([]);
   });
 
-  it('finds what a pattern on the text would miss', () => {
+  it('finds violations that a text search would miss', () => {
     expect(
       importViolations('crypto/a/b.ts', "export * from '../../storage/journal/journal.ts';"),
     ).toHaveLength(1);
@@ -68,7 +68,7 @@ describe('import boundaries', () => {
     expect(importViolations('crypto/b.ts', "import {\n  a,\n  b,\n} from\n  '#consensus';")).toHaveLength(1);
   });
 
-  it('reads every form of import, and knows which are erased', () => {
+  it('parses every form of import, and recognises type-only imports', () => {
     const text =
       "import 'a';\nimport b from 'b';\nimport type { c } from 'c';\nexport { d } from 'd';\nexport type { e } from 'e';\nimport { type f } from 'f';\nawait import('g');";
     const kept = parseImports(text).filter(({ typeOnly }) => !typeOnly);
@@ -76,8 +76,8 @@ describe('import boundaries', () => {
   });
 });
 
-describe('what a browser would load', () => {
-  it.each(BROWSER_ENTRIES)('%s reaches no builtin and no server package', (entry) => {
+describe('code that runs in a browser', () => {
+  it.each(BROWSER_ENTRIES)('%s imports no builtin and no server package, even indirectly', (entry) => {
     const { packages } = reachableModules(entry, read);
     // The key worker loads this WebAssembly on demand. The SDK must work without it.
     if (entry.startsWith('dashboard/app/')) packages.delete('libsodium-wrappers-sumo');

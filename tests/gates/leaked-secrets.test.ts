@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from './planted-tree.ts';
 
-/** Written so that this file does not contain what it forbids. */
+/** The patterns are written so that this file does not match them itself. */
 const FORBIDDEN: { what: string; pattern: RegExp }[] = [
   { what: 'a path of one machine', pattern: /(?<![\w.<{}])\/(?:wor[k]|roo[t]|home\/[a-z]\w*|User[s])\// },
   {
@@ -30,7 +30,7 @@ function projectFiles(): string[] {
   );
 }
 
-describe('the files of the project', () => {
+describe("the project's files", () => {
   const files = projectFiles();
 
   it('are found', () => {
@@ -38,7 +38,7 @@ describe('the files of the project', () => {
     expect(files.length).toBeGreaterThan(50);
   });
 
-  it('contain no machine name, registry or key', () => {
+  it('contain no machine name, registry address or key', () => {
     const found = files.flatMap((name) => {
       if (statSync(join(ROOT, name)).size > TEXT_BYTES_MAX) return [];
       return forbiddenIn(readFileSync(join(ROOT, name), 'utf8')).map((what) => `${name}: ${what}`);
@@ -53,7 +53,7 @@ describe('the files of the project', () => {
     ['the host of a registry', ['https://registry', 'npmjs', 'org'].join('.')],
     ['the host of a package archive', ['http://deb', 'debian', 'org'].join('.')],
     ['a private key', ['-----BEGIN', 'EC', 'PRIVATE', 'KEY-----'].join(' ')],
-  ])('would be caught with %s in %s', (what, text) => {
+  ])('control: %s is detected in %s', (what, text) => {
     expect(forbiddenIn(text)).toEqual([what]);
   });
 

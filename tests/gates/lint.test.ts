@@ -58,7 +58,7 @@ describe('the linter, with the configuration of the project', () => {
     expect(reported(path)).toEqual(expected);
   });
 
-  it.each(controls)('lets $path pass', ({ path }) => {
+  it.each(controls)('accepts $path', ({ path }) => {
     expect(reported(path)).toEqual([]);
   });
 

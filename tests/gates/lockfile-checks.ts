@@ -50,7 +50,7 @@ export function licenseAllowed(expression: string): boolean {
     .some((side) => side.split(/\sAND\s/).every((name) => LICENSES.has(name.trim())));
 }
 
-/** Folder of the manifest that makes a checkout install what the built package has inside. */
+/** The folder of the manifest that makes a checkout install the dependencies bundled in the built package. */
 export const SOURCES_WORKSPACE = 'scripts/package/sources';
 
 /** Folder of the stub that replaces overridden packages. */

@@ -16,17 +16,17 @@ const lockOf = (entry: object): unknown => ({
 });
 const sound = { version: '1.0.0', integrity: 'sha512-AAAA', license: 'MIT' };
 
-describe('what npm ci installs', () => {
-  it('is pinned to exact versions', () => {
+describe('the installed dependencies', () => {
+  it('are pinned to exact versions', () => {
     expect(unpinnedDependencies(json('package.json'))).toEqual([]);
     expect(unpinnedDependencies(json(`${SOURCES_WORKSPACE}/package.json`))).toEqual([]);
   });
 
-  it('has integrity hashes, allowed licences and no install scripts', () => {
+  it('have integrity hashes, allowed licences and no install scripts', () => {
     expect(lockfileProblems(json('package-lock.json'))).toEqual([]);
   });
 
-  it('is the same set in package.json and in the lock', () => {
+  it('are the same in package.json and in the lock file', () => {
     const groups = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
     const manifest = json('package.json') as Record<string, unknown>;
     const locked = (json('package-lock.json') as { packages: Record<string, Record<string, unknown>> })
@@ -34,7 +34,7 @@ describe('what npm ci installs', () => {
     for (const group of groups) expect(locked?.[group], group).toEqual(manifest[group]);
   });
 
-  it('lists each dependency once', () => {
+  it('are each listed once', () => {
     const { dependencies, devDependencies, optionalDependencies } = json('package.json');
     const bundled = json(`${SOURCES_WORKSPACE}/package.json`).dependencies;
     const names = [dependencies, devDependencies, optionalDependencies, bundled].flatMap(Object.keys);
@@ -46,7 +46,7 @@ describe('what npm ci installs', () => {
     ['a tag', 'latest'],
     ['a repository', 'github:someone/x'],
     ['an alias of a range', 'npm:@libp2p/noise@^17.0.3'],
-  ])('would be refused for %s', (_, range) => {
+  ])('control: the check refuses %s', (_, range) => {
     const manifest = {
       dependencies: { x: range },
       devDependencies: {},
@@ -68,11 +68,11 @@ describe('what npm ci installs', () => {
     ['AGPL', { ...sound, license: 'AGPL-3.0' }],
     ['LGPL', { ...sound, license: 'LGPL-2.1' }],
     ['GPL beside MIT', { ...sound, license: 'MIT AND GPL-2.0' }],
-  ])('would be refused for %s', (_, entry) => {
+  ])('control: the check refuses %s', (_, entry) => {
     expect(lockfileProblems(lockOf(entry))).toHaveLength(1);
   });
 
-  it('accepts a valid entry, and a choice of licences that can avoid GPL', () => {
+  it('control: the check accepts a valid entry, and a choice of licences that can avoid GPL', () => {
     expect(lockfileProblems(lockOf(sound))).toEqual([]);
     expect(licenseAllowed('(BSD-3-Clause OR GPL-2.0)')).toBe(true);
     expect(licenseAllowed('GPL-2.0 OR LGPL-3.0')).toBe(false);

@@ -35,7 +35,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Runs a Node that pretends to have these versions. */
+/** Runs a Node process that reports these versions. */
 function runAs(versions: object, args: string[]) {
   const pretend = `for (const name of ['node', 'sqlite'])
     Object.defineProperty(process.versions, name, { value: ${JSON.stringify(versions)}[name] });`;
@@ -58,13 +58,16 @@ describe.each([
     expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: versions.node });
   });
 
-  it.each(UNSUPPORTED)('leaves Node $node with SQLite $sqlite for the bundled one, or stops', (versions) => {
-    const stderr = expect.stringMatching(/^PHR Mesh needs Node 24\.15\.0 .* Update Node.*\n$/);
-    expect(runAs(versions, args)).toMatchObject({ status: 1, stdout: '', stderr });
-    mkdirSync(join(folder, 'node_modules', bundled), { recursive: true });
-    symlinkSync(process.execPath, join(folder, 'node_modules', bundled, 'node'));
-    expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: process.versions.node });
-  });
+  it.each(UNSUPPORTED)(
+    'switches from Node $node with SQLite $sqlite to the bundled Node, or exits',
+    (versions) => {
+      const stderr = expect.stringMatching(/^PHR Mesh needs Node 24\.15\.0 .* Update Node.*\n$/);
+      expect(runAs(versions, args)).toMatchObject({ status: 1, stdout: '', stderr });
+      mkdirSync(join(folder, 'node_modules', bundled), { recursive: true });
+      symlinkSync(process.execPath, join(folder, 'node_modules', bundled, 'node'));
+      expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: process.versions.node });
+    },
+  );
 });
 
 it('refuses an unsafe SQLite when the program is started without a launcher', () => {
@@ -74,7 +77,8 @@ it('refuses an unsafe SQLite when the program is started without a launcher', ()
   expect(run('3.51.3').status).toBe(0);
 });
 
-// Node warns that this can crash a process or lose data. The linter's lists would need the ban once for each folder.
+// Node warns that setting V8 flags at run time can crash a process or lose data. This is a test because the
+// linter would need the ban repeated for each folder.
 it('sets no V8 flag in a running process', () => {
   const sources = globSync(
     '{base,cli,client,consensus,crypto,dashboard,node,scripts,storage}/**/*.{ts,cjs}',

@@ -32,7 +32,7 @@ async function prefetched(cids: CID[]): Promise<boolean[]> {
 const ask = (request: Uint8Array): Promise<Uint8Array> =>
   mesh.node(0).network.request(mesh.node(1).id, BLOCK_BATCH_PROTOCOL, request, { bytesMax: 8 << 20 });
 
-it('fetches a batch with one request to each holder, and with none once it is stored', async () => {
+it('fetches a batch with one request per holder, and with no request once it is stored', async () => {
   const cids = [...(await storedAt([1], 64)), ...(await storedAt([2], 64))];
   using request = vi.spyOn(RequestResponse.prototype, 'request');
   expect(await prefetched(cids)).not.toContain(false);
@@ -40,13 +40,13 @@ it('fetches a batch with one request to each holder, and with none once it is st
   expect(request).toHaveBeenCalledTimes(2);
 });
 
-it('authorizes each block, and answers for a refused one as for an absent one', async () => {
+it('authorizes each block, and gives the same response for a refused block and a missing one', async () => {
   const cids = [...(await storedAt([1], 2)), randomBlock().cid];
   refused.add(String(cids[1]));
   expect(decode(await ask(encode(cids)), 1024)).toEqual([expect.any(Uint8Array), null, null]);
 });
 
-it('adds no block after a megabyte', async () => {
+it('stops adding blocks to a response after one megabyte', async () => {
   expect(await prefetched(await storedAt([1, 2], 4, 600_000))).toEqual([true, true, false, false]);
 });
 
@@ -54,14 +54,14 @@ it.each([
   ['wrong blocks', encode([Uint8Array.of(1), Uint8Array.of(2)])],
   ['too few blocks', encode([null])],
   ['no CBOR', Uint8Array.of(0xff)],
-])('asks the next member after an answer with %s', async (_, answer) => {
+])('asks the next member after a response with %s', async (_, answer) => {
   const cids = await storedAt([1, 2], 2);
   using request = vi.spyOn(RequestResponse.prototype, 'request').mockResolvedValueOnce(answer);
   expect(await prefetched(cids)).toEqual([true, true]);
   expect(request).toHaveBeenCalledTimes(2);
 });
 
-it('leaves the blocks of members without the protocol to single requests', async () => {
+it('falls back to single requests for members without the batch protocol', async () => {
   const cids = await storedAt([1], 2);
   {
     using _ = vi.spyOn(RequestResponse.prototype, 'request').mockRejectedValue(new NetworkError('refused'));

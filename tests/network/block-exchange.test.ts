@@ -126,7 +126,7 @@ describe('blocks requested over the network', () => {
     expect(await mesh.node(0).network.blocks.has(cid)).toBe(false);
   });
 
-  it('are not waited for once the caller has given up', async () => {
+  it('are no longer awaited once the caller aborts', async () => {
     const { cid } = randomBlock();
     stuck = true;
     const giveUp = new AbortController();

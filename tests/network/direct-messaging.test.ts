@@ -34,7 +34,7 @@ describe('direct messages', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('come from the member that sent them, in order', async () => {
+  it('arrive in order, attributed to the member that sent them', async () => {
     const { network, id } = mesh.node(0);
     for (let index = 0; index < 40; index += 1) network.direct.send(mesh.node(1).id, text(String(index)));
     await untilTrue(() => heard.length === 40);
@@ -123,7 +123,7 @@ describe('direct messages', () => {
   });
 
   it('are dropped with their stream when a frame is oversized, and later ones still arrive', async () => {
-    // The limits of the two sides differ, so that one sends what the other must refuse.
+    // The two sides have different limits, so that one sends what the other must refuse.
     const other = await Mesh.start(
       2,
       (index) => ({ limits: { directFrameBytesMax: index === 0 ? 5000 : 1000 } }),
@@ -165,7 +165,7 @@ describe('transactions forwarded to a proposer', () => {
       await other.network.stop();
       await untilTrue(() => !network.forwarding.reaches(other.id));
       network.forwarding.send(other.id, text('waits'));
-      // The same member with an earlier release.
+      // The same member, running an earlier release.
       const earlier = await mesh.stranger({ seed: other.peerSeed });
       await earlier.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`));
       await untilTrue(() => network.forwarding.backlog(other.id).frames === 0);

@@ -46,7 +46,7 @@ describe('frame buffer', () => {
 });
 
 describe('a stream', () => {
-  it('fails a write at once if it closed without an error while bytes were unsent', async () => {
+  it('fails a write immediately if it closed without an error while bytes were unsent', async () => {
     const stream = Object.assign(new EventTarget(), {
       status: 'open',
       writeBufferLength: 0,
@@ -64,7 +64,7 @@ describe('a stream', () => {
 });
 
 describe('frame queue', () => {
-  it('never holds more frames or bytes than allowed, drops the oldest and counts them', () => {
+  it('never exceeds its frame or byte limit, and drops and counts the oldest frames', () => {
     const queue = new FrameQueue(100, 5000);
     for (let index = 0; index < 10_000; index += 1) {
       queue.push(new Uint8Array(index % 200).fill(index & 255));
@@ -165,7 +165,7 @@ describe('frame stream between two hosts', () => {
     expect(received).toBe(400);
   });
 
-  it('drops a stream whose header declares an oversized frame, and remembers why', async () => {
+  it('drops a stream whose header declares an oversized frame, and records the reason', async () => {
     const { near, far } = await dial();
     const reader = new FrameStream(far, 1000);
     near.send(new Uint8Array([0xff, 0xff, 0xff, 0xff, 1, 2, 3]));

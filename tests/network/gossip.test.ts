@@ -180,7 +180,7 @@ it('stops validating the gossip of a member that floods invalid messages, and st
   expect(judged()).toBe(before);
 });
 
-it('gossip resumes after an overflow has cost a member its stream', async () => {
+it("gossip resumes after a member's stream is closed by an overflow", async () => {
   const seen: Seen[] = [];
   const limits = { gossipBytesMax: 1024, gossipOpenMs: 1_500, heartbeatMs: 100 };
   const mesh = await Mesh.start(
@@ -198,7 +198,7 @@ it('gossip resumes after an overflow has cost a member its stream', async () => 
   const losses = () =>
     mesh.nodes.flatMap(({ log }) => log).filter(({ event }) => event === 'gossip-stream-lost');
   await subscriptionsSpread(mesh, () => seen);
-  // Control: a healthy connection outlives the time that it has to open its stream.
+  // Control: a healthy connection survives the deadline for opening its stream.
   const before = losses().length;
   for (let i = 0; i < 6; i += 1) await quiet();
   expect(losses()).toHaveLength(before);

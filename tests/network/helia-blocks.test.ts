@@ -57,7 +57,7 @@ test('only the store acknowledges a write, even for a block that is already pres
   await expect(network.blocks.putMany([block])).rejects.toMatchObject({ code: 'write-failed' });
 });
 
-test('a block that cannot be read here comes from another member', async () => {
+test('a block that cannot be read locally is fetched from another member', async () => {
   const { cid, bytes } = randomBlock();
   await mesh.node(1).network.blocks.put(cid, bytes);
   using _ = vi.spyOn(mesh.node(0).blockstore, 'find').mockRejectedValue(new StorageError('read-failed'));

@@ -49,7 +49,7 @@ describe('members only', () => {
     expect(JSON.stringify(peersOf)).not.toContain(stranger.peerId.toString());
   });
 
-  it('does not dial anybody who is not a member', async () => {
+  it('does not dial non-members', async () => {
     const failure = await captureRejection(
       mesh.node(0).network.request(new Uint8Array(32), '/phr/any/1.0.0', text('x'), { bytesMax: 10 }),
     );

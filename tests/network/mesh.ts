@@ -116,7 +116,7 @@ export class Mesh {
     return node;
   }
 
-  /** A new host for a stopped node: same identity, same blocks, same port. */
+  /** Starts a new host for a stopped node, with the same identity, blocks and port. */
   async restart(index: number, prepare: (network: Network) => void = () => undefined): Promise<void> {
     const node = this.node(index);
     const listen = this.members[index]?.addresses ?? [];
@@ -183,7 +183,7 @@ export class Mesh {
   }
 }
 
-/** One turn of the timers. */
+/** Waits briefly, so that pending timers can run. */
 export async function nextTimerTurn(): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   setTimeout(resolve, 5);

@@ -137,13 +137,13 @@ describe('replication', () => {
   };
   afterEach(async () => mesh.stop());
 
-  it('computes the copies and receipts that each size of network needs', () => {
+  it('computes the number of copies and receipts for each network size', () => {
     expect([1, 2, 3, 4, 7, 10, 13, 31].map(replicaCount)).toEqual([1, 2, 3, 3, 3, 4, 5, 11]);
     expect([1, 2, 3, 4, 7, 10, 13, 31].map(receiptsNeeded)).toEqual([1, 1, 1, 2, 3, 4, 5, 11]);
     mesh = new Mesh();
   });
 
-  it('sends whole records to the holders that placement names, and their receipts verify', async () => {
+  it('sends whole records to the holders chosen by placement, and their receipts verify', async () => {
     await start(4);
     const records = [sealed(1), sealed(5), sealed(2)];
     const headers = await upload(0, ...records);
@@ -210,7 +210,7 @@ describe('replication', () => {
     expect(signers(receipts)).toEqual([0, 1]);
   });
 
-  it('replaces a dead holder by the next', async () => {
+  it('replaces a dead holder with the next one', async () => {
     await start(4);
     const { record, from, holders } = await uploadUnplaced(() => sealed(2));
     await mesh.node(holders[0]!).network.stop();
@@ -248,7 +248,7 @@ describe('replication', () => {
     expect(failure).toMatchObject({ code: 'not-enough-holders', facts: { given: 1, needed: 2 } });
   });
 
-  it('gives no receipt while any block of the body is missing or damaged, and names it', async () => {
+  it('gives no receipt while a block of the body is missing or damaged, and names that block', async () => {
     await start(2);
     const record = sealed(4);
     const request = { kind: 'receipt', chainId, patient, headers: [record.header] };
@@ -361,7 +361,7 @@ describe('replication', () => {
     }
   });
 
-  it('refuses an empty batch and one that is too long, and stops when the caller gives up', async () => {
+  it('refuses an empty or oversized batch, and stops when the caller aborts', async () => {
     await start(2);
     const many = Array.from({ length: 65 }, () => randomBlock(1).cid);
     for (const headers of [[], many]) {

@@ -68,19 +68,19 @@ describe('requests', () => {
     from = 1,
   ) => mesh.node(from).network.request(mesh.node(0).id, protocol, bytes, { bytesMax: 200_000, ...options });
 
-  it('returns an answer of any size up to the limits', async () => {
+  it('return a response of any size up to the limits', async () => {
     for (const length of [0, 1, 70_000, 100_000]) {
       const bytes = new Uint8Array(length).fill(length & 255);
       expect(await ask('/phr/echo/1.0.0', bytes)).toEqual(bytes);
     }
   });
 
-  it('tells the handler which member is asking, as authenticated by the connection', async () => {
+  it('tell the handler which member is asking, as authenticated by the connection', async () => {
     expect(await ask('/phr/who/1.0.0', text('')))?.toEqual(mesh.node(1).id);
     expect(await ask('/phr/who/1.0.0', text(''), {}, 2)).toEqual(mesh.node(2).id);
   });
 
-  it('answers many at once without mixing them up', async () => {
+  it('run concurrently without their responses being mixed up', async () => {
     const answers = await Promise.all(
       Array.from({ length: 30 }, async (_, index) =>
         textOf(await ask('/phr/echo/1.0.0', text(`request ${index}`))),
@@ -89,7 +89,7 @@ describe('requests', () => {
     expect(answers).toEqual(Array.from({ length: 30 }, (_, index) => `request ${index}`));
   });
 
-  it('passes on the code of a failed handler, but not its message', async () => {
+  it('pass on the code of a failed handler, but not its message', async () => {
     const failure = await captureRejection(ask('/phr/fail/1.0.0', text('grant-revoked')));
     expect(failure).toMatchObject({ code: 'remote-failed', remoteCode: 'grant-revoked' });
     const odd = (await captureRejection(ask('/phr/fail/1.0.0', text('Not A Code!')))) as NetworkError;
@@ -97,13 +97,13 @@ describe('requests', () => {
     expect(JSON.stringify([failure, odd, mesh.node(0).log, mesh.node(1).log])).not.toContain('Lopez');
   });
 
-  it('refuses an oversized request before reading it', async () => {
+  it('are refused before being read if they are oversized', async () => {
     const failure = await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(100_001)));
     expect(failure).toMatchObject({ code: 'stream-closed' });
     expect(await ask('/phr/echo/1.0.0', text('still there'))).toEqual(text('still there'));
   });
 
-  it('refuses an answer above the limit of the caller or of the handler', async () => {
+  it('fail if the response exceeds the limit of the caller or the handler', async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(5000), { bytesMax: 4999 })),
     ).toMatchObject({
@@ -115,18 +115,18 @@ describe('requests', () => {
     });
   });
 
-  it('refuses a protocol that has no handler', async () => {
+  it('are refused for a protocol that has no handler', async () => {
     expect(await captureRejection(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
   });
 
-  it('times out, whichever side notices first', async () => {
+  it('time out, whichever side notices first', async () => {
     expect(await captureRejection(ask('/phr/late/1.0.0', text(''), { timeoutMs: 30 }))).toMatchObject({
       code: 'timeout',
     });
     expect(await captureRejection(ask('/phr/late/1.0.0', text('')))).toBeInstanceOf(NetworkError);
   });
 
-  it('limits each peer to half of the slots and all peers to the total, and answers the rest with busy', async () => {
+  it('are limited to half of the slots per peer and to a total, and get "busy" beyond that', async () => {
     gate = Promise.withResolvers<void>();
     const first = [1, 2].map(() => ask('/phr/slow/1.0.0', text('a')));
     await untilTrue(() => working === 2);
@@ -140,7 +140,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('free'))).toEqual(text('free'));
   });
 
-  it('stops waiting when the caller aborts, signals the handler, and holds its slot until it ends', async () => {
+  it('stop waiting when the caller aborts, signal the handler, and hold their slot until the handler ends', async () => {
     gate = Promise.withResolvers<void>();
     aborted = 0;
     const giveUp = new AbortController();
@@ -157,7 +157,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('c'))).toEqual(text('c'));
   });
 
-  it('does nothing if the signal is already aborted', async () => {
+  it('are not sent if the signal is already aborted', async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', text('x'), { signal: AbortSignal.abort() })),
     ).toMatchObject({
@@ -165,7 +165,7 @@ describe('requests', () => {
     });
   });
 
-  it('refuses a second handler of one protocol', () => {
+  it('allow only one handler per protocol', () => {
     expect(() =>
       mesh.node(0).network.handle('/phr/echo/1.0.0', async (_from, bytes) => bytes, {
         requestBytesMax: 1,
@@ -174,7 +174,7 @@ describe('requests', () => {
     ).toThrow(expect.objectContaining({ code: 'protocol-taken' }));
   });
 
-  it('reports a peer that is down', async () => {
+  it('report a peer that is down', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(1).network.connected().length === 1);
     const failure = await captureRejection(
@@ -189,7 +189,7 @@ describe('requests', () => {
   });
 });
 
-it('holds back its own requests beyond what a peer serves at once, and drops those that are given up', async () => {
+it("queues outgoing requests beyond a peer's concurrency limit, and drops those that are aborted", async () => {
   const gate = Promise.withResolvers<void>();
   const served: string[] = [];
   const mesh = await Mesh.start(2, undefined, (network) => {

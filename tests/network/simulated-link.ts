@@ -5,7 +5,7 @@ export interface LinkQuality {
   /** One-way latency. */
   readonly delayMs?: number;
   readonly bytesPerSecond?: number;
-  /** One packet in this many is lost, and those behind it wait for its retransmission. */
+  /** One packet in this many is lost, and later packets wait for its retransmission. */
   readonly lostEach?: number;
 }
 

@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 const idOf = (n: number): Uint8Array => new Uint8Array(32).fill(n + 1);
-/** Undefined while the network is not listening. */
+/** Returns undefined while the network is not listening. */
 const portOf = (network: Network): number | undefined =>
   Number(network.addresses()[0]?.split('/')[4]) || undefined;
 
@@ -68,7 +68,7 @@ async function pair(
   return [one, two];
 }
 
-it('a member is reached at its second address when the first drops everything, and again after an outage', async () => {
+it('a member is reached at its second address when the first drops all traffic, and again after an outage', async () => {
   const hole = await SimulatedLink.to(() => undefined);
   const [one, two] = await pair({}, { also: [hole.address], limits: { dialTimeoutMs: 700 } });
   lines.push(hole);
@@ -129,7 +129,7 @@ it.for(['dialler', 'both'] as const)(
     for (const line of lines) line.mute(whom);
     await speakUntil(() => downs > 0);
     heard.clear();
-    // With these short limits, pings that were sent on the dead connection can still cost the new one.
+    // With these short limits, pings sent on the dead connection can still close the new one.
     await speakUntil(() => heard.size === 2 && networks.every((network) => network.connected().length > 0));
     expect([one.connected(), two.connected()]).toEqual([[idOf(1)], [idOf(0)]]);
   },

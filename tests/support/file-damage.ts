@@ -24,7 +24,7 @@ export function flipBytesIn(file: string, wanted: Uint8Array): void {
   writeFileSync(file, bytes);
 }
 
-/** Relative paths, in order. */
+/** Returns the sorted relative paths of the files below a directory. */
 export const filesBelow = (directory: string): string[] =>
   readdirSync(directory, { recursive: true })
     .map(String)

@@ -1,4 +1,4 @@
-/** A browser reduced to its cookies. It follows no redirect by itself. */
+/** A minimal browser that only stores cookies. It does not follow redirects. */
 export class CookieJar {
   readonly #cookies = new Map<string, string>();
 
@@ -30,7 +30,10 @@ export async function signInAtProvider(
   return locationOf(await jar.fetch(locationOf(submitted)));
 }
 
-/** Edits of an authorization address that make the provider reuse its session: without `auth_time`, and with an old one. */
+/**
+ * Edits of an authorization URL that make the provider reuse its session: without `auth_time`, and with an
+ * old one.
+ */
 export const SILENT_EDITS = ['', 'max_age=86400'];
 
 /** Visits the provider with `edit` in place of the request for credentials. @returns the callback address */

@@ -1,4 +1,4 @@
-/** Looks at a block store's files directly, so it works beside a running node and never makes it fetch anything. */
+/** Reads a block store's files directly, so it works next to a running node and never triggers a fetch. */
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CID } from '#crypto';

@@ -119,7 +119,9 @@ function hasCommand(parent: Command, [word, ...rest]: string[]): boolean {
   return command !== undefined && hasCommand(command, rest);
 }
 
-/** Whether today's product offers what a line names. Throws for a line that it does not understand. */
+/**
+ * Whether the current product offers the name on this line. Throws for a line that it does not understand.
+ */
 async function isOffered(line: string): Promise<boolean> {
   const [kind = '', ...words] = line.split(' ');
   const [first = '', second = ''] = words;

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll } from 'vitest';
 
-/** Of a private key of Ed25519 in PKCS #8: its 32 bytes follow (RFC 8410). */
+/** The PKCS #8 prefix of an Ed25519 private key; the 32 key bytes follow it (RFC 8410). */
 const PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex');
 const SEEDS = { sound: 1, expired: 2 };
 
 /**
- * Certificates for phr.hospital.example, `sound.pem` and `expired.pem`, with their keys, in a folder that is gone after the
- * tests. The keys are made here, so that no private key lies among the sources.
+ * Writes `sound.pem` and `expired.pem` for phr.hospital.example, with their keys, to a folder that is deleted
+ * after the tests. The keys are generated here so that the repository contains no private key.
  */
 export function tlsFiles(): string {
   const folder = mkdtempSync(join(tmpdir(), 'phr-certificates-'));

@@ -99,7 +99,7 @@ async function buildIndex(directory: string, network: FakeNetwork, node: string)
 
 async function measure(directory: string, patients: number): Promise<Record<string, number>> {
   const network = await seedHospital(directory, patients);
-  // A real node has built its record log by the time that a server starts.
+  // Wait for the record log, because a real node has built it by the time a server starts.
   while (network.recordLog.read(network.chainId, [], 1) === undefined);
   const node = await serveNode(network);
   rmSync(join(directory, 'running'), { recursive: true, force: true });
@@ -110,7 +110,7 @@ async function measure(directory: string, patients: number): Promise<Record<stri
   const server = await startServer(directory, node.url);
   await server.lookUp(1);
   const restart = { restartWallMs: Math.round(performance.now() - startMs), restartCpuMs: server.cpuMs() };
-  // Each request is about another patient, whose keys the server has not loaded yet.
+  // Each request is for a different patient, whose keys the server has not loaded yet.
   const step = Math.floor(patients / (2 * (WARM_UP + REQUESTS)));
   let asked = 0;
   const cpuMsOf = async (request: (patient: number) => Promise<void>): Promise<number> => {

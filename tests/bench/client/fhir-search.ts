@@ -86,7 +86,7 @@ if (REFERENCE !== undefined) {
     all.map(({ resource }) => resource),
   );
   for (const question of questions.slice(0, 2))
-    // The reference takes seconds per query.
+    // The reference server takes seconds per query.
     await measured(`in the reference, ${question}`, () => search(question), 1);
 }
 

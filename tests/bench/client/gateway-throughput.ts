@@ -16,8 +16,8 @@ import { DEVNET_GATEWAY_PASSPHRASE, GatewayDevnet } from '../../e2e/support/gate
 
 /**
  * Measures readings per second through a gateway and four local institutions, and the delay of a reading from
- * the sensor to the block and to a doctor's screen. Her client repeatedly searches for one wearable's new
- * records, verifies the result and opens them.
+ * the sensor to the block and to a doctor's screen. The doctor's client repeatedly searches for one
+ * wearable's new records, verifies the result and opens them.
  *
  * `node tests/bench/client/gateway-throughput.ts [--seconds 60] [--hz 1] [--segment-seconds 5] [--wearables
  * 1,10,50]`

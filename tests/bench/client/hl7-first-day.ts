@@ -67,7 +67,7 @@ function aboutSomebodyElse(i: number): string {
   );
 }
 
-/** @returns the seconds until the test gave something */
+/** @returns the seconds until `test` returned a truthy value */
 async function secondsUntil(what: string, test: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   while (!(await test())) {

@@ -1,4 +1,7 @@
-/** A hospital on the in-memory network, with really enrolled patients. It is saved as it grows, so a later run reuses it. */
+/**
+ * Seeds a hospital on the in-memory network with fully enrolled patients. Progress is saved, so a later run
+ * reuses it.
+ */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
@@ -15,7 +18,9 @@ import { createNetworkKey } from '../../unit/sdk/support/network-key.ts';
 import { createTeam } from '../../unit/sdk/support/region.ts';
 
 const SAVE_EVERY = 1_000;
-/** A client keeps every patient's keys, and slows down with thousands. */
+/**
+ * A client keeps every patient's keys and slows down with thousands, so each client enrols only this many.
+ */
 const PATIENTS_PER_CLIENT = 50;
 
 export function saveHospital(directory: string, network: FakeNetwork): void {
@@ -25,8 +30,8 @@ export function saveHospital(directory: string, network: FakeNetwork): void {
 }
 
 /**
- * The steps of `cards.enrol` without what the server never reads, which is most of their cost: the administrators' profile,
- * the key boxes of the card, and the desk's check of its own boxes.
+ * The steps of `cards.enrol`, without the costly parts that the server never reads: the administrators'
+ * profile, the card's key boxes, and the desk's check of its own boxes.
  */
 function openDesk(network: FakeNetwork, team: Uint8Array): (i: number) => Promise<void> {
   const { backend, genesisBytes: genesis } = network;

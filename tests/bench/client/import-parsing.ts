@@ -91,7 +91,7 @@ function* table(count: number): Generator<Uint8Array> {
   }
 }
 
-/** Shortest of five runs in milliseconds. */
+/** Returns the fastest of five runs, in milliseconds. */
 function best(work: () => void): number {
   const times = Array.from({ length: 5 }, () => {
     const begun = performance.now();

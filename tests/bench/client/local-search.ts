@@ -24,7 +24,7 @@ const NEW_RECORDS = 8;
 const WORDS = 400;
 const WORDS_EACH = 18;
 const RUNS = 50;
-/** Rows that a page asks for. */
+/** The number of rows that a page requests. */
 const LISTED = 60;
 const DAY_MS = 24 * 3_600_000;
 
@@ -110,7 +110,7 @@ async function morning(network: FakeNetwork, administrator: PhrClient, doctor: P
   }
   const { client, spent } = browserLikeClient(network, 'alice');
   await client.signIn();
-  // As the doctor's worklist does: every patient's new records, then the entries in their audit lists.
+  // Mirrors the doctor's worklist: fetches every patient's new records, then writes their audit entries.
   const init = { categories: CATEGORIES, sinceMs: network.timeMs - 62 * DAY_MS };
   const looked = await timed(async () => {
     const lists = await Promise.all(

@@ -19,8 +19,8 @@ interface Size {
 
 const fixture = await GatewayFixture.open();
 /**
- * Whether somebody is watching the patient. Once the gateway knows, it checks again after a minute of real
- * time.
+ * Whether somebody is watching the patient. Once the gateway has an answer, it checks again after a minute of
+ * real time.
  */
 let watched = false;
 fixture.wire = (path, send) =>

@@ -12,7 +12,7 @@ import {
 import { clientBody } from './client-body.ts';
 import { compareOperations, printTable } from './measure.ts';
 
-/** With the end marker this is exactly a padded length, so padding costs nothing. */
+/** With the end marker, this is exactly a padded length, so padding costs nothing. */
 const LENGTH = 32 * 1024 * 1024 - 1;
 const ROUNDS = 11;
 
@@ -38,10 +38,10 @@ async function byBlock(
 
 const nonce = new Uint8Array(12);
 
-/** AES-256-GCM and nothing else, tag included, on the chunks of a body. */
+/** Plain AES-256-GCM, including the tag, over the chunks of a body. */
 interface Raw {
   seal(plaintext: Uint8Array<ArrayBuffer>, keep: boolean): Promise<void>;
-  /** `sealed`: chunks with their tags, all under one nonce. */
+  /** `sealed` holds the chunks with their tags, all under one nonce. */
   open(sealed: Uint8Array<ArrayBuffer>, keep: boolean): Promise<void>;
   /** Decrypts one message with its tag, in a single call, into one array. */
   openWhole(sealed: Uint8Array<ArrayBuffer>): Promise<unknown>;
@@ -78,7 +78,7 @@ const rawNode: Raw = {
   },
 };
 
-/** As many chunks at a time as a block has. */
+/** The raw Web Crypto cipher, processing one block's worth of chunks at a time. */
 const rawWeb = async (): Promise<Raw> => {
   const { subtle } = globalThis.crypto;
   const key = await subtle.importKey('raw', dek, 'AES-GCM', false, ['encrypt', 'decrypt']);
@@ -97,7 +97,7 @@ const rawWeb = async (): Promise<Raw> => {
   };
 };
 
-/** The plaintext as one message. */
+/** Encrypts the whole plaintext as one message. */
 function sealedWhole(): Uint8Array<ArrayBuffer> {
   const cipher = createCipheriv('aes-256-gcm', dek, nonce);
   const sealed = new Uint8Array(LENGTH + TAG_BYTES);

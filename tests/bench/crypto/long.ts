@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { printTable } from './measure.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-/** The tests' time limit is a multiple of this; here it comes to three hours. */
+/** The tests' timeout is a multiple of this value, which makes it three hours. */
 const WAIT_SECONDS = '1800';
 
 const vitestOn = (path: string): string[] => ['node_modules/vitest/vitest.mjs', 'run', path];

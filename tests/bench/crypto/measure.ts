@@ -26,7 +26,7 @@ async function samples(operations: Operations, rounds: number): Promise<Record<s
   return spent;
 }
 
-/** Medians in milliseconds. */
+/** Returns the median time of each operation, in milliseconds. */
 export async function medians(operations: Operations, rounds: number): Promise<Record<string, number>> {
   const spent = await samples(operations, rounds);
   return Object.fromEntries(Object.entries(spent).map(([name, list]) => [name, median(list)]));

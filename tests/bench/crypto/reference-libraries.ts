@@ -113,7 +113,7 @@ async function umbral(folder: string): Promise<Operations> {
 
 async function recrypt(folder: string): Promise<Operations> {
   const home = join(folder, 'node_modules/@ironcorelabs/recrypt-wasm-binding');
-  // The package is made for bundlers: its WebAssembly is instantiated here by hand.
+  // The package is built for bundlers, so its WebAssembly is instantiated manually here.
   await writeFile(join(home, 'bench.mjs'), await readFile(join(home, 'recrypt_wasm_binding_bg.js')));
   const glue = (await load(home, 'bench.mjs')) as Record<string, unknown> & {
     __wbg_set_wasm(exports: object): void;

@@ -27,7 +27,10 @@ function peksMsPerRecord(sample: number): number {
   return (performance.now() - start) / sample;
 }
 
-/** Our search among `records` tags with `hits` of them: one keyword key, tags until the first miss, map reads. */
+/**
+ * Times our search among `records` tags with `hits` matches: one keyword key, tags until the first miss, and
+ * map reads.
+ */
 function oursMs(backend: Backend, records: number, hits: number): number {
   const lane = backend.random(32);
   const index = new Map<string, number>();

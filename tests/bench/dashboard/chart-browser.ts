@@ -20,7 +20,7 @@ import { ALLERGEN, FAMILY_NAME } from '../../unit/sdk/scale/realistic-world.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
 import { startWardDevnet } from './ward-devnet.ts';
 
-/** Longer than the pages wait after a block. */
+/** Longer than the delay after which the pages refresh following a block. */
 const QUIET_MS = 3_000;
 const QUIET_LOOKS_MAX = 20;
 /** The pages check keys ten seconds after a sign-in. */
@@ -100,7 +100,7 @@ async function measure(job: string, run: () => Promise<unknown>, backgroundMs = 
   console.log(`| ${[job, ...figures].join(' | ')} |`);
 }
 
-/** Polls by the clock, because the default renders a frame for each look. */
+/** Polls on a timer, because Playwright's default polling renders a frame for each check. */
 const waitForTexts = (...texts: string[]): Promise<unknown> =>
   page.waitForFunction((all) => all.every((text) => document.body.textContent.includes(text)), texts, {
     polling: 50,

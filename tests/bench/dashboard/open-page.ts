@@ -9,12 +9,12 @@ import { leanFetchOver } from '../network/lean-fetch.ts';
 import { benchWorkerContext } from './worker-context.ts';
 
 const HANDLERS = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
-/** As in dashboard/app/state/watch-tasks.ts. */
+/** The refresh delay, as in dashboard/app/state/watch-tasks.ts. */
 const CALM_MS = 2_000;
-/** What a browser opens to one server, less the one for the stream. */
+/** A browser's connection limit per server, minus one for the event stream. */
 const CONNECTIONS_MAX = 5;
 
-/** What all pages together did. */
+/** Totals over all open pages. */
 export const totals = { refreshes: 0, requests: 0, failures: new Map<string, number>() };
 
 export class OpenPage {
@@ -76,7 +76,7 @@ export class OpenPage {
     clearTimeout(this.#timer);
   }
 
-  /** What `refreshAll` in watch-tasks.ts does. */
+  /** Mirrors `refreshAll` in watch-tasks.ts. */
   async refresh(): Promise<void> {
     this.#timer = undefined;
     await Promise.all([

@@ -97,7 +97,7 @@ function potassium(isUrgent: boolean) {
   };
 }
 
-/** Every write is for another patient, so that each urgent value is the first of its chart. */
+/** Every write is for a different patient, so that each urgent value is the first in its chart. */
 async function openWard(number: number, pages: OpenPage[], laboratory: PhrClient): Promise<Ward> {
   const [lead, ...others] = pages.map(({ client }) => client);
   if (lead === undefined) throw new Error('an empty ward');

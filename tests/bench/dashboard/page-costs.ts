@@ -21,7 +21,7 @@ const { values, positionals } = parseArgs({
     years: { type: 'string', default: '1,10' },
     ward: { type: 'string', default: '30' },
     practice: { type: 'string', default: '200,2000' },
-    // For the measuring process.
+    // Used only by the child process that takes the measurements.
     size: { type: 'string' },
   },
 });
@@ -67,7 +67,7 @@ async function measure(table: Table, size: number): Promise<Row[]> {
   const rows: Row[] = [];
   let startMs = Date.now();
   for await (const [job, { bytes, clientMs, requests, transactions }] of table.jobs(world)) {
-    // Lets the samples that were taken meanwhile arrive.
+    // Wait for the samples taken during the job to arrive.
     await sleep(100);
     // `Date` follows the network's clock while the jobs run.
     const endMs = performance.timeOrigin + performance.now();
@@ -95,7 +95,7 @@ async function printTable(name: string, table: Table): Promise<void> {
   const sizes = table.sizes.split(',').map(Number);
   const columns: Row[][] = [];
   for (const size of sizes) {
-    // Builds the world unless it is saved.
+    // Builds the world unless a saved one exists.
     await table.open(size);
     columns.push(await measureInNewProcess(name, size));
   }

@@ -1,4 +1,7 @@
-/** Four real nodes that continue the chain of a realistic ward, which is built in memory so that its years can pass. */
+/**
+ * Four real nodes that continue the chain of a realistic ward. The ward is built in memory, where years can
+ * be simulated.
+ */
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

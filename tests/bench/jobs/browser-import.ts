@@ -1,4 +1,4 @@
-/** The import on the real pages in Chromium, from "Start import" to "Import complete". */
+/** Measures an import through the real dashboard in Chromium, from "Start import" to "Import complete". */
 import type { PhrClient, UploadRecord } from 'phr-mesh';
 import { launchChromium } from '../../e2e/dashboard/support/chromium.ts';
 import { navigateInApp } from '../../e2e/dashboard/support/dashboard-fixture.ts';

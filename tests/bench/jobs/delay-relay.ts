@@ -1,4 +1,7 @@
-/** TCP relays on loopback that add a round-trip time. They run in a child process, which no figure includes. */
+/**
+ * TCP relays on loopback that add round-trip latency. They run in a child process, which is excluded from all
+ * measurements.
+ */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';

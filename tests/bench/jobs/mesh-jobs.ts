@@ -1,4 +1,4 @@
-/** The jobs as a program does them, with nothing but the public package. */
+/** Runs the jobs as an application would, using only the public package. */
 import { connect, derivePersonKeys, type Backend, type PhrClient, type UploadRecord } from 'phr-mesh';
 import { seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import type { MeshNetwork } from './mesh-network.ts';
@@ -6,9 +6,9 @@ import type { Job, Measure } from './meter.ts';
 import { assertSameRecords, CATEGORIES, history, sharedPart, type Sizes } from './workload.ts';
 
 const SLOW = { timeoutMs: 300_000 };
-/** Writes before the measured ones, which create the patient's keys. */
+/** The number of unmeasured first writes, which create the patient's keys. */
 const FIRST_WRITES = 10;
-/** Records in one call of `phr import` and of the pages. */
+/** The number of records per call in `phr import` and in the dashboard. */
 const BATCH_RECORDS = 256;
 
 interface Person {
@@ -57,7 +57,7 @@ export class MeshJobs {
       await measure('import-batched', records.length, () => importAll(patient, records, BATCH_RECORDS));
     }
     if (jobs.includes('import-pages')) {
-      // Loaded late, so that the browser's driver does not weigh on the other jobs' heap.
+      // Loaded on demand, so that the browser driver does not inflate the heap of the other jobs.
       const { importInBrowser } = await import('./browser-import.ts');
       await importInBrowser(this.#network, (await this.#patientOf(doctor)).client, records, measure);
     }

@@ -16,14 +16,14 @@ import { diskUsage, type System } from './meter.ts';
 import { preloadOption, profileFile, startProfile } from './profiler.ts';
 import { Traffic } from './traffic.ts';
 
-/** A relay takes the node's port in the genesis, and the node listens this far above it. */
+/** A relay takes the node's port in the genesis, and the node listens on that port plus this offset. */
 const RELAYED_PORT_OFFSET = 2;
 
 export interface MeshNetwork extends System {
   readonly plan: DevnetPlan;
   readonly genesis: Uint8Array;
   readonly rttMs: number;
-  /** By the node's name. */
+  /** Process ids by node name. */
   readonly pids: ReadonlyMap<string, number>;
 }
 
@@ -81,7 +81,7 @@ async function profileAll(folder: string, job: string, pids: ReadonlyMap<string,
     for (const pid of pids.values()) process.kill(pid, 'SIGUSR2');
     await stop();
     for (const [name, pid] of pids) {
-      // Signal 0 throws if the node has ended.
+      // Signal 0 throws if the node has exited.
       while (!existsSync(profileFile(folder, pid)) && process.kill(pid, 0)) await sleep(50);
       renameSync(profileFile(folder, pid), profileFile(folder, `${job}-${name}`));
     }

@@ -47,7 +47,7 @@ export interface Result extends TrafficCounts {
   readonly load: number;
 }
 
-/** A job's cost includes the background work that it leaves, and excludes what the servers use when idle. */
+/** A job's cost includes the background work that it triggers, and excludes the servers' idle usage. */
 export async function createMeter(
   system: System,
   sampler: UnitSampler,

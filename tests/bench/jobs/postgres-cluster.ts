@@ -1,4 +1,7 @@
-/** A temporary PostgreSQL cluster on loopback: a primary and two standbys, all three of which have a commit before it returns. */
+/**
+ * A temporary PostgreSQL cluster on loopback: a primary and two standbys. A commit returns only once all
+ * three have it.
+ */
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {

@@ -11,7 +11,7 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS by_patient ON records (patient, category, month);
   CREATE INDEX IF NOT EXISTS by_keyword ON records USING gin (keywords);
   CREATE TABLE IF NOT EXISTS audit (at timestamptz DEFAULT now(), patient uuid, records bigint[])`;
-/** As many as one anchor holds. */
+/** Rows per insert: as many records as one anchor holds. */
 const INSERT_ROWS = 64;
 
 export async function runPostgresJobs(

@@ -6,7 +6,7 @@ import { fork } from 'node:child_process';
 import { generateKeyPairSync, sign, verify } from 'node:crypto';
 
 const INTERVAL_MS = 100;
-/** Samples from just before and after a job count too, so that a short job has some. */
+/** Samples from just before and after a job count too, so that even a short job has samples. */
 const MARGIN_MS = 500;
 
 interface Sample {

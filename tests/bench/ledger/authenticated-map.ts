@@ -117,7 +117,7 @@ function ours(): Measured {
   };
 }
 
-/** A node of the peer's proof is a byte string; the keys of a batch share the nodes they have in common. */
+/** The peer's proof nodes are byte strings. The keys of a batch share the nodes that they have in common. */
 async function peer(modules: string): Promise<Measured> {
   const load = createRequire(pathToFileURL(`${modules}/`));
   const { createMPT, createMerkleProof, verifyMerkleProof } = (await import(

@@ -87,11 +87,11 @@ interface ChainInit {
   readonly records: number;
   /** Records per transaction; each block has one transaction from every patient. */
   readonly together: number;
-  /** What an absent node misses: this many records, with this many empty blocks among them. */
+  /** The blocks that an absent node misses: this many records, mixed with this many empty blocks. */
   readonly absence?: { readonly records: number; readonly idleBlocks: number };
   /** Called when the absence begins. */
   readonly leave?: () => void;
-  /** Gives the header of the next record. By default, records link to nothing. */
+  /** Returns the header of the next record. By default, records link to nothing. */
   readonly nextHeader?: () => CID;
   readonly afterBlock?: () => Promise<void>;
 }

@@ -69,7 +69,7 @@ async function measure(name: string): Promise<void> {
     console.log(`  ${what} after ${seconds.toFixed(1)} s, ${ofProcessor.toFixed(1)} s of its processor time`);
   };
   startDevnetNode(dataDir, name);
-  // Each piece counts twice.
+  // The progress counts each piece twice, so a quarter of the total is half of the state.
   await until(
     name,
     ({ joining: took, height: at }) => at >= height || (took !== undefined && took.done >= took.all / 4),

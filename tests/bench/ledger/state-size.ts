@@ -19,7 +19,9 @@ import { statePlot, type StateMeasurements } from './state-size-plot.ts';
  */
 const CHANGED_KEYS = 700;
 const BLOCKS = 100;
-/** Further blocks over which memory is measured; enough for pages to be written in between. */
+/**
+ * The number of additional blocks over which memory is measured; enough for pages to be written in between.
+ */
 const BLOCKS_WEIGHED = 40;
 const PROOFS = 20;
 const PROVEN_KEYS = 64;
@@ -57,7 +59,7 @@ function compare([a]: StateChange, [b]: StateChange): number {
   return (a[at] ?? 0) - (b[at] ?? 0);
 }
 
-/** In order of key. */
+/** Yields the rows in key order. */
 function* rowsOf(keys: number): Generator<StateChange> {
   for (let bucket = 0; bucket < BUCKETS; bucket++) {
     const rows: StateChange[] = [];

@@ -90,7 +90,7 @@ async function makeGrants({ maria, bob }: RaceFixture): Promise<void> {
   }
 }
 
-/** Half of them for emergencies, half for recoveries. */
+/** Makes half of the deposits for emergencies and half for recoveries. */
 async function makeDeposits(fixture: RaceFixture): Promise<Uint8Array[]> {
   const patients: Uint8Array[] = [];
   for (let i = 0; i < DEPOSITS / 2; i++) {
@@ -179,7 +179,7 @@ async function run(): Promise<void> {
   say(
     `four node processes, ${GRANTS} grants and ${DEPOSITS} deposits, Node ${process.version}, load ${load()}`,
   );
-  // Connect before the change, so that no member change needs confirming there.
+  // Connect before the change, so that this client has no membership change to confirm.
   await fixture.maria.at(STAYS).head();
   await makeGrants(fixture);
   const patients = await makeDeposits(fixture);

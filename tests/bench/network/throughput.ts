@@ -111,7 +111,7 @@ function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unkno
 }
 
 /**
- * Every response in `turns` is for a committed transaction. The nodes' small usage between turns counts too.
+ * Every response in `turns` is for a committed transaction. The nodes' idle usage between turns counts too.
  */
 async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   const heightBefore = await height();

@@ -27,7 +27,7 @@ export function blockstoreContract(
     });
     afterEach(close);
 
-    it('returns what was put', async () => {
+    it('returns a block that was put', async () => {
       for (const length of [0, 1, 4096, 1 << 20]) {
         const { cid, bytes } = block(length);
         expect((await store.put(cid, bytes)).toString()).toBe(cid.toString());
@@ -68,7 +68,7 @@ export function blockstoreContract(
       await store.delete(cid);
     });
 
-    it('puts, gets and deletes many', async () => {
+    it('supports putMany, getMany and deleteMany', async () => {
       const blocks = Array.from({ length: 30 }, (_, index) => block(100 + index));
       const put: string[] = [];
       for await (const cid of store.putMany(blocks)) put.push(cid.toString());

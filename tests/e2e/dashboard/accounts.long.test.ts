@@ -19,7 +19,7 @@ const BETWEEN = 'eight otters beside the lock';
 const SECOND = 'nine geese under the bridge';
 
 let fixture: DashboardFixture;
-/** What Maria wrote down at her registration. */
+/** The recovery code that Maria wrote down when she registered. */
 let code: string;
 let person: string;
 
@@ -127,7 +127,7 @@ describe('an account', () => {
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/account/passkeys');
     await page.getByRole('button', { name: uiText('account.passkeys.add') }).click();
-    // Although she is signed in, the user must reauthenticate.
+    // The user must reauthenticate even though she is signed in.
     await page.getByLabel(uiText('account.confirm.passphrase')).fill(SECOND);
     await page.getByRole('button', { name: uiText('account.mail.confirm'), exact: true }).click();
     await page.locator('.failure').waitFor();
@@ -187,7 +187,7 @@ describe('an account', () => {
     await later.context.close();
   });
 
-  it('replaces its keys from the account page, and the new passphrase finishes that after a closed tab', async () => {
+  it('replaces its keys from the account page, and the new passphrase completes the change after the tab was closed', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, BETWEEN);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -236,7 +236,7 @@ describe('an account', () => {
       delegate: bytes('delegate'),
       possession: bytes('possession'),
     };
-    // The recovery code gives the keys in the file, and the file alone opens nothing.
+    // The recovery code derives the keys in the file, and the file alone opens nothing.
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(written)).publicKeys.sign).toEqual(keys.sign);
     expect(JSON.stringify(file)).not.toContain(written.replaceAll('-', ''));
     const administrator = await fixture.client(fixture.node().administrators[0]!);
@@ -273,7 +273,7 @@ describe('an account', () => {
 });
 
 describe('sessions', () => {
-  it('can be ended from another device, which locks the window at once', async () => {
+  it('can be ended from another device, which locks the window immediately', async () => {
     const [here, there] = [await fixture.window(), await fixture.window()];
     for (const { page } of [here, there]) {
       await signInWithForm(page, NAME, SECOND);

@@ -34,7 +34,7 @@ const field = (key) => `//*[@id=//label[starts-with(., "${uiText(key)}")]/@for]`
 const press = (key) => browser.click(`//button[normalize-space()="${uiText(key)}"]`);
 const follow = (text) => browser.click(`//main//a[contains(., "${text}")]`);
 const see = (text) => browser.waitFor(`//main//*[contains(., "${text}")][not(*[contains(., "${text}")])]`);
-/** Loads the page anew, so a signed-in session has to be resumed. */
+/** Reloads the page, so a signed-in session has to be resumed. */
 const load = (path) => browser.goto(fixture.node().dashboardUrl + path);
 const accountName = ({ keys }) => toHex(keys.id).slice(0, 12);
 
@@ -99,7 +99,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await see(uiText('patient.home.start.emergency'));
   });
 
-  it('she writes a reading and sees it plotted', async () => {
+  it('the patient writes a reading and sees it plotted', async () => {
     await load('/patient/records?form=reading');
     await browser.type(field('patient.reading.systolic'), '128');
     await browser.type(field('patient.reading.diastolic'), '82');
@@ -108,20 +108,20 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await browser.waitFor('//main//canvas');
   });
 
-  it('she searches her record', async () => {
+  it('the patient searches her record', async () => {
     await load('/patient/records');
     await press('record.timeline');
     await search('pressure');
     await see('128/82');
   });
 
-  it('she shares her record', async () => {
+  it('the patient shares her record', async () => {
     await load('/patient/sharing/new');
     await shareWith(colleague);
     await see(uiText('patient.share.done'));
   });
 
-  it('the recipient reads her reading', async () => {
+  it("the recipient sees the patient's reading", async () => {
     await switchUser(colleague);
     await see(uiText('urgent.none'));
     await load('/doctor/patients');
@@ -129,7 +129,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await see('128/82');
   });
 
-  it('her doctor signs in and sees urgent values arrive', async () => {
+  it("the patient's doctor signs in and sees urgent values arrive", async () => {
     await switchUser(doctor);
     await see(uiText('urgent.none'));
     const about = { subject: 'Patient/1', effective: new Date().toISOString() };
@@ -147,7 +147,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await see('Heart rate 192');
   });
 
-  it('the doctor acknowledges them', async () => {
+  it('the doctor acknowledges the urgent values', async () => {
     await press('urgent.acknowledge.all');
     await see(uiText('urgent.none'));
     expect((await doctor.alerts.list({ patient: patient.keys.id })).alerts).toEqual([]);

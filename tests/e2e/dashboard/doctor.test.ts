@@ -77,7 +77,7 @@ const CHART: UploadRecord[] = [
   }),
   POTASSIUM,
   ...wearableReadings(30, Date.now() - DAY_MS),
-  // Both fall into one bucket of the encrypted index.
+  // Both temperatures fall into one bucket of the encrypted index.
   temperature('warmer', 37.96),
   temperature('warm', 37.92),
 ];
@@ -103,14 +103,14 @@ async function doctorAt(name: string, at: string): Promise<Page> {
   return page;
 }
 
-/** Several tests share her window, because each sign-in spends time on the passphrase. */
+/** Several tests share Alice's window, because each passphrase sign-in is slow. */
 let herWindow: Promise<Page> | undefined;
 const aliceAtWork = (): Promise<Page> => (herWindow ??= doctorAt('alice', 'north'));
 
 const next = (page: Page) => page.getByRole('button', { name: uiText('design.continue') }).click();
 
 describe('a doctor in charge', () => {
-  it('sees and acknowledges an urgent result, and her worklist opens no other finding', async () => {
+  it('sees and acknowledges an urgent result, without the worklist opening any other finding', async () => {
     const page = await aliceAtWork();
     const urgent = page.locator('.urgent-box');
     await urgent
@@ -163,7 +163,7 @@ describe('a doctor in charge', () => {
       /block \d+ proves it, signed by [34] of 4/,
     );
 
-    // The bucket matches both, but a record outside the range is not shown after opening.
+    // The bucket matches both temperatures, but the one outside the range is filtered out after opening.
     const ask = async (words: string): Promise<void> => {
       await page.getByLabel(uiText('record.search.words')).fill(words);
       await page.getByRole('button', { name: uiText('doctor.patient.search'), exact: true }).click();
@@ -275,7 +275,7 @@ describe('a doctor in charge', () => {
     expect(await axeViolations(page)).toEqual([]);
     await write(page, 'Better with water.');
 
-    // Her page is open, so the reply appears by itself and counts as read.
+    // The patient's page is open, so the reply appears automatically and counts as read.
     await hers.getByRole('log').getByText('Better with water.').waitFor();
     await hers.waitForFunction(() => !document.title.startsWith('('));
     await page.context().close();
@@ -301,7 +301,7 @@ describe('a doctor in charge', () => {
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
-    // One click has opened it.
+    // A single click has opened the shared record.
     await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
     await bob.getByText('1 record opened').waitFor();
     expect(await axeViolations(bob)).toEqual([]);
@@ -337,7 +337,7 @@ describe('a doctor in charge', () => {
     await stranger.getByText(uiText('public.verify.not')).waitFor();
     await context.close();
 
-    // His reply has reached her institution, is counted, and is saved to the record.
+    // Bob's reply has reached Alice's institution, is counted, and is saved to the record.
     await navigateInApp(alice, '/doctor');
     await alice.getByRole('link', { name: '1 reply from a colleague' }).click();
     await alice.locator('summary', { hasText: uiText('contact.advice.answers', BOB) }).press('Enter');
@@ -376,7 +376,7 @@ describe('a doctor in charge', () => {
   it("requests another patient's record, and is told what cannot be opened in an emergency", async () => {
     const bob = await doctorAt('bob', 'east');
     await navigateInApp(bob, '/doctor/requests/new');
-    // Some of her records were shared with him before.
+    // Some of Maria's records were shared with Bob before.
     await bob.getByLabel(uiText('doctor.request.patient')).fill('maria kel');
     await bob.getByRole('button', { name: 'KELLER, Maria' }).click();
     await bob
@@ -410,7 +410,7 @@ describe('a doctor in charge', () => {
     await bob.context().close();
   });
 
-  it('opens the emergency summary once somebody has countersigned, and nothing after the access ends', async () => {
+  it('opens the emergency summary once someone has countersigned, and nothing after the access ends', async () => {
     const latex = {
       resourceType: 'AllergyIntolerance',
       id: 'latex',

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => all.fixture.close());
 
-it('names a shared file before the erasure, and erases it too when asked', async () => {
+it('lists a shared file before an erasure, and erases it too on request', async () => {
   const { page, maria } = all;
   const chart = maria.chart();
   const { reference, binary } = attach({

@@ -1,4 +1,4 @@
-/** Forms in the browser: drafts, the workspace beside the chart, and a ward round. */
+/** Tests forms in the browser: drafts, the workspace beside the chart, and a ward round. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
@@ -27,7 +27,7 @@ let fixture: DashboardFixture;
 let maria: PhrClient;
 let ids: FormIds;
 let chart: string;
-/** Entries for the forms that act on an existing one. */
+/** Existing entries for the forms that edit one. */
 const records = { drug: '', condition: '' };
 const windows = new Map<Who, Page>();
 
@@ -107,7 +107,10 @@ const valuesOf = (page: Page): Promise<Record<string, string | boolean>> =>
       ),
     );
 
-/** Changes every control once, including those that appear on the way. Returns those that are done. */
+/**
+ * Changes every control once, including controls that appear as a result. Returns the controls that were
+ * changed.
+ */
 const changeEveryControl = (
   page: Page,
   { skip = [], texts = {} }: FormVisit,
@@ -173,7 +176,7 @@ async function walk(page: Page, visit: FormVisit, act: (step: number) => Promise
 function everyForm(): FormVisit[] {
   /** The forms that need an entry to act on. */
   const edited: Record<string, string> = { resolve: records.condition, refute: records.condition };
-  // An import has only files and answers about them, which cannot be restored.
+  // The import form has only files and answers about them, which cannot be restored.
   const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'import');
   const paths = kinds.map((kind) => `${chart}?form=${kind}${edited[kind] ? `&record=${edited[kind]}` : ''}`);
   return [
@@ -188,7 +191,7 @@ function everyForm(): FormVisit[] {
 
 describe('drafts', () => {
   it.runIf(IS_LONG)(
-    'every form keeps every field when it is left and the page is reloaded',
+    'every form keeps every field after navigating away and reloading',
     async () => {
       for (const [who, visits] of Map.groupBy(everyForm(), (visit) => visit.who)) {
         const page = await windowOf(who);
@@ -200,7 +203,7 @@ describe('drafts', () => {
         const discard = button(page, uiText('clinical.draft.discard'));
         for (const [i, visit] of visits.entries()) {
           expect.soft(await walk(page, visit, () => discard.waitFor()), visit.path).toEqual(filled[i]);
-          // Control: without its draft the form is different.
+          // Control: the form's values differ once its draft is discarded.
           await discard.click();
           await discard.waitFor({ state: 'detached' });
           expect(await valuesOf(page), visit.path).not.toEqual(filled[i]?.[0]);
@@ -211,7 +214,7 @@ describe('drafts', () => {
     10 * WAIT_MS,
   );
 
-  it('a medicine that is no longer taken stays so through a lock, and its draft goes when it is saved', async () => {
+  it('a medicine draft keeps "no longer taken" through a lock, and is deleted on saving', async () => {
     const page = await windowOf('doctor');
     await navigateAndWait(page, `${chart}?form=drug`);
     await page.locator('#name').fill('Digoxin');
@@ -246,7 +249,7 @@ describe('a ward round', () => {
     temperature: '37,2',
   };
 
-  it('takes five observations in three clicks, names the urgent one and shows them by time', async () => {
+  it('records five observations in three clicks, flags the urgent one and shows them by time', async () => {
     const page = await windowOf('doctor');
     await navigateAndWait(page, chart);
     await page.evaluate(() =>
@@ -268,14 +271,14 @@ describe('a ward round', () => {
     expect(await axeViolations(page)).toEqual([]);
   });
 
-  it('dates an untouched time at the moment of saving, also in a restored draft', async () => {
+  it('uses the moment of saving for an untouched time field, even in a restored draft', async () => {
     const page = await windowOf('doctor');
     await button(page, uiText('entry.another')).click();
     await page.locator('#oxygen').fill('96');
     await navigateAndWait(page, '/about');
     await navigateAndWait(page, `${chart}?form=reading`);
     await button(page, uiText('clinical.draft.discard')).waitFor();
-    // The field shows minutes, so only a time taken at saving can lie after this second.
+    // The field shows only minutes, so only a time taken at saving can be later than this second.
     const savedAfterMs = Math.ceil(Date.now() / 1000) * 1000;
     await page.waitForFunction((atMs) => Date.now() >= atMs, savedAfterMs);
     await button(page, uiText('patient.reading.add')).click();
@@ -300,7 +303,7 @@ describe('a ward round', () => {
 describe('the workspace', () => {
   const focused = (page: Page) => page.evaluate(() => document.activeElement?.textContent);
 
-  it('opens beside the chart, takes the focus, and gives it back on Escape and on Back', async () => {
+  it('opens beside the chart, takes the focus, and restores it on Escape and on Back', async () => {
     const page = await windowOf('patient');
     await navigateAndWait(page, '/patient/records');
     for (const close of [() => page.keyboard.press('Escape'), () => page.goBack()]) {
@@ -314,14 +317,14 @@ describe('the workspace', () => {
     }
   });
 
-  it('is where the addresses of the former form pages lead', async () => {
+  it('opens when the URL of a former form page is visited', async () => {
     const page = await windowOf('doctor');
     await navigateInApp(page, `${chart}/entries/drug?record=${records.drug}`);
     await expect.poll(() => page.locator('#name').inputValue()).toBe('Warfarin 5 mg');
     expect(new URL(page.url()).pathname).toBe(chart);
   });
 
-  it('is a sheet that names the patient on a phone, and no tile wraps its value or tag, in both directions', async () => {
+  it("is a sheet with the patient's name on a phone, and no tile wraps its value or tag in either text direction", async () => {
     const page = await windowOf('doctor');
     const isTooWide = () => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
     for (const language of ['ar', 'en'] as const)

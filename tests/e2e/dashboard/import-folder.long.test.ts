@@ -25,7 +25,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-it('imports a folder under the content policy, and finds the text of its PDFs', async () => {
+it('imports a folder under the content security policy, and finds the text of its PDFs', async () => {
   const { page } = all;
   const origins = new Set<string>();
   page.context().on('request', (request) => origins.add(new URL(request.url()).origin));
@@ -57,7 +57,7 @@ it('imports a folder under the content policy, and finds the text of its PDFs', 
   expect([...origins]).toEqual([new URL(page.url()).origin]);
 });
 
-it('undoes the import after a reload, and says that a correction stays', async () => {
+it('undoes the import after a reload, and reports that a corrected record is kept', async () => {
   const { page, maria } = all;
   const chart = maria.chart();
   const [reading] = (await chart.search({ type: 'Observation' })).entries;

@@ -38,7 +38,7 @@ function appFiles(received: ReadonlyMap<string, number>): [string, number][] {
 const bytesOf = (received: ReadonlyMap<string, number>): number =>
   appFiles(received).reduce((sum, [, length]) => sum + length, 0);
 
-describe('what a browser loads', () => {
+describe('page loading', () => {
   it('shows the start page while the worker is still loading', async () => {
     const { page, context } = await all.fixture.window();
     let isAsked = false;
@@ -50,7 +50,7 @@ describe('what a browser loads', () => {
     await context.close();
   });
 
-  it("for the patient's home matches the budget's list, and is within the budget", async () => {
+  it("loads exactly the budgeted files for the patient's home, and stays within the budget", async () => {
     const { page, context } = await all.fixture.window();
     const received = countTransfers(page);
     // If the record were unchanged, its cached view would be shown without reading it.
@@ -135,7 +135,7 @@ async function countOf(page: Page, store: 'drafts' | 'heights'): Promise<number>
   );
 }
 
-describe('a form that was not sent', () => {
+describe('an unsent form', () => {
   const CANARY = 'systolicum murmurans apicem quaerit';
   let page: Page;
   let note: string;
@@ -162,7 +162,7 @@ describe('a form that was not sent', () => {
     expect(await page.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
   });
 
-  it('is not called unsent if it was submitted and no response came', async () => {
+  it('is not shown as unsent if it was submitted and got no response', async () => {
     await page.route('**/api/v1/transactions', () => undefined);
     await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
     const sent = page.waitForRequest('**/api/v1/transactions');
@@ -173,7 +173,7 @@ describe('a form that was not sent', () => {
     await page.unroute('**/api/v1/transactions');
   });
 
-  it('is available in her second tab, but not after a long idle time or a browser restart', async () => {
+  it("is available in the user's second tab, but not after a long idle time or a browser restart", async () => {
     const context = page.context();
     const box = await page.evaluate(() => localStorage.getItem('phr-session') ?? '');
     /** Opens a tab with the browser's existing storage. */
@@ -192,7 +192,7 @@ describe('a form that was not sent', () => {
     const cookie = (await context.cookies()).find(({ name }) => name === 'phr-session');
     // A cookie without an expiry is dropped when the browser closes.
     expect(cookie?.expires).toBe(-1);
-    // Otherwise this tab would keep reporting activity.
+    // Leave the page, or this tab would keep reporting activity.
     await page.goto('about:blank');
     const idle = await tab(11);
     await idle.getByText(uiText('shell.sign-in-first.title')).waitFor();
@@ -205,7 +205,7 @@ describe('a form that was not sent', () => {
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
     await eventually(() => page.evaluate(() => localStorage.getItem('phr-session'))).not.toBeNull();
-    // She need not touch the first tab before she opens another.
+    // The user need not interact with the first tab before opening another.
     const next = await context.newPage();
     await next.goto(note);
     await next.getByText(/^Draft restored from/).waitFor();
@@ -218,7 +218,7 @@ describe('a form that was not sent', () => {
       .getByRole('dialog')
       .getByRole('heading', { name: uiText('shell.drafts.title', { count: 1 }) })
       .waitFor();
-    // She is signed out before she answers.
+    // The user is signed out before she answers the dialog.
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.getByRole('button', { name: uiText('shell.drafts.keep') }).click();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
@@ -228,7 +228,7 @@ describe('a form that was not sent', () => {
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
-    // There is no prompt, since she has no drafts.
+    // There is no prompt, since this user has no drafts.
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(1);
@@ -292,7 +292,7 @@ describe('an older copy of the network', () => {
 });
 
 describe('without the node', () => {
-  it("the app opens from the browser's cache, says what is safe, and recovers by itself", async () => {
+  it("the app opens from the browser's cache, says what is safe, and recovers automatically", async () => {
     const served = await startTestDashboard({});
     const context = await all.fixture.browser.newContext();
     const page = await context.newPage();

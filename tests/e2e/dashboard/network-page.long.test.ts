@@ -131,7 +131,7 @@ describe('the live view', () => {
     expect(complaints).toEqual([]);
   });
 
-  it('would be caught contacting another host, running a foreign script or writing markup', async () => {
+  it('control: detects contacting another host, running a foreign script or writing markup', async () => {
     const served = await serve();
     const { page, requests, violations } = await open(urlOf(served));
     const outcome = await page.evaluate(async () => {
@@ -161,7 +161,7 @@ describe('the live view', () => {
     await eventually(() => leftTheMachine()).toContain('http://example.invalid/');
   });
 
-  it('says that the network stopped, what it is waiting for, and that it works again', async () => {
+  it('reports that the network stopped, what it is waiting for, and when it works again', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
     // The page would miss an event that is sent before it listens.
@@ -180,7 +180,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, '#headline')).toBe('This node is catching up');
   });
 
-  it('reports a lost connection, withdraws its status, and recovers by itself', async () => {
+  it('reports a lost connection, clears its status, and recovers automatically', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
     await eventually(() => textOf(page, '#headline')).toContain('working');

@@ -12,8 +12,8 @@ beforeAll(async () => {
 });
 afterAll(async () => fixture?.close());
 
-describe('the pages after the network was restored', () => {
-  it('say what was undone until that is dismissed, and turn emergency access off again', async () => {
+describe('the dashboard after the network was restored', () => {
+  it('shows what was undone until dismissed, and turns emergency access off again', async () => {
     const disaster = new Disaster(fixture.nodes);
     const maria = await fixture.admit('maria', {
       role: 'patient',

@@ -8,13 +8,13 @@ import { openPatientFixture, type PatientFixture } from './support/patient-fixtu
 import { keyboardUser, press } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
-/** One red dot. */
+/** An image of one red dot. */
 const PNG = Buffer.from(
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==',
   'base64',
 );
 const CSV_ROWS = 120;
-/** Hourly, ending an hour ago, so that they are within the share form's default period on any day. */
+/** Hourly times that end an hour ago, so that they are within the share form's default period on any day. */
 const CSV_TIMES = Array.from({ length: CSV_ROWS }, (_, i) =>
   new Date(Date.now() - (CSV_ROWS - i) * 3_600_000).toISOString(),
 );
@@ -86,7 +86,7 @@ describe('the patient’s home', () => {
   });
 });
 
-describe('adding', () => {
+describe('adding records', () => {
   it('lists each error in a reading, links to its field, and sends nothing', async () => {
     await open('/patient/records?form=reading', 'My record');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('1200');
@@ -202,7 +202,7 @@ describe('sharing', () => {
     await keyboardUser(page).follow(uiText('sharing.request.approve'));
     await page.locator('.share-summary').waitFor();
     await page.getByText('For your visit on Monday').waitFor();
-    // The person who asked is the recipient.
+    // The requester is preselected as the recipient.
     expect(await page.getByLabel(uiText('sharing.new.who.label')).count()).toBe(0);
     expect(await page.locator('.share-form').innerText()).toMatch(/Bob Whitfield.*north/);
     await page.getByText(uiText('sharing.new.details')).press('Enter');
@@ -373,7 +373,7 @@ describe('precautions', () => {
   });
 });
 
-describe('every page of the patient', () => {
+describe('every patient page', () => {
   it('violated no policy and threw no error', () => {
     expect(all.fixture.complaints).toEqual([]);
   });

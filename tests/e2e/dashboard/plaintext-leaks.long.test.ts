@@ -33,7 +33,8 @@ import { uiText } from './support/ui-text.ts';
 /** Canaries for user input. The stem is in every name, passphrase, note, reason and keyword of this test. */
 const typed = generateCanaries('typed');
 /**
- * Control canaries, which are sent to a node on purpose and must be found wherever the others must not be.
+ * Control canaries, which are sent to a node on purpose and must be found everywhere that is searched for the
+ * others.
  */
 const control = generateCanaries('shown');
 const NEEDLES = encodedNeedles(typed.stem);
@@ -165,7 +166,7 @@ describe('what people type into a browser', () => {
     const lines = async (): Promise<string[]> =>
       (await alice.audit.whoHasSeen(fromHex(patient))).lines.map(({ kind, action }) => `${kind} ${action}`);
     expect(await lines()).not.toContain('access.report print');
-    // However printing is started, the audit entry is on the ledger.
+    // The audit entry is on the ledger no matter how printing is started.
     await page.pdf();
     await eventually(lines).toContain('access.report print');
     await page.context().close();
@@ -186,7 +187,7 @@ async function heapSnapshot(pid: number): Promise<string> {
 const seen = (hits: readonly NeedleMatch[]): string[] =>
   hits.map(({ place, encoding, excerpt }) => `${place} as ${encoding}: ${excerpt}`);
 
-describe('afterwards none of it', () => {
+describe('afterwards, none of the typed text', () => {
   beforeAll(async () => {
     // Control: send a word to the node unencrypted. The search must find it.
     const json = {
@@ -235,7 +236,7 @@ describe('afterwards none of it', () => {
     const alive = aliveProcesses(requireDevnetState(fixture.dataDir));
     expect(alive).toHaveLength(fixture.plan.nodes.length);
     for (const { name, id } of alive) {
-      // Every process holds its own command line.
+      // Control: every process holds its own command line in memory.
       const own = [{ encoding: 'utf-8', bytes: Buffer.from(nodeFiles(fixture.dataDir, name).config) }];
       expect(scanMemory(id.pid, own).hits.length).toBeGreaterThan(0);
       expect(seen(scanMemory(id.pid, NEEDLES).hits)).toEqual([]);

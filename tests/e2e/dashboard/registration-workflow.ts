@@ -54,7 +54,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await press(uiText('shell.sign-out'));
   });
 
-  it('approving a namesake needs a second confirmation, and the office is told that she cannot be found by name', async () => {
+  it('approving a namesake needs a second confirmation, and the administrator is told that the patient cannot be found by name', async () => {
     const fixture = clinic();
     await apply(fixture, `${account}-too`);
     await keyboardUser(await fixture.inEnglish(null)).press(uiText('shell.sign-out'));
@@ -80,7 +80,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await desk.getByText(uiText('administrator.person.unfindable')).waitFor();
   });
 
-  it('supports recovery through the office with the keyboard alone', () => recover(clinic()));
+  it('supports recovery through the administrators with the keyboard alone', () => recover(clinic()));
 }
 
 /** @returns the recovery code */

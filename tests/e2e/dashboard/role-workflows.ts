@@ -30,7 +30,7 @@ function administratorWorkflow(): void {
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
       expect(text).not.toContain(fixture.account('pia-keller').passphrase);
-      // Although nobody pressed "Look for other registrations".
+      // The following holds even though nobody pressed "Look for other registrations".
       await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
       await page.getByRole('heading', { name: uiText('administrator.history.title') }).waitFor();
       expect(await page.getByText(uiText('administrator.person.unfindable')).count()).toBe(0);
@@ -72,7 +72,7 @@ function assignmentWorkflow(): void {
     await follow(uiText('administrator.assign.title'));
     const doctors = page.locator('.choice label');
     await doctors.first().waitFor();
-    // Those of her own institution first, by family name.
+    // Doctors of the same institution come first, sorted by family name.
     expect((await doctors.allInnerTexts()).slice(0, 4)).toEqual([
       'Alice Berg',
       'Viktor Hahn',
@@ -216,7 +216,7 @@ function researcherWorkflow(): void {
 }
 
 function scenarioAsThePagesLeaveIt(): void {
-  it("the scenario stores what the pages would: a share's study, and the name of a requested patient", async () => {
+  it("the scenario stores the same data as the dashboard: a share's study, and the name of a requested patient", async () => {
     const [patient, doctor] = [
       await fixture.inEnglish('ove-lindqvist'),
       await fixture.inEnglish('alice-berg'),

@@ -67,7 +67,7 @@ beforeAll(async () => {
   visits = routeVisits(fixture, await findParameters(windowOf));
 });
 
-// Each person visits her routes, two people at a time.
+// Each person visits their routes, two people at a time.
 beforeAll(async () => {
   const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
   const walker = async (): Promise<void> => {
@@ -87,14 +87,15 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   const note = (kind: keyof typeof found, faults: string[]): void =>
     void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
   await navigateAndWait(page, path);
-  // Its first tab is checked on the doctor's and guardian's pages.
+  // The first tab of this page is checked on the doctor's and guardian's pages.
   if (pattern === '/patient/records') {
     await page.locator('#tab-timeline').press('Enter');
     await page.locator('#panel-timeline .proof-line').waitFor();
   }
   note('marked', await faultsOf(page));
   if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
-  // The slow tier sees the other appearances on each person's first page, the long tier on every page.
+  // The slow tier checks the other colour schemes and widths on each person's first page, and the long tier
+  // on every page.
   if (!isFirst && !IS_LONG) return;
   note('marked', await faultsOfAppearances(page, isFirst));
   await switchLanguage(page, 'ar');
@@ -115,7 +116,7 @@ async function faultsOf(page: Page): Promise<string[]> {
   ];
 }
 
-/** Faults that axe finds, and faults in other colours and widths. Leaves the page as wide as a phone. */
+/** Returns axe violations and faults in other colours and widths. Leaves the page at phone width. */
 async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
   const faults = [
     // The desktop layout adds only the menu, which is the same on all of a person's pages.
@@ -164,17 +165,17 @@ describe('every route', () => {
     expect(found.marked).toEqual([]);
   });
 
-  it('runs from right to left in Arabic, and fits', () => {
+  it('runs from right to left in Arabic, and fits the window', () => {
     expect(found.arabic).toEqual([]);
   });
 
-  it('of a record prints its banner and contents, and no controls', () => {
+  it('prints a record with its banner and contents, and no controls', () => {
     expect(found.printed).toEqual([]);
     // A record and a series, each for patient, guardian, doctor and colleague.
     expect(printed).toBe(8);
   });
 
-  it('of a chart has allergies, medicines, vital signs and a result on the first screen, even below an urgent banner', async () => {
+  it("shows a chart's allergies, medicines, vital signs and a result on the first screen, even below an urgent banner", async () => {
     const page = await fixture.inEnglish('alice-berg');
     await navigateAndWait(page, `/doctor/patients/${fixture.account('ove-lindqvist').id}`);
     await page.locator('.banner[data-level=urgent]').waitFor();
@@ -195,7 +196,7 @@ describe('every route', () => {
 
   if (IS_LONG) describeRegistrationWorkflow(() => fixture);
 
-  it('is really checked: axe reports planted faults on a phone and in dark mode', async () => {
+  it('control: axe reports planted faults on a phone and in dark mode', async () => {
     const page = await fixture.inEnglish(null);
     await navigateAndWait(page, '/about');
     expect(await findOverflow(page, PHONE)).toEqual([]);
@@ -204,7 +205,8 @@ describe('every route', () => {
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.evaluate(() => {
       const line = document.querySelector<HTMLElement>('main p');
-      // Not exactly the background colour, which axe would treat as deliberately hidden.
+      // Use a colour slightly different from the background, or axe would treat the text as deliberately
+      // hidden.
       if (line !== null) line.style.color = '#333333';
     });
     expect((await axeViolations(page)).join()).toContain('color-contrast');

@@ -45,7 +45,7 @@ beforeEach(async () => {
 afterEach(() => context.close());
 
 describe('at a shared computer', () => {
-  it('a sign-out without a network closes every tab, and the next page ends the session', async () => {
+  it('an offline sign-out closes every tab, and the next page load ends the session', async () => {
     await context.setOffline(true);
     // The simulated outage is lifted while a tab closes, and a keepalive request then reaches the node.
     for (const page of [first, second])
@@ -90,7 +90,7 @@ describe('at a shared computer', () => {
     expect(fixture.complaints).toEqual([]);
   });
 
-  it('“Switch user” empties every tab and ends the session, and asks who comes next', async () => {
+  it('“Switch user” clears every tab, ends the session and asks the next user to sign in', async () => {
     await first.getByRole('button', { name: uiText('shell.signed-in-as') }).press('ArrowDown');
     await first
       .getByRole('menuitem', { name: uiText('shell.switch-user') })
@@ -105,7 +105,7 @@ describe('at a shared computer', () => {
     await expect.poll(statusOfSession).toBe(401);
   });
 
-  it('a tab that cannot reach the node does not take the session from the next one', async () => {
+  it('a tab that cannot reach the node leaves the session intact for the next page load', async () => {
     await context.route('**/session/wrapping-key', (route) => route.abort());
     await second.reload();
     await second.getByText(uiText('shell.sign-in-first.title')).waitFor();

@@ -27,7 +27,7 @@ const alterStoredMembers = (page: Page): Promise<boolean> =>
           all.addEventListener('success', () => {
             const [kept] = all.result as { trust?: { fromHeight: number } }[];
             isAltered = (kept?.trust?.fromHeight ?? 0) > 1;
-            // The height keeps the page from writing the true members again.
+            // The large height stops the page from overwriting this with the real members.
             const trust = { ...kept?.trust, hash: new Uint8Array(32) };
             if (isAltered) heights.put({ ...kept, height: 1_000_000, trust });
           });

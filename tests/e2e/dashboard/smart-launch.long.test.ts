@@ -108,7 +108,7 @@ beforeAll(async () => {
     clients: [{ clientId: 'fhir', clientSecret: SECRET, redirectUris: [`${base}/auth/callback`] }],
   });
   await once(app.listen(0, '127.0.0.1'), 'listening');
-  // Another site than the server's, as in a hospital.
+  // The app is on a different site from the server, as in a hospital.
   const origin = `http://localhost:${(app.address() as AddressInfo).port}`;
   const file = (name: string, content: string | object): string => {
     writeFileSync(join(dataDir, name), typeof content === 'string' ? content : JSON.stringify(content), {
@@ -157,7 +157,7 @@ afterAll(async () => {
   await Promise.all([provider?.stop(), fixture?.close()]);
 });
 
-it('turns away an account that no rule names', async () => {
+it('refuses an account that matches no rule', async () => {
   await page.goto(`${base}/staff`);
   await inspect('provider', 'Hospital sign-in');
   await signIn('cook');
@@ -172,7 +172,7 @@ it('signs a doctor in during an EHR launch, and opens the app on her patient', a
   await see('Greta Lind is viewing Erna');
 });
 
-it("neither launches on another team's patient nor finds him", async () => {
+it("neither launches on nor finds another team's patient", async () => {
   await launchFromEhr(otto);
   await see('not in your care');
   await page.goto(`${base}/staff`);
@@ -186,7 +186,7 @@ it("neither launches on another team's patient nor finds him", async () => {
   await see('Greta Lind is viewing Erna');
 });
 
-it('locks her and her running app out when the provider disables her', async () => {
+it('locks out the doctor and her running app when the provider disables her', async () => {
   provider.disable('greta');
   const refreshToken = await page.evaluate<string>('client.state.tokenResponse.refresh_token');
   await until(async () =>

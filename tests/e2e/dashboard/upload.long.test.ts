@@ -13,11 +13,11 @@ import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './s
 import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
-/** Three parts of 16 blocks. */
+/** A file of this size has three parts of 16 blocks. */
 const SIZE = 40_000_000;
-/** In the second part. */
+/** The upload pauses in the second part. */
 const BLOCKS_BEFORE_PAUSE = 24;
-/** Two parts, of which the first has 16 blocks. */
+/** A file of this size has two parts, the first with 16 blocks. */
 const SMALL = 18_000_000;
 const BLOCKS_OF_A_PART = 19;
 
@@ -141,7 +141,8 @@ describe('a document of 40 MB in the browser', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.upload.discard'), exact: true })
       .click();
-    // Its row disappears only after it is erased and forgotten. A reload before that would restore it.
+    // The upload's row disappears only after it is erased and forgotten. A reload before that would restore
+    // it.
     await lineOf('Film of the lung').waitFor({ state: 'detached' });
     const erased = page.locator('.notice', { hasText: uiText('patient.upload.discarded') });
     expect(await erased.innerText()).toMatch(/Film of the lung\s+Saved securely/);
@@ -186,7 +187,7 @@ describe('with the keyboard alone', () => {
     await page.getByRole('menuitem', { name: way }).press('Enter');
   };
 
-  it('a file about somebody else is stored only after confirmation, and can be undone', async () => {
+  it('a file about someone else is stored only after confirmation, and the import can be undone', async () => {
     const { attach, press, choose, enter, hear } = keyboardUser(page);
     const person = { name: [{ family: 'Roth', given: ['Gwen'] }], birthDate: '1990-02-03' };
     const resources = [
@@ -214,7 +215,7 @@ describe('with the keyboard alone', () => {
     await press(uiText('patient.import.start'));
     await hear(uiText('patient.import.done'));
     expect(await stored()).toBe(1);
-    // After the page was left.
+    // The import can still be undone after leaving the page.
     await add(uiText('entry.menu.import'));
     await press(uiText('patient.import.undo'));
     await press(uiText('patient.import.last.erase'));
@@ -222,7 +223,7 @@ describe('with the keyboard alone', () => {
     expect(await stored()).toBe(0);
   });
 
-  it('a PDF is added, found among her documents, opened and saved', async () => {
+  it("a PDF is added, found among the patient's documents, opened and saved", async () => {
     const { attach, type, press, follow, menu, hear } = keyboardUser(page);
     const buffer = Buffer.from(letterPdf('Letter', ['All is well.']));
     await add(uiText('entry.menu.document'));
@@ -301,7 +302,7 @@ async function comeBack(): Promise<void> {
 async function unlock(): Promise<void> {
   await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
   await button(uiText('shell.locked.action')).click();
-  // Either it is unlocked again, or the node is not back yet.
+  // Wait until the page is unlocked, or reports that the node is not back yet.
   await poll(
     async () => {
       const isOpen = !(await page.locator('#locked-title').isVisible());

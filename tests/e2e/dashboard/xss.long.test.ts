@@ -42,7 +42,7 @@ class Watched {
     return new Watched(page, all.fixture.node(at).dashboardUrl);
   }
 
-  /** The effects of any payloads that did not stay text. Each is reported once. */
+  /** Returns the effects of any payloads that were not rendered as plain text. Each is reported once. */
   async faults(): Promise<string[]> {
     const inside = await this.page.evaluate(() => {
       const { noted } = globalThis as unknown as { noted: string[] };
@@ -99,7 +99,7 @@ const pathsOf = (role: string, ids: Record<string, string>): string[] =>
     .filter((path) => !path.includes(':'));
 
 describe('a hostile text', () => {
-  it('stays text on every patient page, in every record, and in a file that she adds', async () => {
+  it('is rendered as text on every patient page, in every record, and in an uploaded file', async () => {
     const watched = await enter('maria');
     const ids = { position: '3', code: '8867-4' };
     const records = all.records.map((id) => `/patient/records/${id}`);
@@ -127,7 +127,7 @@ describe('a hostile text', () => {
     await page.context().close();
   });
 
-  it('stays text for her doctor and a delegate, in search, records, requests and emergencies', async () => {
+  it('is rendered as text for the doctor and a delegate, in search, records, requests and emergencies', async () => {
     const alice = await enter('alice');
     const doctorsOwn = pathsOf('doctor', { patient: all.id('maria'), id: all.records[0]!, code: '8867-4' });
     expect(await visitAll(alice, doctorsOwn)).toEqual([]);
@@ -149,7 +149,7 @@ describe('a hostile text', () => {
     await bob.page.context().close();
   });
 
-  it('stays text for administrators, auditors and researchers', async () => {
+  it('is rendered as text for administrators, auditors and researchers', async () => {
     const admin = await enter('admin');
     const people = ['maria', 'pia', 'sten', 'alice', 'ada'].flatMap((name) =>
       ['', '/slip', '/assign'].map((part) => `/administrator/people/${all.id(name)}${part}`),

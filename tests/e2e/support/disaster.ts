@@ -22,7 +22,7 @@ interface Network {
   stop(name: NodeName): Promise<void>;
 }
 
-/** Loses disks, and recovers with the commands of docs/RECOVERY.md. */
+/** Simulates disk losses, and recovers with the commands of docs/RECOVERY.md. */
 export class Disaster {
   readonly #network: Network;
   readonly #scratch: string;
@@ -89,7 +89,10 @@ export class Disaster {
     return loadConfig(nodeFiles(this.#network.dataDir, name).config).dataDir;
   }
 
-  /** The nodes lose their disks together and start in this order, from a backup if they have one. Gives the restart point. */
+  /**
+   * Wipes these nodes' disks together and starts them in this order, from a backup if they have one. Returns
+   * the restart point.
+   */
   async loseDisks(order: readonly NodeName[], running: readonly NodeName[] = NODE_NAMES): Promise<string> {
     await Promise.all(order.map((name) => this.#network.stop(name)));
     for (const name of order) {
@@ -129,7 +132,7 @@ export class Disaster {
   }
 }
 
-/** A patient's running program, with a list of its own of what was acknowledged to it. */
+/** A patient's running client, with its own list of acknowledged writes. */
 export class Writer {
   readonly client: PhrClient;
   readonly #acknowledged = new Map<string, string>();
@@ -153,7 +156,9 @@ export class Writer {
     for (const [i, { recordId }] of uploaded.entries()) this.#acknowledged.set(toHex(recordId), texts[i]!);
   }
 
-  /** Expects that exactly those records are reported as lost which `reader` cannot open. Gives the counts. */
+  /**
+   * Expects the records reported as lost to be exactly those that `reader` cannot open. Returns the counts.
+   */
   async expectOpenOrReported(reader: PhrClient) {
     const { lostRecords } = (await this.client.restarts.check())!;
     const { hits } = await reader.records.search({

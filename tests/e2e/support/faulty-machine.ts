@@ -1,6 +1,6 @@
 /**
- * Preloaded into a node's process, where it fakes a wrong clock or a full disk as `faults.json` beside the node's
- * configuration says. The machine's own clock and disk stay as they are.
+ * Preloaded into a node's process to fake a wrong clock or a full disk, as set in `faults.json` next to the
+ * node's configuration. The machine's own clock and disk are unaffected.
  */
 import fs, { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

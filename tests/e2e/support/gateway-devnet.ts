@@ -131,7 +131,10 @@ export class GatewayDevnet {
     await this.phr(['gateway', 'admit', ...byCode, ...node, ...code, ...answer, '--months', '2']);
   }
 
-  /** Runs `phr` to its end. @returns standard output */
+  /**
+   * Runs `phr` to completion.
+   * @returns standard output
+   */
   async phr(words: readonly string[]): Promise<string> {
     const child = this.#spawn(words);
     let out = '';

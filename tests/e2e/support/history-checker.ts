@@ -5,7 +5,7 @@ interface WriteOutcome {
   readonly length: number;
   /** The height of its block; undefined until it is acknowledged. */
   height: number | undefined;
-  /** The height from which it must be gone. */
+  /** The height from which the record must be gone. */
   erasedHeight: number | undefined;
   /** Whether its erasure was requested but not yet confirmed. */
   isLeaving: boolean;

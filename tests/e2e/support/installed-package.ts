@@ -78,7 +78,7 @@ export async function installPackage(): Promise<string> {
   const shell = new UserShell('current');
   writeFileSync(join(shell.folder, 'package.json'), '{ "name": "app", "private": true, "type": "module" }\n');
   await shell.packCheckout();
-  // Node 24 is already there.
+  // Node 24 is already installed, so skip the optional bundled one.
   await shell.run('npm install --omit=optional ./phr-mesh-*.tgz');
   return shell.folder;
 }

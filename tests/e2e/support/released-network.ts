@@ -75,7 +75,7 @@ export class ReleasedNetwork {
     const inForce = async () =>
       (await inspectNodes(this.dataDir)).map((view) => view.answers && view.status.rules?.inForce);
     if ((await inForce()).every((one) => one === version)) return;
-    // All at one node, so that each voter sees the proposal.
+    // Vote at a single node, so that each voter sees the proposal.
     const names = this.plan.nodes.slice(0, 3).flatMap(({ administrators }) => administrators.slice(0, 2));
     const [proposer, ...voters] = await Promise.all(names.map((name) => this.signIn(name, 0, 'keys')));
     // Nodes that have just started commit blocks of their own, which can overtake the proposed height.

@@ -9,7 +9,10 @@ const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));
 const PACKAGE = new URL('package-from-sources.ts', import.meta.url).href;
 const TIMEOUT_MS = 120_000;
 
-/** Runs a file of `examples/`, or one with an absolute path, in `folder`, where `phr` is a command. Gives what it printed. */
+/**
+ * Runs a file from `examples/`, or one with an absolute path, in `folder` with `phr` on the path. Returns its
+ * output.
+ */
 export async function runExample(folder: string, file: string, words: readonly string[]): Promise<string> {
   const programs = join(folder, 'bin');
   mkdirSync(programs, { recursive: true });

@@ -17,7 +17,10 @@ export const s3Error = (status: number, code: string): Answer => [
   `<Error><Code>${code}</Code></Error>`,
 ];
 
-/** S3 in memory, without signatures. The long tier runs the same scenarios against a real server. */
+/**
+ * An in-memory S3 server that does not check signatures. The long tier runs the same scenarios against a real
+ * server.
+ */
 export function mockS3(): RequestListener {
   const buckets = new Map<string, Bucket>();
   let serial = 0;

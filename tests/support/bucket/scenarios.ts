@@ -119,7 +119,7 @@ function moving(newBucket: NewBucket): void {
     expect(await node.readable()).toBe(9);
   });
 
-  test('rebuilds the index from the bucket, without making writes wait or reviving a block', async () => {
+  test('rebuilds the index from the bucket, without blocking writes or restoring a deleted block', async () => {
     const s3 = await newBucket();
     const before = await offloadedNode(s3);
     await before.store.delete(FIRST.cid);
@@ -178,7 +178,7 @@ function outages(newBucket: NewBucket): void {
     expect(await uploading).toMatchObject({ packs: 3 });
   });
 
-  test('a moment of throttling fails one read, and not the next', async () => {
+  test('brief throttling fails one read, but not the next', async () => {
     const s3 = await newBucket();
     const node = await offloadedNode(s3);
     s3.link.fault = () => [503, '<Error><Code>SlowDown</Code></Error>'];
@@ -187,7 +187,7 @@ function outages(newBucket: NewBucket): void {
     expect(await node.readable([FIRST])).toBe(1);
   });
 
-  test('wrong or missing settings lose no pack, until the operator abandons the bucket', async () => {
+  test('wrong or missing settings lose no pack unless the operator abandons the bucket', async () => {
     const s3 = await newBucket();
     const first = await offloadedNode(s3);
     await first.store.close();
@@ -209,7 +209,7 @@ function outages(newBucket: NewBucket): void {
 
 function losses(newBucket: NewBucket): void {
   test.each(['plain', 'versioned'] as const)(
-    'gives up a pack that stays missing from a %s bucket',
+    'treats a pack as lost when it stays missing from a %s bucket',
     async (kind) => {
       const s3 = await newBucket(kind);
       const node = await offloadedNode(s3);
@@ -251,7 +251,7 @@ function losses(newBucket: NewBucket): void {
     expect([await loggedBy('read'), await loggedBy('live')]).toEqual([[], ['records']]);
   });
 
-  test('after a lost disk, deletes its own orphans once no record needs them, and nothing else', async () => {
+  test('after a disk loss, deletes only its own orphaned packs, once no record needs them', async () => {
     const s3 = await newBucket();
     await offloadedNode(s3);
     const neighbour = await offloadedNode(s3, { id: 2 });
@@ -261,7 +261,7 @@ function losses(newBucket: NewBucket): void {
     node.world.isEveryRecordHeld = false;
     expect(await node.round(14)).toMatchObject({ orphans: 3, isErasureLate: true });
     await node.store.close();
-    // The operator takes one back, as docs/BUCKET.md describes.
+    // The operator reclaims one pack, as docs/BUCKET.md describes.
     writeFileSync(
       join(node.dataDir, 'blocks', 'packs', `${basename((await s3.keys())[0] ?? '')}.remote`),
       '',
@@ -296,7 +296,7 @@ function erasures(newBucket: NewBucket): void {
     expect(await s3.keys()).toEqual([]);
   });
 
-  // The requests about the pack: list, upload, read back; then download, list, delete, list.
+  // The requests for the pack, in order: list, upload, read back; then download, list, delete, list.
   test.each([1, 2, 3, 4, 5, 6, 7])(
     'a crash at request %i loses nothing and leaves no erased bytes',
     async (step) => {

@@ -57,7 +57,7 @@ export async function createTestBucket(backend: RequestListener, kind: BucketKin
     send,
     keys,
     settings: { url, region, accessKeyId, secretKeyFile, prefix: 'phr', localGigabytes: 0, recall: false },
-    /** Throws if a pack is hidden behind a delete marker. */
+    /** Whether any object contains the bytes. Throws if a pack is hidden behind a delete marker. */
     async holds(bytes: Uint8Array): Promise<boolean> {
       for (const key of await keys())
         if ((await send('GET', `/${key}`)).includes(Buffer.from(bytes))) return true;

@@ -16,7 +16,7 @@ describe('BoundedMap and BoundedSet', () => {
 });
 
 describe('SerialQueue', () => {
-  it('starts a task only after the one before it has ended, even by failing', async () => {
+  it('starts a task only after the previous one has settled, even if it failed', async () => {
     const [queue, first] = [new SerialQueue(), Promise.withResolvers<void>()];
     const started: number[] = [];
     const failed = queue.run(() => (started.push(1), first.promise));

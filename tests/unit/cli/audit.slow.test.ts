@@ -51,7 +51,7 @@ describe('phr audit', () => {
   });
   afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
-  it('reports what a receipt and an audit prove', async () => {
+  it('reports what a receipt and an audit file prove', async () => {
     const { code, out } = await run('verify', 'receipt.json', 'audit.cbor', '--json');
     expect(code).toBe(0);
     const [receipt, list] = out
@@ -199,7 +199,7 @@ describe('phr audit', () => {
     }
   });
 
-  it('leaves no partial table, whenever it is stopped', async () => {
+  it('leaves no partial table, no matter when it is stopped', async () => {
     const words = ['audit', 'export', 'long.cbor', '--genesis', 'genesis.cbor', '--out', 'long.ndjson'];
     for (const turns of [1, 4, 7]) {
       const stop = new AbortController();

@@ -52,7 +52,7 @@ function heightNow(): number {
   return application.height;
 }
 
-it('a backup before the first block leaves nothing behind, and succeeds after that block', async () => {
+it('a backup before the first block leaves no files behind, and succeeds once that block exists', async () => {
   const [fresh, disk] = [scratchDirectory(), scratchDirectory()];
   const chain = new TestChain(join(fresh, 'ledger'));
   await (await openBlockstore(join(fresh, 'blocks'))).close();
@@ -65,8 +65,8 @@ it('a backup before the first block leaves nothing behind, and succeeds after th
   chain.store.close();
 });
 
-describe('a restore', () => {
-  it('changes nothing if it is interrupted in any part, and resumes, leaving the node with its pages', async () => {
+describe('restoring a backup', () => {
+  it('changes nothing if interrupted at any stage, then resumes and keeps the state pages it built', async () => {
     for (const line of [/^state: block 2 of 4/, /^state: block 4 of 4, [1-9]/]) {
       await expect(restoreBackup(trial, dataDir, brokenAt(line))).rejects.toThrow('aborted');
       expect(heightNow()).toBe(HEIGHT + 1);
@@ -85,7 +85,7 @@ describe('a restore', () => {
     expect(existsSync(join(dataDir, staged))).toBe(false);
   });
 
-  it('of a backup that has lost blocks of its chain leaves the data directory as it was', async () => {
+  it('leaves the data directory unchanged if the backup is missing blocks of its chain', async () => {
     FILE_FAULTS.truncated(join(trial.directory, 'ledger', 'ledger.sqlite'));
     const { findings } = await restoreBackup(trial, dataDir);
     expect(findings.filter(({ state }) => state === 'failed')).toMatchObject([{ part: 'files' }]);
@@ -93,8 +93,8 @@ describe('a restore', () => {
   });
 });
 
-describe('a check', () => {
-  it('of a backup keeps its progress when interrupted, and leaves nothing behind at the end', async () => {
+describe('an integrity check', () => {
+  it('keeps its progress on a backup when interrupted, and cleans up when it finishes', async () => {
     const scratch = scratchDirectory();
     const places = (): number[] => [dirname(trial.directory), scratch].map((one) => readdirSync(one).length);
     await expect(verifyBackup(trial, undefined, brokenAt(/1 encrypted blocks/))).rejects.toThrow('aborted');
@@ -108,7 +108,7 @@ describe('a check', () => {
     expect(places()).toEqual([1, 0]);
   });
 
-  it('of a ledger resumes from its pages, and detects rows that do not match the root', async () => {
+  it('resumes a ledger check from its saved pages, and detects rows that do not match the root', async () => {
     const directory = scratchDirectory();
     cpSync(join(dataDir, 'ledger'), directory, { recursive: true });
     const { store } = new TestChain(directory);

@@ -31,7 +31,7 @@ function indexOf({ store, application }: TestChain): string[] {
 const hexRows = (rows: Iterable<readonly Uint8Array[]>): string[] =>
   Array.from(rows, (row) => row.map(toHex).join());
 
-/** What a node that starts on this directory derives, and the rows that it cannot derive. */
+/** The data that a node derives when it starts on this directory, and the rows that it cannot derive. */
 function contentsOf(dataDir: string) {
   const chain = new TestChain(join(dataDir, 'ledger'));
   const { store, application } = chain;
@@ -78,7 +78,7 @@ const execute = (sql: string) => (file: string) => {
   database.exec(sql);
 };
 
-/** Flips in the bytes that are in use: most of a small file is zeros. */
+/** Generates bit flips only in the bytes that are in use, because most of a small file is zeros. */
 function flipsIn(name: string) {
   const bytes = readFileSync(join(original, name));
   const used = [...bytes.keys()].filter((at) => bytes[at] !== 0 || bytes[at + 1] !== 0);
@@ -101,17 +101,18 @@ async function checkAndRepair(dataDir: string): Promise<Damage[]> {
   return found;
 }
 
-describe('one flipped bit', () => {
+describe('a single flipped bit', () => {
   it.each([
     [DATABASE, byTier(30, 400)],
     [PAGES, byTier(8, 100)],
     [BLOCK_INDEX, byTier(4, 50)],
-  ])('in %s is reported and repaired, or changes nothing', async (name, numRuns) => {
+  ])('is reported and repaired, or has no effect, in %s', async (name, numRuns) => {
     let repairs = 0;
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
       const found = await checkAndRepair(dataDir);
-      // The database also has tables for parts of the chain, which are named but cannot be derived.
+      // Skip damage in the tables that hold the chain itself: it is reported, but those tables cannot be
+      // rebuilt.
       fc.pre(!found.some(({ place }) => /^table (?:blocks|changes|state|base),/.test(place)));
       const contents = contentsOf(dataDir);
       if (found.length === 0) {
@@ -130,7 +131,7 @@ describe('one flipped bit', () => {
     expect(repairs).toBeGreaterThan(0);
   });
 
-  it('in a pack is reported, and the repair keeps the other blocks', async () => {
+  it('is reported in a pack, and the repair keeps the other blocks', async () => {
     const name = relative(original, packFiles(join(original, 'blocks'))[0]!);
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -141,7 +142,7 @@ describe('one flipped bit', () => {
     await fc.assert(property, { numRuns: byTier(3, 50) });
   });
 
-  it('in the chain is reported with its block, and a rebuild never shortens the chain', async () => {
+  it('is reported in the chain with its block, and a rebuild never shortens the chain', async () => {
     const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));

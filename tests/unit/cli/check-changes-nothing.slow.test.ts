@@ -12,7 +12,7 @@ it.each(['0.1.0', '0.2.0', '0.3.0'] as const)(
     onTestFinished(() => network.stop());
     await network.prepare();
     const node = join(network.dataDir, 'north');
-    // A node cuts off the torn end of its journal when it starts.
+    // A node truncates the partly written end of its journal when it starts.
     appendFileSync(join(node, 'data', 'journal', 'journal.log'), 'PHRJ');
     const before = fingerprintFiles(node);
     const { code, out, err } = await phr(['check', '--config', join(node, 'config.json')]);

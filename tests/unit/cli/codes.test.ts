@@ -29,7 +29,7 @@ function check(contents: object | Uint8Array | string) {
 }
 
 describe('phr codes check', () => {
-  it('prints each limit as it will be applied, also from a file that Windows saved', async () => {
+  it('prints each limit as it will be applied, including from a file saved on Windows', async () => {
     const text = readFileSync(SAMPLE_CODES_FILE, 'utf8');
     for (const contents of [text, `\uFEFF${text}`, Buffer.from(`\uFEFF${text}`, 'utf16le')])
       expect(await check(contents)).toMatchObject({
@@ -71,7 +71,7 @@ it('lists the codes and flags that the file lacks', async () => {
   );
 });
 
-it('previews results as the file explains them', async () => {
+it('previews how the file would interpret results', async () => {
   const { out } = await phr(['read', '--as', 'list', '--local-codes', 'codes.json', 'results.hl7'], { cwd });
   expect(out).toMatch(/^ +Pot\.: 7\.5.*critical, high/m);
   expect(out).toMatch(/^ +Sodium.*not checked for alerts: flag not recognised/m);

@@ -200,7 +200,7 @@ describe('status', () => {
     });
   });
 
-  it('colours the condition only where colours are on, and never in JSON', async () => {
+  it('colours the condition only when colours are enabled, and never in JSON', async () => {
     const { config } = await serving({ ...status, name: '\u001B[31mnorth' });
     const words = ['status', '--config', config];
     const { out } = await phr(words, { hasColors: true });

@@ -37,7 +37,7 @@ let network: FakeNetwork;
 const rows = (from: number, count: number): [Uint8Array, Uint8Array][] =>
   Array.from({ length: count }, (_, i) => [sha256(uint32(from + i)), new Uint8Array(64).fill(i)]);
 
-/** Three quarters of its keys and local rows have been added and deleted again. */
+/** Three quarters of the ledger's keys and local rows have been added and deleted again. */
 beforeAll(async () => {
   network = new FakeNetwork(await createNativeBackend());
   const [kept, gone] = [rows(0, KEPT), rows(KEPT, GONE)];
@@ -186,7 +186,7 @@ describe('phr compact', () => {
     expect([contentsOf(ledger), readdirSync(ledger)]).toEqual([whole, readdirSync(aged)]);
   });
 
-  it('keeps what the node wrote during an interruption, and no copy of what it erased', async () => {
+  it('keeps what the node wrote during an interruption, and leaves no copy of erased data', async () => {
     const { ledger } = agedNode();
     await expect(compactLedger(ledger, brokenAt('database', 20), STEP_BYTES)).rejects.toThrow('aborted');
     const store = openLedgerStore(ledger);
@@ -225,7 +225,7 @@ describe('an interrupted backup', () => {
     store.close();
   };
 
-  it('resumes after a kill during rows or blocks, and ends like an uninterrupted one', async () => {
+  it('resumes after being killed while copying rows or blocks, and matches an uninterrupted backup', async () => {
     const { copy, plain, init } = begin();
     const call = 'createBackup({ ...given, genesis: decodeGenesis(fromHex(given.genesis)) }, { show })';
     const given = { ...plain, genesis: toHex(network.genesisBytes) };

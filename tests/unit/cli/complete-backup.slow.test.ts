@@ -36,7 +36,7 @@ let clinic: Clinic;
 let files: ReturnType<typeof writeNodeFiles>;
 let store: LedgerStore;
 let directory: string;
-/** Blocks that no member gives. */
+/** Blocks that no member will serve. */
 const withheld = new Set<string>();
 
 /** The node holds no block itself, so everything comes from the other members. */
@@ -133,7 +133,7 @@ describe('a backup', () => {
     expect([...clinic.network.blocks.keys()].filter((cid) => !holds(parseLink(cid), dataDir))).toEqual([]);
   });
 
-  it('takes from an earlier one what the ledger still needs, and no part of an erased record', async () => {
+  it('reuses the blocks of an earlier backup that the ledger still needs, but no part of an erased record', async () => {
     const [kept, erased] = [await write(), await write()];
     await createBackup(init());
     erase(erased);
@@ -150,7 +150,7 @@ describe('a backup', () => {
       expect([holdsBytes(directory, bytes), holdsBytes(later, bytes)]).toEqual([true, false]);
   });
 
-  it('says what it lacks when it is made, verified and restored, and does not count what was erased', async () => {
+  it('reports missing blocks on creation, verification and restore, without counting erased ones', async () => {
     await write();
     erase(await write());
     for (const words of [['create'], ['verify'], ['restore', '--yes']])
@@ -160,7 +160,7 @@ describe('a backup', () => {
       });
   });
 
-  it('gets blocks from its node only with the key of that node', async () => {
+  it("can fetch blocks from its node only with that node's key", async () => {
     const bytes = utf8('sealed');
     const ask = (name: string) =>
       answerBlockRequest(
@@ -206,7 +206,7 @@ describe('a continuous backup', () => {
     }
   });
 
-  it('counts a record that no member gives, and fetches it later', async () => {
+  it('counts a record that no member serves as missing, and fetches it later', async () => {
     withheld.add(String(await write()));
     expect((await update()).missing).toEqual({ ...NOTHING, records: 1 });
     await write();
@@ -229,7 +229,7 @@ describe('a continuous backup', () => {
     expect((await restore()).problems).toEqual([]);
   });
 
-  it('never follows a node that went back or took another branch', async () => {
+  it('never follows a node that has rolled back or switched to another branch', async () => {
     const older = scratchDirectory();
     cpSync(files.dataDir, older, { recursive: true });
     await write();
@@ -243,7 +243,7 @@ describe('a continuous backup', () => {
     expect(readBackupManifest(directory)).toEqual(manifest);
   });
 
-  it('that has lost a record fails its check, and is restored only on request', async () => {
+  it('fails verification after losing a record, and is then restored only on request', async () => {
     const header = await write();
     await update();
     await (await openBlockstore(join(directory, 'blocks'), { mode: 'archive' })).delete(header);
@@ -273,7 +273,7 @@ describe('a continuous backup', () => {
     expect([existsSync(disk), readContinuousBackup(files.dataDir)]).toEqual([false, undefined]);
   });
 
-  it('writes neither into a directory with other files nor where its disk was mounted', async () => {
+  it('refuses to write into a directory with other files, or into the mount point of a missing disk', async () => {
     mkdirSync(join(directory, 'other'));
     expect(await run('follow', '--once')).toMatchObject({ code: 2 });
     expect([readdirSync(directory), readContinuousBackup(files.dataDir)]).toEqual([['other'], undefined]);
@@ -347,7 +347,7 @@ describe('a damaged continuous backup', () => {
     expect([(await restore()).problems, status()]).toEqual([[], undefined]);
   });
 
-  it('is reported from a failed verification until an update has repaired it, and is never called complete meanwhile', async () => {
+  it('is reported as damaged, never as complete, from a failed verification until an update repairs it', async () => {
     packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
     expect(await run('verify')).toMatchObject({ code: 1, out: expect.stringContaining('next update') });
     expect(status()?.isDamaged).toBe(true);
@@ -361,7 +361,7 @@ describe('a damaged continuous backup', () => {
     expect(await run('verify')).toMatchObject({ code: 0 });
   });
 
-  it('remembers a lost pack through an update that fails', async () => {
+  it('remembers a lost pack even if the next update fails', async () => {
     packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
     vi.spyOn(DurableBlockstore.prototype, 'put').mockRejectedValueOnce(new StorageError('disk-full'));
     await expect(update()).rejects.toMatchObject({ code: 'disk-full' });
@@ -370,7 +370,7 @@ describe('a damaged continuous backup', () => {
     expect([(await restore()).problems, status()]).toEqual([[], undefined]);
   });
 
-  it('keeps its good accounts when those of the node are damaged', async () => {
+  it("keeps its intact accounts when the node's accounts are damaged", async () => {
     flipBytesIn(join(files.dataDir, 'accounts', 'accounts.sqlite'), PASSKEYS[0]!.box);
     await expect(update()).rejects.toThrow('phr check --repair');
     await expect(createBackup({ ...init(), directory: `${directory}-new` })).rejects.toThrow(
@@ -380,7 +380,7 @@ describe('a damaged continuous backup', () => {
   });
 });
 
-describe('a restore of a damaged backup', () => {
+describe('restoring a damaged backup', () => {
   const anyway = { despiteDamage: true };
   let headers: CID[];
   beforeEach(async () => {
@@ -391,7 +391,7 @@ describe('a restore of a damaged backup', () => {
     await createBackup(init());
   });
 
-  it('needs no accounts at another member, and keeps the intact ones at its own', async () => {
+  it('succeeds without the accounts, or on request with only the intact ones', async () => {
     flipBytesIn(join(directory, 'accounts', 'accounts.sqlite'), PASSKEYS[0]!.box);
     expect((await restore(directory, { withAccounts: false })).problems).toEqual([]);
     expect(await run('restore', '--yes')).toMatchObject({
@@ -405,7 +405,7 @@ describe('a restore of a damaged backup', () => {
     wraps.close();
   });
 
-  it('drops derived rows, and keeps the whole chain and the notes', async () => {
+  it('drops derived rows, and keeps the whole chain and the advice notes', async () => {
     flipBytesIn(join(directory, 'ledger', 'ledger.sqlite'), utf8('a row that the node derives'));
     const { dataDir, height, problems } = await restore();
     expect([height, problems]).toMatchObject([clinic.network.height, [{ part: 'files', state: 'warning' }]]);
@@ -427,7 +427,7 @@ describe('a restore of a damaged backup', () => {
     expect(headers.map((cid) => holds(cid, dataDir))).toEqual([true, true]);
   });
 
-  it('names the record that is lost, and leaves the data directory alone unless it is told to go on', async () => {
+  it('names the lost record, and leaves the data directory unchanged unless told to continue', async () => {
     const header = clinic.network.blocks.get(String(headers[0]))!;
     flipBytesIn(packFiles(join(directory, 'blocks'))[0]!, header);
     expect(readdirSync((await restore()).dataDir)).toEqual([]);
@@ -436,7 +436,7 @@ describe('a restore of a damaged backup', () => {
     expect(headers.map((cid) => holds(cid, dataDir))).toEqual([false, true]);
   });
 
-  it('works without the manifest, and is in the status until there is a new backup', async () => {
+  it('works without the manifest, and appears in the status until a new backup is made', async () => {
     rmSync(join(directory, 'backup.json'));
     const { height, problems } = await restore(directory, anyway);
     expect([height, problems.length]).toEqual([clinic.network.height, 1]);
@@ -447,7 +447,7 @@ describe('a restore of a damaged backup', () => {
   });
 });
 
-describe('a continuous backup after a jump of the time', () => {
+describe('a continuous backup after a clock jump', () => {
   const YEAR_MS = 365 * 86_400_000;
   let before: number;
   let key: CID;
@@ -472,7 +472,7 @@ describe('a continuous backup after a jump of the time', () => {
   });
 
   it.each([false, true])(
-    'returns to the block before it, with the keys of then (after a snapshot: %s)',
+    'can be restored to the block before the jump, with the keys valid then (after a snapshot: %s)',
     async (hasSnapshot) => {
       const { network } = clinic;
       if (hasSnapshot) {
@@ -498,7 +498,7 @@ describe('a continuous backup after a jump of the time', () => {
     },
   );
 
-  it('deletes replaced keys once the chain has run on for three days', async () => {
+  it('deletes replaced keys once the chain has advanced by three days', async () => {
     await update();
     for (let minutes = 0; minutes < 3 * 24 * 60; minutes += 9) commitEmptyBlock(9 * 60_000);
     expect(holds(key)).toBe(true);
@@ -506,7 +506,7 @@ describe('a continuous backup after a jump of the time', () => {
   });
 });
 
-it('phr backup rotate keeps a number of verified backups, whatever the clock says', async () => {
+it('phr backup rotate keeps a fixed number of verified backups, regardless of the clock', async () => {
   await write();
   await storeAllBlocks();
   mkdirSync(join(directory, 'notes'), { recursive: true });

@@ -70,7 +70,7 @@ describe('phr dashboard verify', () => {
     }
   });
 
-  it('reports an unreachable node as such, not as a difference', async () => {
+  it('reports an unreachable node as unreachable, not as a mismatch', async () => {
     const gone = await startTestDashboard({});
     await gone.dashboard.stop();
     const answer = await phr(['dashboard', 'verify', '--node', `http://127.0.0.1:${gone.port}`]);

@@ -37,7 +37,7 @@ async function listenOn(server: Server, port = 0): Promise<number> {
 }
 const close = (server: Server): Promise<void> => new Promise((done) => void server.close(() => done()));
 
-/** North's node directory in a genesis of four nodes, all on free local ports. */
+/** North's node directory, in a network of four nodes that all use free local ports. */
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'phr-doctor-'));
   config = join(directory, 'north', 'config.json');
@@ -105,7 +105,7 @@ function soundStatus(): NodeStatus {
     rules: { inForce: 4, known: 4, next: null, coming: null },
   };
 }
-/** Responds as a node does: only to its own host names. */
+/** Serves a status, and like a real node accepts only its own host names. */
 const answering = (status: NodeStatus): Promise<number> =>
   listenOn(
     createHttpServer((request, response) => {
@@ -154,12 +154,12 @@ it('phr status names each problem, and exits with 3 for those that need action',
   }
 });
 
-describe('a stopped network', () => {
+describe('the advice for a stalled network', () => {
   const restart = { term: 0, journal: '0'.repeat(64), approvals: [] };
   const rules3 = { inForce: 3, known: 5, next: null, coming: 5 };
   const APPROVAL = `phr recover --approve 7-${'0'.repeat(16)}`;
 
-  /** What status, doctor and recover print. */
+  /** The output of `phr status`, `phr doctor` and `phr recover`. */
   async function advice(fields: Partial<NodeStatus>, lost: string[], away = ''): Promise<string> {
     const status = soundStatus();
     const validators = status.validators.map((one) => ({
@@ -185,25 +185,25 @@ describe('a stopped network', () => {
     return text.replaceAll(/\s+/g, ' ');
   }
 
-  it('is told to restart where that works', async () => {
+  it('recommends a restart where that would work', async () => {
     const text = await advice({}, ['south', 'west']);
     expect(text).toContain('Run "phr recover"');
     expect(text).toContain(APPROVAL);
   });
 
-  it('is not told to restart, or to vote, under rules that allow neither', async () => {
+  it('recommends neither a restart nor a vote under rules that allow neither', async () => {
     const text = await advice({ rules: rules3 }, ['south', 'west']);
     expect(text).toContain('needs version 4 of the ledger rules');
     expect(text).not.toMatch(/phr recover|phr member adopt/);
   });
 
-  it('is not told to approve while a member is away', async () => {
+  it('does not recommend approval while a member is offline', async () => {
     const text = await advice({}, ['south', 'west'], 'east');
     expect(text).toContain('east is away and may have newer blocks');
     expect(text).not.toContain(APPROVAL);
   });
 
-  it('is told to restore first when its newest block is from the future', async () => {
+  it('recommends restoring first when the newest block is dated in the future', async () => {
     const text = await advice({ futureBlock: { aheadMs: 365 * 86_400_000, lastGoodHeight: 5 } }, []);
     expect(text).toMatch(/365 days in the future.*block 5/);
     expect(text).toContain('failed clock 365 days behind the newest block');
@@ -260,7 +260,7 @@ describe('phr doctor', () => {
     }
   });
 
-  it('names a late backup, a silent member and an absent one that joined later', async () => {
+  it('reports an overdue backup, an unresponsive member, and an absent member that joined later', async () => {
     const status = soundStatus();
     status.validators.find(({ name }) => name === 'east')!.silence = 'unresponsive';
     status.validators.push({
@@ -344,7 +344,7 @@ describe('phr doctor', () => {
     expect((await doctor()).of('api')[0]?.text).toContain('no node answers');
   });
 
-  it("relays the running node's problems with clock, release and rules, and which members are down", async () => {
+  it("relays the running node's clock, release and rules problems, and which members are down", async () => {
     const status = soundStatus();
     const rules = { inForce: 5, known: 4, next: null, coming: null };
     const validators = status.validators.map((one) =>
@@ -358,7 +358,7 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
-  it('reports an unreachable public name, and a proxy without one', async () => {
+  it('reports an unreachable public name, and a proxy that has no public name', async () => {
     await answering(soundStatus());
     change({ api: { host: '0.0.0.0', port: ports['api'], behindProxy: true } });
     expect((await doctor()).of('pages')[1]).toMatchObject({
@@ -376,7 +376,7 @@ describe('phr doctor', () => {
     expect(code).toBe(3);
   });
 
-  it('warns before the certificate expires, as do status and check', async () => {
+  it('warns before the certificate expires, as do phr status and phr check', async () => {
     const days = (count: number): number => Date.now() + count * 86_400_000 + 60_000;
     const said = new Map([
       [days(15), /^certificate +valid for 15 days$/m],

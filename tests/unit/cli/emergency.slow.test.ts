@@ -55,7 +55,7 @@ async function step(
 const failing = async (run: Promise<unknown>): Promise<unknown> => await run.catch((error: unknown) => error);
 
 describe('phr emergency', () => {
-  it('goes from request to review, and writes the records to files that only the user can read', async () => {
+  it('runs an emergency from request to review, and writes the records to files that only the user can read', async () => {
     const { maria, bob, network } = clinic;
     const patient = toHex(maria.keys.id);
     expect((await step(bob, 'list')).out).toBe('no emergency concerns you (proven)\n');
@@ -118,7 +118,7 @@ describe('phr emergency', () => {
     expect(texts.filter((text) => text.includes('Latex') && text.includes('Penicillin'))).toHaveLength(1);
   });
 
-  it('lists an unusual number of emergencies for a member that has no part in them', async () => {
+  it('reports an unusual number of emergencies, even to a member that is not involved in them', async () => {
     const { maria, bob, network } = await openClinic();
     const [own, other] = [1, 2].map((node) => network.client(network.administrators[node]![0]!, { node }));
     const patient = maria.keys.id;

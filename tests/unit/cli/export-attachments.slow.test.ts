@@ -16,7 +16,7 @@ import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts
 const folder = mkdtempSync(join(tmpdir(), 'phr-archive-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const TIME_MS = Date.UTC(2026, 10, 22);
-/** Every byte value, and an odd length. */
+/** Contains every byte value, and has an odd length. */
 const PICTURE = Uint8Array.from({ length: 700_001 }, (_, i) => (i * 31 + (i >> 8)) % 256);
 const LETTER = new TextEncoder().encode('Dear colleague');
 const months = ['2026-11', 'all'];
@@ -83,7 +83,7 @@ beforeAll(async () => {
 });
 
 describe('an export with attached files', () => {
-  it('is one bundle for other tools, in which each DocumentReference resolves to its bytes', async () => {
+  it('produces one bundle for other tools, in which each DocumentReference resolves to its bytes', async () => {
     const { report, bytes } = await exported('everything');
     expect(report.attached).toEqual({
       files: 2,
@@ -105,7 +105,7 @@ describe('an export with attached files', () => {
     expect(contents.some((one) => one.equals(LETTER))).toBe(true);
   });
 
-  it('is the same bundle when the page makes it', async () => {
+  it('produces the same bundle from the dashboard', async () => {
     const { maria } = clinic;
     const context = {
       signedIn: () => ({ client: maria }),
@@ -122,7 +122,7 @@ describe('an export with attached files', () => {
     expect(inside.some((one) => one.equals(PICTURE))).toBe(true);
   });
 
-  it('is an archive that tar opens: the bundle, and each file as it is', async () => {
+  it('produces a tar archive with the bundle and each file unchanged', async () => {
     const { bytes } = await exported('archive');
     const archive = join(folder, 'record.tar');
     writeFileSync(archive, bytes);
@@ -136,7 +136,7 @@ describe('an export with attached files', () => {
     expect(urls.some((url) => url.endsWith(picture))).toBe(true);
   });
 
-  it('resumes after the files that it already has, and gives the same archive', async () => {
+  it('skips the files it already has when resuming, and produces the same archive', async () => {
     const { maria, network } = clinic;
     const { bytes } = await exported('archive');
     const run = {
@@ -160,7 +160,7 @@ describe('an export with attached files', () => {
     network.tampering = {};
   });
 
-  it('is refused as one JSON text when the files are too large for it, before anything is written', async () => {
+  it('refuses a single JSON file, before writing anything, when the attachments are too large', async () => {
     const { maria } = clinic;
     const open = vi.spyOn(maria.files, 'open');
     onTestFinished(() => open.mockRestore());
@@ -180,7 +180,7 @@ describe('an export with attached files', () => {
   });
 });
 
-it('a file in a bundle takes no more memory than a few of its pieces, whatever its size', async () => {
+it('a file in a bundle needs memory for only a few chunks, regardless of its size', async () => {
   const piece = new Uint8Array(1_000_003).fill(7);
   let given = 0;
   let taken = 0;

@@ -34,7 +34,7 @@ describe('an export', () => {
     await expect(bundleBy(client, { signal: stop.signal, onProgress })).rejects.toThrow(/abort/);
   };
 
-  it('leaves no plaintext when interrupted, opens only the rest on resuming, and gives the same bytes', async () => {
+  it('leaves no plaintext when interrupted, opens only the remaining records on resuming, and produces the same bytes', async () => {
     const { maria, alice } = clinic;
     const whole = await bundleBy(alice);
     for (const count of [1, REPORT_RECORDS_MAX + 1, 2 * REPORT_RECORDS_MAX + 1]) await brokenAt(alice, count);
@@ -59,7 +59,7 @@ describe('an export', () => {
     expect(goneOn).toEqual(await bundleBy(maria));
   });
 
-  it('takes nothing from the spool of another person or grant, and refuses one that is in use or damaged', () => {
+  it('ignores the spool of another person or grant, and refuses a spool that is in use or damaged', () => {
     const { maria, alice } = clinic;
     const file = join(folder, 'other spool');
     const large = new Uint8Array(600_000).fill(7);

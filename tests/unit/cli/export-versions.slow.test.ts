@@ -72,18 +72,18 @@ const statusesIn = (ndjson) =>
     .map((line) => String(JSON.parse(line).status))
     .toSorted();
 
-it('warns that the later part of a share is also in the export of its first grant', async () => {
+it('warns that the later part of a share is also included in the export of its first grant', async () => {
   const run = await commandsOf(rita);
   expect((await run(`export --grant ${toHex(laterPart)} --out part.json`)).err).toContain(toHex(grant));
   expect((await run(`export --grant ${toHex(grant)} --out whole.json`)).err).not.toContain('one part');
 });
 
-describe('only current versions are in', () => {
+describe('superseded versions are omitted from', () => {
   it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])('phr export --format %s', async (format) => {
     expect(dosesIn(await exported(maria, format))).toEqual(CURRENT);
   });
 
-  it.each(['bundle', 'ndjson', 'bulk'])('the %s of a share in two parts', async (format) => {
+  it.each(['bundle', 'ndjson', 'bulk'])('the %s of a two-part share', async (format) => {
     expect(dosesIn(await exported(rita, format, { grant }))).toEqual(CURRENT);
   });
 
@@ -99,11 +99,11 @@ describe('only current versions are in', () => {
     expect(dosesIn(await file.text())).toEqual(CURRENT);
   });
 
-  it('a research export of a grant that names its study', async () => {
+  it('a research export under a grant that names its study', async () => {
     expect(statusesIn(await exported(rita, 'research', { grant }))).toEqual(['active', 'stopped']);
   });
 
-  it("the export of a study's page, from one share or from two", async () => {
+  it("the export from a study's page, with one share or two", async () => {
     const purpose = studyPurpose({ protocol: 'PHR-2', title: 'Doses' });
     for (const month of ['2026-09', '2026-10']) await shareWith(maria, rita, { purpose, months: [month] });
     for (const protocol of ['PHR-1', 'PHR-2']) {
@@ -128,7 +128,7 @@ describe('only current versions are in', () => {
     expect(dosesIn((await call('GET', `${job}/0.ndjson`)).text)).toEqual(CURRENT);
   });
 
-  it('the folder of phr emergency open, while the summary is behind', async () => {
+  it('the folder written by phr emergency open, while the summary is out of date', async () => {
     const { gp, consultant, patient, ...region } = await openRegion();
     await writeVersions(gp, patient, { summary: 'later' });
     const request = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: 3_600_000 };
@@ -141,7 +141,7 @@ describe('only current versions are in', () => {
     expect(dosesIn(texts.join())).toEqual(CURRENT);
   });
 
-  it('the list of phr open, which still opens a replaced file by its id', async () => {
+  it('the listing of phr open, although a replaced file can still be opened by its id', async () => {
     const [kept, wrong] = [await uploadLetter(maria, 'Kept'), await uploadLetter(maria, 'Wrong')];
     await maria.chart().update(wrong.entry, { ...wrong.entry.resource, content: [{ attachment: {} }] });
     const run = await commandsOf(rita);

@@ -93,7 +93,7 @@ describe('an import into the network', () => {
     expect(opened).toEqual(Array.from({ length: report.records }, (_, i) => i + 1));
   });
 
-  it('sends nothing twice, even from another device or by the doctor in charge', async () => {
+  it('uploads no duplicates, even from another device or by the doctor in charge', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     const onPhone = network.client(network.person('maria'));
@@ -125,7 +125,7 @@ describe('an import into the network', () => {
     }
     const { report, failure } = await importAs(peter, patient);
     expect(failure).toBeUndefined();
-    // At least what earlier runs reported; an abandoned response may add more.
+    // The count is at least what earlier runs reported; an abandoned response may add more.
     expect(report.alreadyPresent).toBeGreaterThanOrEqual(told);
     expect(report.alreadyPresent + report.stored + report.duplicates).toBe(luna.entries);
     const { report: exported } = await exportAs(peter, 'ndjson', { patient });
@@ -157,7 +157,7 @@ describe('an import into the network', () => {
   it("refuses another patient's checkpoint, and an invalid one", () => {
     const file = join(folder, 'other');
     const checkpoint = { format: 'csv', items: 3, fingerprint: '0123456789abcdef' };
-    // With a checkpoint of an older version, the import starts again and skips what it stored.
+    // Given a checkpoint of an older version, the import starts over and skips the records it already stored.
     writeFileSync(file, JSON.stringify({ version: 1, patient: '11'.repeat(32), checkpoint }));
     expect(readImportCheckpoint(file, '11'.repeat(32))).toBeUndefined();
     writeFileSync(file, JSON.stringify({ version: 2, patient: '11'.repeat(32), checkpoint }));
@@ -170,7 +170,7 @@ describe('an import into the network', () => {
 });
 
 describe('an export from the network', () => {
-  it('of everything has the grants as Consent and the accesses as AuditEvent', async () => {
+  it('includes grants as Consent and accesses as AuditEvent in a full export', async () => {
     const { maria, bob } = clinic;
     const expiresAtMs = Date.UTC(2026, 11, 1);
     const { grant } = await maria.sharing.grant({
@@ -191,7 +191,7 @@ describe('an export from the network', () => {
     expect(types.filter((type) => type === 'AuditEvent')).toHaveLength(report.auditEvents);
   });
 
-  it('by a custodian is on the ledger before it is in a file', async () => {
+  it("records a custodian's export on the ledger before writing the file", async () => {
     const { maria, alice } = clinic;
     const exports = async () =>
       (await maria.audit.whoHasSeen(maria.keys.id)).lines.filter(({ action }) => action === 'export').length;
@@ -201,7 +201,7 @@ describe('an export from the network', () => {
     expect(await exports()).toBeGreaterThan(before);
   });
 
-  it('of a summary is one document about the patient of the record', async () => {
+  it("produces a summary as one document about the record's patient", async () => {
     const { text } = await exportAs(clinic.maria, 'ips');
     const bundle = JSON.parse(text) as {
       type: string;
@@ -216,7 +216,7 @@ describe('an export from the network', () => {
     expect(text.split(fullUrl).length).toBeGreaterThan(2);
   });
 
-  it('for research needs a research grant, and names nobody', async () => {
+  it('requires a research grant for a research export, and removes all names', async () => {
     const { maria, bob } = clinic;
     const granted = async (purpose: string) =>
       (
@@ -305,7 +305,7 @@ describe('phr import and phr export', () => {
     expect(code).toBe(2);
     expect(err).toMatch(/nothing\.csv is empty/);
 
-    // It does not stop the other files.
+    // An empty file does not stop the import of the other files.
     writeFileSync(join(folder, 'pulse.csv'), 'date,pulse\n2026-02-03,62\n');
     const both = ['import', '--dry-run', 'nothing.csv', 'pulse.csv'];
     const looked = await phr(both, { cwd: folder });
@@ -313,7 +313,7 @@ describe('phr import and phr export', () => {
     expect(looked.err).toContain('nothing.csv: This is an empty file');
   });
 
-  it('name the people in one file using the details in another', async () => {
+  it('name the people in one file from the Patient resources in another', async () => {
     const [anna, asthma] = [
       { resourceType: 'Patient', id: 'p1', name: [{ given: ['Anna'], family: 'Muster' }] },
       { resourceType: 'Condition', id: 'c1', subject: { reference: 'Patient/p1' }, code: { text: 'Asthma' } },
@@ -325,7 +325,7 @@ describe('phr import and phr export', () => {
     expect(out.match(/about Anna Muster: 1/g)).toHaveLength(2);
   });
 
-  it('exit with 4 and the address for an unreachable node, and name the file that a passphrase does not open', async () => {
+  it('exit with 4 and the address if the node is unreachable, and name the file that a passphrase fails to open', async () => {
     writeFileSync(join(folder, 'pass'), 'correct horse battery\n');
     writeFileSync(join(folder, 'other'), 'another horse battery\n');
     writeFileSync(join(folder, 'genesis'), clinic.network.genesisBytes);
@@ -361,7 +361,7 @@ describe('the progress display', () => {
     );
     expect(formatProgressLine(1e6, undefined, 'x')).toBe('1.0 MB  x');
   });
-  it('draws on a terminal only, and not at every step', () => {
+  it('draws only on a terminal, and throttles its updates', () => {
     const drawn: string[] = [];
     const display = new ProgressDisplay({ err: (text) => void drawn.push(text), columns: 80 }, false);
     for (let i = 0; i < 100; i += 1) display.show(() => 'line', i);

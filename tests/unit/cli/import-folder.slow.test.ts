@@ -74,12 +74,12 @@ it('imports a whole folder, indexes its text, stores no duplicates, and undoes t
   const found = async (text: string) =>
     (await maria.searchResources({ text })).resources.map(({ type }) => type);
   expect(await found('apixaban')).toEqual([{ text: 'Discharge summary' }]);
-  // The letter has more words than a record has tags.
+  // The letter has more words than fit into a record's tags.
   for (const text of ['gout', 'allopurinol paragraph7 rheumatology', 'paragraph299', 'gout 2025-02'])
     expect(await found(text), text).toEqual([{ text: 'Rheumatology letter' }]);
   for (const text of ['gout apixaban', 'gout 2024-02', 'asthma']) expect(await found(text), text).toEqual([]);
 
-  // In a copy, the photo has another name and seems to be from another month.
+  // In the copied folder, the photo has a different name and appears to be from a different month.
   writeFolder('.copy');
   renameSync(join(cwd, '.copy/IMG_20230817_101500.jpg'), join(cwd, '.copy/photo.jpg'));
   utimesSync(join(cwd, '.copy/photo.jpg'), 1e9, 1e9);
@@ -94,7 +94,7 @@ it('imports a whole folder, indexes its text, stores no duplicates, and undoes t
   expect(await run(maria, ['first'])).toMatchObject({ uploaded: 5 });
 });
 
-it('resumes an archive after the document at which it stopped, and undoes both runs', async () => {
+it('resumes an archive after the last imported document, and undoes both runs', async () => {
   const { maria } = await openClinic();
   writeFileSync(join(cwd, 'stopped.zip'), zipSync(FOLDER));
   const upload = maria.files.upload.bind(maria.files);
@@ -105,7 +105,7 @@ it('resumes an archive after the document at which it stopped, and undoes both r
   expect(await filesOf(maria)).toEqual([]);
 });
 
-it('keeps the documents among several files that are named', async () => {
+it('imports the documents when several files are named on the command line', async () => {
   const { maria } = await openClinic();
   writeFolder('loose');
   const names = ['loose/letter.pdf', 'loose/pulse.csv', 'loose/disc/IMAGES/IM1'];

@@ -33,9 +33,9 @@ const rounded = (value: number | string | undefined): string =>
     ? String(Number(value.toPrecision(4)))
     : String(value ?? '');
 
-/** Runs the page's import of the same file, for a signed-in user. */
+/** Imports the same file through the dashboard, as a signed-in user. */
 const onPage = async (name: string, content: string | Uint8Array, answers: readonly string[]) => {
-  // Her identity is unknown.
+  // The patient's identity is unknown.
   const nobody = {
     people: { find: () => Promise.resolve(undefined) },
     records: { search: () => Promise.resolve({ hits: [] }), openAll: () => Promise.resolve([]) },
@@ -64,7 +64,7 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
 };
 
 it.each(IMPORT_INPUTS)(
-  'imports $name and reports what it skips, on the page and at the command line',
+  'imports $name and reports what it skips, in the dashboard and on the command line',
   async (input) => {
     const { file, content, answers = [], stored, leftOut = [] } = input;
     writeFileSync(join(folder, file), content);
@@ -128,7 +128,7 @@ it.each(IMPORT_INPUTS)(
   },
 );
 
-it('takes the steps of a day from one table of a folder, and from any table alone', async () => {
+it("takes a day's step count from only one table of a folder, but from any table imported by itself", async () => {
   mkdirSync(join(folder, 'samsung'));
   writeFileSync(join(folder, 'samsung/step_daily_trend.csv'), SAMSUNG_DAYS);
   writeFileSync(join(folder, 'samsung/tracker.pedometer_step_count.csv'), SAMSUNG_WALKS);

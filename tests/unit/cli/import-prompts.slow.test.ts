@@ -89,7 +89,7 @@ async function importing(
   };
 }
 
-it("a non-interactive run stores the records of the patient or of the file's only person, and names everybody", async () => {
+it("a non-interactive import stores the records of the patient or the file's only person, and lists everyone in the file", async () => {
   const client = await registerAndApprove(clinic.network, 'mia', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
@@ -109,8 +109,8 @@ it("a non-interactive run stores the records of the patient or of the file's onl
   const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
   expect(await owner()).toBeUndefined();
   expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1, err: '' });
-  // Once it holds a stranger's data, the record must state its owner, since her doctors cannot read the
-  // application.
+  // Once the record holds a stranger's data, it must identify its owner, because the patient's doctors cannot
+  // read her application.
   const [hers] = await client.records.openAll([(await owner())!]);
   expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
     name: [{ family: 'Keller', given: ['Maria'] }],
@@ -121,7 +121,7 @@ it("a non-interactive run stores the records of the patient or of the file's onl
   expect(await importing(client, MARIA)).toMatchObject({ failure: undefined, err: '' });
 });
 
-it('a table that names its person is stored, and the report gives the name', async () => {
+it('a table that names a person is stored, and the report shows the name', async () => {
   const client = await registerAndApprove(clinic.network, 'ida', 'patient');
   const { uploaded, taken } = await importing(client, 'User,Date,SYS,DIA\nPapa,2026-02-03,118,74\n');
   expect({ uploaded, taken }).toEqual({ uploaded: 1, taken: [['Papa', true]] });
@@ -148,7 +148,7 @@ it('a resumed run reads the file with the answers given earlier at the terminal'
   expect({ failure, resumed, rejected }).toEqual({ failure: undefined, resumed: true, rejected: {} });
 });
 
-it('a terminal asks about another person by name, and imports nothing without confirmation', async () => {
+it('an interactive import asks about another person by name, and imports nothing without confirmation', async () => {
   const client = await registerAndApprove(clinic.network, 'moira', 'patient');
   const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
@@ -160,7 +160,7 @@ it('a terminal asks about another person by name, and imports nothing without co
   expect((await importing(client, NILS, { reply: 'y' })).out).toMatch(/uploaded +2/);
 });
 
-it("a doctor's import compares with the record if she cannot read the application", async () => {
+it("a doctor's import matches the file against the record when the patient's application is unreadable", async () => {
   const { alice, maria } = clinic;
   const into = { patient: Buffer.from(maria.keys.id).toString('hex') };
   expect(await importing(alice, MARIA, into)).toMatchObject({ uploaded: 2 });

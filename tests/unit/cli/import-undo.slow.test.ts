@@ -25,7 +25,7 @@ async function setUp(content) {
   return { network, maria, path, run };
 }
 
-it('undoes an import that was interrupted twice, with a torn line in its journal', async () => {
+it('undoes an import that was interrupted twice, with a partly written line in its journal', async () => {
   const { network, maria, path, run } = await setUp(pulseTable(330));
   await expect(run({ signal: afterBlocks(network, 3) })).rejects.toThrow('aborted');
   appendFileSync(`${path}.phr-imported`, 'ab12');
@@ -37,7 +37,7 @@ it('undoes an import that was interrupted twice, with a torn line in its journal
   await expect(run({ undo: true })).rejects.toThrow('nothing to undo');
 });
 
-it('keeps what an earlier file of the same name stored', async () => {
+it('keeps the records stored from an earlier file with the same name', async () => {
   const { maria, path, run } = await setUp(pulseTable(2));
   await run();
   const before = await storedIds(maria);
@@ -45,12 +45,12 @@ it('keeps what an earlier file of the same name stored', async () => {
   await run();
   expect(await run({ undo: true })).toMatch(/3 records removed\n.*Earlier imports of this file: 1/);
   expect(await storedIds(maria)).toEqual(before);
-  // Erased readings come back only with the file whose import was undone.
+  // Erased readings are stored again only when the file whose import was undone is imported again.
   expect(await maria.chart().import(pulseTable(5))).toMatchObject({ stored: 0 });
   expect(await run()).toMatch(/uploaded +3/);
 });
 
-it('undoes an import into the wrong record after the file went into the right one', async () => {
+it('undoes an import into the wrong record after the file was imported into the right one', async () => {
   const { network, maria, run } = await setUp(pulseTable(2));
   const paul = await registerAndApprove(network, 'paul', 'patient');
   await run();

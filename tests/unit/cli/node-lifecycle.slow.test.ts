@@ -21,7 +21,10 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0).toReversed()) cleanup();
 });
 
-/** A ceremony of four institutions, each with two administrators: made once, read by several tests. */
+/**
+ * A genesis ceremony of four institutions with two administrators each. Created once and shared by several
+ * tests.
+ */
 let ceremony: string;
 beforeAll(async () => {
   ceremony = mkdtempSync(join(tmpdir(), 'phr-ceremony-'));
@@ -63,8 +66,8 @@ beforeAll(async () => {
 });
 
 /**
- * The entries with one person as administrator everywhere, since the ceremony needs at least one per
- * institution.
+ * Returns the entries with the same person as administrator in each, since the ceremony needs at least one
+ * per institution.
  */
 function entries(change: (entry: Record<string, unknown>, index: number) => void = () => undefined): {
   cwd: string;
@@ -97,7 +100,7 @@ const genesisWords = (files: string[], out = 'genesis.cbor', network = 'test-net
 ];
 
 describe('keys, init and genesis', () => {
-  it('writes a node key for its owner only, a config that loads, and never overwrites', async () => {
+  it('writes an owner-only node key and a valid config, and never overwrites them', async () => {
     const key = join(ceremony, 'north', 'node.key');
     expect(statSync(key).mode & 0o777).toBe(0o600);
     expect(readNodeKeyFile(key)).toMatchObject({ devnet: false });
@@ -123,7 +126,7 @@ describe('keys, init and genesis', () => {
     }
   });
 
-  it('refuses a key that others can read, a damaged one and an absent one', () => {
+  it('refuses a key that is readable by others, damaged or missing', () => {
     const file = join(scratch(), 'node.key');
     const codeOf = (): unknown => {
       try {
@@ -142,7 +145,7 @@ describe('keys, init and genesis', () => {
     expect(codeOf()).toBe('key-malformed');
   });
 
-  it('gives the same genesis for the same entries in any order, and another for another time', async () => {
+  it('produces the same genesis for the same entries in any order, and a different one for a different time', async () => {
     const { cwd, files } = entries();
     expect((await phr(genesisWords(files, 'a'), { cwd })).out).toMatch(/chain id {2}[0-9a-f]{64}/);
     expect((await phr(genesisWords(files.toReversed(), 'b'), { cwd })).code).toBe(0);
@@ -254,7 +257,7 @@ describe('start', () => {
 });
 
 describe('check', () => {
-  it('reports a new node as sound, a running one as busy, and a damaged journal as damaged', async () => {
+  it('reports a new node as healthy, a running node as busy, and a damaged journal as damaged', async () => {
     const { config, directory } = await readyNode();
     expect(exitCodeForFindings(await checkNode(config, nobleBackend))).toBe(0);
 
@@ -286,7 +289,7 @@ describe('check', () => {
     expect(exitCodeForFindings(damaged)).toBe(1);
   });
 
-  it('finds a key that is not in the genesis', async () => {
+  it('reports a key that is not in the genesis', async () => {
     const { config, directory } = await readyNode();
     writeFileSync(
       join(directory, 'node.key'),

@@ -41,7 +41,7 @@ async function parse(text: string): Promise<unknown> {
 }
 
 describe('options', () => {
-  it('may stand before or after the subcommand', async () => {
+  it('may appear before or after the subcommand', async () => {
     const values = { emergency: 'e', out: 'list', keyword: ['a', 'b'], json: true };
     expect(await parse('emergency open --emergency e --out list --keyword a --keyword=b --json')).toEqual(
       values,
@@ -51,7 +51,7 @@ describe('options', () => {
     );
   });
 
-  it('of a sibling subcommand are accepted, as in earlier releases, but not shown', async () => {
+  it('are accepted from a sibling subcommand, as in earlier releases, but hidden from help', async () => {
     expect(await parse('backup create --config c --backup b --yes')).toMatchObject({ backup: 'b' });
     expect((await phr(['backup', 'create', '--help'])).out).not.toContain('--yes');
     expect(await parse('backup create --config c --backup b --peers')).toContain("unknown option '--peers'");
@@ -68,7 +68,7 @@ describe('options', () => {
     ['member vote --proposel 1', 'did you mean --proposal?'],
     ['member vote', 'phr member vote: --proposal is missing'],
     ['genesis --network n --time 2026-01-01 --out o a b c', 'entries of 4 to 64 institutions, not 3'],
-  ])('"%s" is answered with "%s"', async (text, answer) => {
+  ])('"%s" reports "%s"', async (text, answer) => {
     expect(await phr(text.split(' '))).toMatchObject({
       code: 2,
       out: '',
@@ -143,11 +143,11 @@ describe('the passphrase prompt', () => {
     };
   }
 
-  it('asks once for an existing passphrase, and normalizes it as it does a file', async () => {
+  it('asks once for an existing passphrase, and normalizes it like one read from a file', async () => {
     expect(await type([`\uFB01ve ${GOOD}`], false)).toEqual({ passphrase: `five ${GOOD}`, said: [] });
   });
 
-  it('asks twice for a new one, and gives up after three attempts', async () => {
+  it('asks twice for a new passphrase, and gives up after three attempts', async () => {
     expect(await type(['short', GOOD, `${GOOD}!`, GOOD, GOOD], true)).toEqual({
       passphrase: GOOD,
       said: ['a passphrase needs at least 12 characters', 'the passphrases do not match'],
@@ -155,7 +155,7 @@ describe('the passphrase prompt', () => {
     await expect(type(['a', 'b', 'c', GOOD, GOOD], true)).rejects.toThrow('after 3 attempts');
   });
 
-  it('names the option where there is no terminal', async () => {
+  it('names the option to use when there is no terminal', async () => {
     expect(await phr(['keys', '--out', 'absent/k', '--public', 'absent/p'])).toMatchObject({
       code: 2,
       err: expect.stringContaining('--passphrase-file is missing, and there is no terminal'),

@@ -40,7 +40,7 @@ describe('phr read', () => {
     return file;
   };
 
-  it('names a line once, however much of it is left out', async () => {
+  it('reports a line once, no matter how many of its entries are skipped', async () => {
     const entry = [...bundle.entry, ...[1, 2, 3].map((id) => ({ resource: { id } }))];
     const { err } = await phr(['read', saved('one-line.json', JSON.stringify({ ...bundle, entry }))]);
     expect(err).toContain('line 1 (3 times)');
@@ -126,7 +126,7 @@ describe('phr read', () => {
     expect(out).toContain(LINES[0]);
   });
 
-  it('shows the records before a break in the file, and where the break is', async () => {
+  it('shows the records before the point where a file is truncated, and reports that point', async () => {
     const bundle = { resourceType: 'Bundle', type: 'collection', entry: [] };
     const entry = [sampleCondition('Gout'), sampleCondition('Asthma')].map((resource) => ({ resource }));
     const whole = JSON.stringify({ ...bundle, entry }, undefined, 2);
@@ -142,7 +142,7 @@ describe('phr read', () => {
     expect([code, out]).toEqual([0, expect.stringMatching(/^Heart rate: 62/)]);
   });
 
-  it('reads several files as one record, each reference within its own file', async () => {
+  it('reads several files as one record, resolving each reference within its own file', async () => {
     const hospital = (drug: string, dose: string): string =>
       saved(
         `${drug}.json`,
@@ -167,7 +167,7 @@ describe('phr read', () => {
     expect(out).not.toContain('==');
   });
 
-  it('says that a part of a file is about somebody else', async () => {
+  it('warns when part of a file is about someone else', async () => {
     const peanut = sampleAllergy('Peanut', { patient: { reference: 'Patient/p2', display: 'Nils' } });
     const { code, err } = await phr(['read', saved('family.json', JSON.stringify([...record, peanut]))]);
     expect(code).toBe(0);

@@ -38,7 +38,7 @@ const opens = (file: string) =>
   node.opens({ kind: 'recovery-code', code: readFileSync(join(cwd, file), 'utf8') });
 
 describe('phr replace-keys', () => {
-  it('takes an account over with its code, resumes after a lost connection, and lists who has access', async () => {
+  it('recovers an account with its code, resumes after a lost connection, and lists who has access', async () => {
     const { maria, alice } = clinic;
     await createNetworkKey(clinic.network);
     const team = await createTeam(clinic.network, 'Ward 4', 0, [

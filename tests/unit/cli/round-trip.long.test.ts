@@ -41,7 +41,7 @@ const newPatient = (): Promise<PhrClient> =>
 
 interface Hospital {
   readonly drug: string;
-  /** How its file names its resources. */
+  /** How the hospital's file identifies its resources. */
   readonly form: 'server' | 'list';
   readonly indent: number;
 }
@@ -99,7 +99,7 @@ async function exportFrom(client: PhrClient, format: ExportFormat): Promise<stri
   return name;
 }
 
-/** The record as its list shows it, and the text of its files. */
+/** The rows of the record list, and the text of the record's files. */
 async function recordOf(client: PhrClient): Promise<{ lines: string[]; files: string[] }> {
   const patient = client.keys.id;
   const { hits } = await client.records.search({ patient, categories: CATEGORIES, keywords: '*' });
@@ -112,7 +112,10 @@ async function recordOf(client: PhrClient): Promise<{ lines: string[]; files: st
   return { lines: resourceListLines(context, ENGLISH_DISPLAY_MESSAGES).toSorted(), files };
 }
 
-/** By the rules of FHIR R4, Bundle, "Resolving references in Bundles", without the product's resolver. */
+/**
+ * Checks references by the rules of FHIR R4, Bundle, "Resolving references in Bundles", without the product's
+ * resolver.
+ */
 function expectValidAndResolved(name: string): void {
   const bundle = JSON.parse(readFileSync(join(cwd, name), 'utf8')) as {
     entry: { fullUrl: string; resource: Resource }[];
@@ -165,7 +168,7 @@ const twoServers = ['Warfarin', 'Metformin'].map((drug): Hospital => ({ drug, fo
 const twoLists = twoServers.map((one): Hospital => ({ ...one, form: 'list' }));
 
 describe('export, then import', () => {
-  it('gives the same record in the same account and in another, in every whole format', async () => {
+  it('reproduces the record in the same account and in another, in every lossless format', async () => {
     const property = fc.asyncProperty(hospitals, async (all) => {
       const client = await patientWith(all);
       const record = await recordOf(client);
@@ -193,7 +196,7 @@ describe('export, then import', () => {
     });
   });
 
-  it('stores nothing twice of a file that was imported without origins', async () => {
+  it('stores no duplicates of a file that was imported without origins', async () => {
     const client = await newPatient();
     const resource = { resourceType: 'Medication', id: '1', code: { text: 'Warfarin' } };
     const text = JSON.stringify(resource, undefined, 2);

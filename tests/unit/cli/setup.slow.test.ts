@@ -42,7 +42,7 @@ const FLAGS = [
 ];
 
 describe('phr setup', () => {
-  it('makes a node without a terminal when all flags are there, and never overwrites it', async () => {
+  it('creates a node non-interactively when all flags are given, and never overwrites it', async () => {
     const origin = 'https://phr.hospital.example';
     const { code, out, err } = await phr([...FLAGS, '--public-origin', origin], { cwd });
     expect([code, err]).toEqual([0, '']);
@@ -65,7 +65,7 @@ describe('phr setup', () => {
     expect(all()).toEqual(before);
   });
 
-  it('gives the certificate to the node itself, which then needs no proxy', async () => {
+  it('configures the certificate on the node itself, which then needs no proxy', async () => {
     const words = ['--public-origin', 'https://phr.hospital.example', '--tls'];
     const pair = (key: string) => [
       '--certificate',

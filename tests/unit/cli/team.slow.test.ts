@@ -17,7 +17,7 @@ async function run(client: PhrClient, action: string, positionals: string[] = []
   return { code, out };
 }
 
-it('phr team chooses and shows jobs, and lists a missing name until a member adds it', async () => {
+it('phr team sets and shows jobs, and lists a name as missing until a member adds it', async () => {
   const { gp, desk, patient } = await openRegion();
   const rosa = toHex(desk.keys.id);
   await expect(run(gp, 'add', ['rosa'])).rejects.toThrow('64 hexadecimal digits');

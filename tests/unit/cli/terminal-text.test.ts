@@ -80,7 +80,7 @@ describe('a command that ends early', () => {
     return { code: await runCommandLine(line, ['work'], io), err };
   };
 
-  it('says that it was stopped and exits with 130, without hiding another failure', async () => {
+  it('reports that it was stopped and exits with 130, without hiding another failure', async () => {
     const stopped = await run((signal) => Promise.reject(signal.reason as Error));
     expect(stopped).toEqual({ code: EXIT.interrupted, err: 'x work: interrupted\n' });
     const failed = await run(() => Promise.reject(new Error('disk failed')));

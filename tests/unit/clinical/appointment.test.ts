@@ -12,7 +12,7 @@ const entry = {
   note: 'Come without breakfast',
 };
 
-describe('an appointment that is entered by hand', () => {
+describe('a manually entered appointment', () => {
   it("is valid FHIR R4, and converts back to the form's values", () => {
     const made = appointmentResource(entry, by);
     expect(requireValidResource(made, 'Appointment')).toMatchObject({
@@ -28,7 +28,7 @@ describe('an appointment that is entered by hand', () => {
     expect(toAppointmentEntry({ resourceType: 'Encounter' })).toBeUndefined();
   });
 
-  it('keeps members that the form lacks, and is booked again if it was cancelled', () => {
+  it('keeps fields that the form does not have, and is rebooked if it was cancelled', () => {
     const stored = {
       resourceType: 'Appointment',
       id: 'x',

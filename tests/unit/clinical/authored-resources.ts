@@ -205,6 +205,6 @@ const wearable: VitalSignsObservation[] = [
   }),
 ];
 
-/** At least one of every kind of resource that we write. */
+/** At least one example of every kind of resource that the product writes. */
 export const AUTHORED_RESOURCES = [...vitals, ...others];
 export const AUTHORED_READINGS = wearable;

@@ -67,30 +67,27 @@ describe('categoryOf', () => {
 });
 
 describe('clinicalMonthOf', () => {
-  it.each(SYNTHEA_BUNDLES)(
-    'gives every dated entry of $name the month that its own text shows',
-    ({ url }) => {
-      const paths: Record<string, (r: Record<string, never>) => string | undefined> = {
-        Observation: (r) => r['effectiveDateTime'],
-        Encounter: (r) => r['period']?.['start'],
-        Immunization: (r) => r['occurrenceDateTime'],
-        Condition: (r) => r['onsetDateTime'],
-        MedicationRequest: (r) => r['authoredOn'],
-        Procedure: (r) => r['performedPeriod']?.['start'],
-        DiagnosticReport: (r) => r['effectiveDateTime'],
-        ImagingStudy: (r) => r['started'],
-        CarePlan: (r) => r['period']?.['start'],
-        Claim: (r) => r['billablePeriod']?.['start'],
-        ExplanationOfBenefit: (r) => r['billablePeriod']?.['start'],
-      };
-      for (const { resource } of readBundleEntries(url)) {
-        const date = paths[resource.resourceType]?.(resource as unknown as Record<string, never>);
-        expect(clinicalMonthOf(resource)).toBe(date === undefined ? 'all' : date.slice(0, 7));
-      }
-    },
-  );
+  it.each(SYNTHEA_BUNDLES)('assigns every dated entry of $name the month written in its date', ({ url }) => {
+    const paths: Record<string, (r: Record<string, never>) => string | undefined> = {
+      Observation: (r) => r['effectiveDateTime'],
+      Encounter: (r) => r['period']?.['start'],
+      Immunization: (r) => r['occurrenceDateTime'],
+      Condition: (r) => r['onsetDateTime'],
+      MedicationRequest: (r) => r['authoredOn'],
+      Procedure: (r) => r['performedPeriod']?.['start'],
+      DiagnosticReport: (r) => r['effectiveDateTime'],
+      ImagingStudy: (r) => r['started'],
+      CarePlan: (r) => r['period']?.['start'],
+      Claim: (r) => r['billablePeriod']?.['start'],
+      ExplanationOfBenefit: (r) => r['billablePeriod']?.['start'],
+    };
+    for (const { resource } of readBundleEntries(url)) {
+      const date = paths[resource.resourceType]?.(resource as unknown as Record<string, never>);
+      expect(clinicalMonthOf(resource)).toBe(date === undefined ? 'all' : date.slice(0, 7));
+    }
+  });
 
-  it('keeps the month of the place of care, whatever the zone', () => {
+  it('keeps the local month of the place of care, in any time zone', () => {
     const effectiveDateTime = '2026-03-31T23:30:00-05:00';
     expect(clinicalMonthOf({ resourceType: 'Observation', effectiveDateTime })).toBe('2026-03');
   });
@@ -111,7 +108,7 @@ describe('clinicalMonthOf', () => {
   });
 
   it.each(['2026-13', '2026-00-01', '26-01', '2026/01/01', '', 7, null])(
-    'takes no month from %j',
+    'finds no month in %j',
     (effectiveDateTime) => {
       expect(clinicalMonthOf({ resourceType: 'Observation', effectiveDateTime })).toBe('all');
     },
@@ -122,7 +119,7 @@ describe('monthsBetween', () => {
   it('crosses the end of a year', () => {
     expect(monthsBetween('2025-11', '2026-02')).toEqual(['2025-11', '2025-12', '2026-01', '2026-02']);
   });
-  it('refuses a backward, malformed or endless range', () => {
+  it('refuses a reversed, malformed or unbounded range', () => {
     expect(() => monthsBetween('2026-02', '2026-01')).toThrow(RangeError);
     expect(() => monthsBetween('2026-2', '2026-03')).toThrow(RangeError);
     expect(() => monthsBetween('0001-01', '2026-03')).toThrow(RangeError);

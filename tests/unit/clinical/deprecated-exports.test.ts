@@ -56,11 +56,11 @@ describe('flagsOf', () => {
     [50, []],
     [100, []],
     [101, HIGH],
-  ])('judges a heart rate of %i by the adult range', (value, flags) => {
+  ])('flags a heart rate of %i against the adult range', (value, flags) => {
     expect(flagsOf(pulse(value))).toEqual(flags);
   });
 
-  it('converts the unit, and gives no flag if the unit does not fit', () => {
+  it('converts the unit, and returns no flag if the unit is incompatible', () => {
     expect(flagsOf(measured('8310-5', 103, '[degF]'))).toEqual(HIGH);
     expect(flagsOf(measured('8310-5', 98.6, '[degF]'))).toEqual([]);
     expect(flagsOf(measured('8867-4', 300, '/h'))).toEqual([]);
@@ -87,7 +87,7 @@ describe('flagsOf', () => {
     expect(flagsOf({ component })).toEqual(['abnormal', 'high', 'low']);
   });
 
-  it.each([null, undefined, 'high', {}])('gives no flag for %j', (value) => {
+  it.each([null, undefined, 'high', {}])('returns no flag for %j', (value) => {
     expect(flagsOf(value)).toEqual([]);
   });
 });

@@ -20,9 +20,9 @@ async function joined(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   return new Uint8Array(await new Blob(chunks as BlobPart[]).arrayBuffer());
 }
 
-describe('a bundle of everything', () => {
+describe('a full export bundle', () => {
   it.each(SYNTHEA_BUNDLES)(
-    'of $name opens in other tools and returns every resource byte for byte',
+    'opens in other tools and returns every resource of $name byte for byte',
     async ({ url }) => {
       const entries = readBundleEntries(url);
       const bytes = await joined(bundleOf(entries, { timeMs }));
@@ -56,7 +56,8 @@ describe('a bundle of everything', () => {
       entry: { fullUrl: string; resource: { subject?: { reference: string } } }[];
     };
     const [patient, condition] = entry;
-    // http://hl7.org/fhir/R4/bundle.html#references: against the base of the referring entry.
+    // References resolve against the base of the referring entry:
+    // http://hl7.org/fhir/R4/bundle.html#references
     const base = condition?.fullUrl.replace(/Condition\/c$/, '');
     expect(`${base}${condition?.resource.subject?.reference}`).toBe(patient?.fullUrl);
   });
@@ -76,7 +77,7 @@ describe('a bundle of everything', () => {
 
 describe('ndjson', () => {
   it.each(SYNTHEA_BUNDLES)(
-    'of $name has a line for every resource, with nothing lost but white space',
+    'has a line for every resource of $name, and loses only white space',
     async ({ url }) => {
       const entries = readBundleEntries(url);
       const lines = text(await joined(ndjsonOf(entries))).split('\n');
@@ -87,7 +88,7 @@ describe('ndjson', () => {
     },
   );
 
-  it('leaves number forms, escapes and spaces inside texts as they are', async () => {
+  it('preserves number formats, escapes and spaces inside strings', async () => {
     const odd = '{ "resourceType" : "Basic",\n\t"v" : 1.50e+0, "t":"a \\" \\\\ b\\n\\u0041 " }';
     const line = '{"resourceType":"Basic","v":1.50e+0,"t":"a \\" \\\\ b\\n\\u0041 "}\n';
     expect(text(await joined(ndjsonOf([{ bytes: utf8(odd) }])))).toBe(line);
@@ -106,7 +107,7 @@ const exported = async (resources: readonly Resource[]) => {
 };
 
 describe('an export for research', () => {
-  it('of both real bundles contains no name, address, number, note, or date more precise than a year', async () => {
+  it('removes every name, address, number, note and date more precise than a year from both real bundles', async () => {
     const all = SYNTHEA_BUNDLES.flatMap(({ url }) => readBundleEntries(url).map(({ resource }) => resource));
     const { report, lines, resources } = await exported(all);
     expect(report.refused).toEqual([]);
@@ -184,7 +185,7 @@ describe('an export for research', () => {
     expect(report).toMatchObject({ written: 1, leftOut: { Condition: 2 } });
   });
 
-  it('gives one person one pseudonym, however she is referred to, and another in the next export', async () => {
+  it('gives a person one pseudonym across all references, and a new one in the next export', async () => {
     const patient = { resourceType: 'Patient', id: 'abc', gender: 'female', birthDate: '1980-04-01' };
     const reading = (reference: string) => ({
       resourceType: 'Observation',
@@ -212,7 +213,7 @@ describe('an export for research', () => {
     expect(seen.size).toBe(2);
   });
 
-  it("changes no statement's meaning by what it removes", async () => {
+  it('never changes the meaning of a statement by removing part of it', async () => {
     const coding = [{ system: 'http://loinc.org', code: '8867-4' }];
     const reading = { resourceType: 'Observation', status: 'final', code: { coding } };
     const drug = {
@@ -290,7 +291,7 @@ describe('an export for research', () => {
     expect(JSON.stringify(report)).not.toContain('example.org');
   });
 
-  it('counts k over sex and year of birth, and claims no more', async () => {
+  it('computes k-anonymity over sex and year of birth, and claims nothing stronger', async () => {
     const person = (id: number, gender: string, birthDate: string) => ({
       resourceType: 'Patient',
       id: `p${id}`,

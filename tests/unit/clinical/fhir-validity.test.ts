@@ -29,21 +29,21 @@ const resources: Resource[] = [
   sampleSummaryBundle() as Resource,
 ];
 
-describe('what we author', () => {
-  it('has at least one resource of every type that has a schema', () => {
+describe('the resources that the product writes', () => {
+  it('include at least one of every type that has a schema', () => {
     const types = new Set(resources.flatMap((one) => [one.resourceType, ...entryTypes(one)]));
     expect([...types].toSorted()).toEqual(Object.keys(RESOURCE_SCHEMAS).toSorted());
   });
 
   it.each(resources.map((resource, i) => [resource.resourceType, i, resource] as const))(
-    '%s (%i) passes the validator of the package fhir',
+    '%s (%i) passes the validator of the fhir package',
     (_, __, resource) => {
       expect(fhirPackageErrors(resource)).toEqual([]);
     },
   );
 
   it.each(resources.map((resource, i) => [resource.resourceType, i, resource] as const))(
-    '%s (%i) passes the validator of Medplum, vital signs under the profile of HL7',
+    "%s (%i) passes Medplum's validator, with HL7's profiles for vital signs",
     (_, __, resource) => {
       expect(medplumErrors(resource)).toEqual([]);
     },
@@ -73,16 +73,17 @@ describe('the external validators', () => {
     expect([...fhirPackageErrors(broken), ...medplumErrors(broken)]).not.toEqual([]);
   });
 
-  it('report a vital sign without its category, and a pressure without its parts', () => {
+  it('report a vital sign without its category, and a blood pressure without its components', () => {
     expect(medplumErrors({ ...heartRate, category: undefined })).not.toEqual([]);
     const pressure = resources.find((one) => JSON.stringify(one['code'])?.includes('85354-9'));
     expect(medplumErrors(pressure)).toEqual([]);
     expect(medplumErrors({ ...pressure, component: undefined })).not.toEqual([]);
   });
 
-  it('find nothing in the examples of HL7 that are of our types', () => {
+  it("accept HL7's examples of the types that we write", () => {
     const types = new Set<string>(Object.keys(RESOURCE_SCHEMAS));
-    // Its base64 is broken over lines, and its bundle holds types whose definitions are not here.
+    // Excluded examples: one has line breaks in its base64, and the bundle holds types whose definitions are
+    // not loaded.
     const beyond = new Set([
       'Binary-example.json',
       'Bundle-bundle-response.json',
@@ -149,7 +150,7 @@ describe('exports of grants and audit lines', () => {
     ]);
   });
 
-  it('call a revoked and an expired grant inactive', () => {
+  it('mark revoked and expired grants as inactive', () => {
     expect(consentOf({ ...SAMPLE_GRANT_FACTS, isRevoked: true }, AUTHORED_START_MS).status).toBe('inactive');
     expect(consentOf(SAMPLE_GRANT_FACTS, SAMPLE_GRANT_FACTS.expiresAtMs).status).toBe('inactive');
   });
@@ -161,7 +162,7 @@ describe('exports of grants and audit lines', () => {
     ['record.anchor', null, 'PatientCreate', 'C', '110153', 2],
     ['grant.revoke', null, 'PatientUpdate', 'U', '110153', 2],
   ])(
-    'of the kind %s (%s) fit the BALP profile %s that they name',
+    'an audit line of kind %s (%s) conforms to its declared BALP profile %s',
     (kind, done, profile, action, client, count) => {
       const records = [new Uint8Array(32).fill(3), new Uint8Array(32).fill(4)];
       const events = auditEventsOf({ ...SAMPLE_AUDIT_FACTS, kind, action: done, records }, AUDIT_CONTEXT);
@@ -188,7 +189,7 @@ describe('exports of grants and audit lines', () => {
     },
   );
 
-  it('mark an emergency by DICOM 110127, and nothing else', () => {
+  it('mark emergencies, and only emergencies, with DICOM code 110127', () => {
     const codes = (purpose?: string) =>
       auditEventsOf(SAMPLE_AUDIT_FACTS, {
         ...AUDIT_CONTEXT,
@@ -202,7 +203,7 @@ describe('exports of grants and audit lines', () => {
 });
 
 describe('a patient summary', () => {
-  it('has the three required sections, and says of an empty one only that nothing is recorded here', () => {
+  it('has the three required sections, and an empty section says only that nothing is recorded here', () => {
     const { entry } = sampleSummaryBundle() as {
       entry: { resource: { section: { title: string; emptyReason?: unknown }[] } }[];
     };

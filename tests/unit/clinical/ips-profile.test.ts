@@ -117,7 +117,7 @@ const summaryOf = (resources: readonly Resource[], known?: Resource): Document =
 };
 
 it.each(SYNTHEA_BUNDLES)(
-  'the summary of a whole record keeps every rule of the IPS ($entries records)',
+  'the summary of a whole record conforms to the IPS ($entries records)',
   ({ url }) => {
     const document = summaryOf(readBundleEntries(url).map(({ resource }) => resource));
     expect(document.entry.length).toBeGreaterThan(10);
@@ -157,8 +157,8 @@ it('a summary of a long record is the same when it is read in small batches', as
     valueQuantity: { value: 60 + (i % 40), system: 'http://unitsofmeasure.org', code: '/min' },
     ...more,
   });
-  // Apart from her pulses, he has more records than she does. Her newest pulse was later marked as an error,
-  // and the next is a fetus's.
+  // Apart from the patient's pulses, the other person has more records than she does. Her newest pulse was
+  // later marked as an error, and the next one is a fetus's.
   const all = [
     ...his,
     pulse(0),
@@ -181,7 +181,7 @@ it('a summary of a long record is the same when it is read in small batches', as
   expect(sifted.entries.length).toBeLessThan(hers.length + his.length);
 });
 
-it('a summary is about the patient of the record, links its entries and says what is unknown', () => {
+it("a summary is about the record's patient, links its entries and states what is unknown", () => {
   const about = (id: string) => ({ reference: `Patient/${id}` });
   const named = (id: string, given: string, birthDate: string) => ({
     resourceType: 'Patient',

@@ -24,7 +24,7 @@ const observation = (extra: object): object => ({
 
 describe('keywordsOf', () => {
   it.each(SYNTHEA_BUNDLES)(
-    'gives every entry of $name its listing keyword, at most 64, normalised, none twice',
+    'gives every entry of $name its listing keyword and at most 64 unique, normalised keywords',
     ({ url }) => {
       for (const { resource } of readBundleEntries(url)) {
         const found = keywordsOf(resource, {
@@ -92,7 +92,7 @@ describe('keywordsOf', () => {
     }
   });
 
-  it('finds a drug by the name that a reference or a contained Medication has', () => {
+  it('finds a drug by the name in a reference or a contained Medication', () => {
     const drug = { resourceType: 'MedicationRequest', medicationReference: { display: 'Warfarin 5 mg' } };
     expect(keywordsOf(drug, context)).toContain('warfarin');
     const contained = [{ resourceType: 'Medication', id: 'm', code: { text: 'Digoxin' } }];
@@ -104,7 +104,7 @@ describe('keywordsOf', () => {
     expect(keywordsOf(inside, context)).toContain('digoxin');
   });
 
-  it('finds both parts of a blood pressure', () => {
+  it('finds both components of a blood pressure', () => {
     const component = [
       { code: { coding: [{ system: LOINC, code: '8480-6', display: 'Systolic Blood Pressure' }] } },
       { code: { coding: [{ system: LOINC, code: '8462-4', display: 'Diastolic Blood Pressure' }] } },
@@ -113,7 +113,7 @@ describe('keywordsOf', () => {
     expect(found).toEqual(expect.arrayContaining(['loinc:8480-6', 'loinc:8462-4', 'systolic', 'diastolic']));
   });
 
-  it('finds German display words, umlauts and sharp s in any spelling of case', () => {
+  it('finds German display words with umlauts and sharp s in any letter case', () => {
     const code = { coding: [{ system: LOINC, code: '8302-2', display: 'Körpergröße im Stehen' }] };
     const found = keywordsOf({ resourceType: 'Observation', code }, context);
     expect(found).toContain('stehen');
@@ -194,7 +194,7 @@ describe('an abnormal flag', () => {
     expect(flags(observation(quantity(value)))).toEqual(expected);
   });
 
-  it('is not set if the unit is a different one', () => {
+  it('is not set if the unit does not match', () => {
     expect(flags(observation(quantity(300, '/h')))).toEqual([]);
   });
 
@@ -273,7 +273,7 @@ describe('searchKeywordsOf', () => {
   it('keeps labelled keywords whole and splits the rest into words', () => {
     expect(searchKeywordsOf('loinc:8867-4  Heart rate, *')).toEqual(['loinc:8867-4', 'heart', 'rate', '*']);
   });
-  it('writes a FHIR token as the writer did', () => {
+  it('formats a FHIR token as the indexer does', () => {
     expect(searchKeywordsOf('http://loinc.org|8867-4')).toEqual(['loinc:8867-4']);
   });
   it('returns nothing for an empty query', () => {
@@ -288,7 +288,7 @@ describe('searchKeywordsOf', () => {
 });
 
 describe('wordsOf', () => {
-  it('keeps digits inside words and drops bare numbers, single letters and endless runs', () => {
+  it('keeps digits inside words, and drops bare numbers, single letters and overlong words', () => {
     expect(wordsOf(`SARS-CoV-2 IgG 0.4 ML x B12 ${'a'.repeat(65)}`)).toEqual([
       'sars',
       'cov',

@@ -51,7 +51,7 @@ describe('parseBundle', () => {
     expect(entries.map(({ bytes }) => text(bytes))).toEqual([resource]);
   });
 
-  it('is not led astray by a member called resource in another place', () => {
+  it('ignores a member named resource elsewhere in the bundle', () => {
     const bundle =
       '{"resourceType":"Bundle","entry":[{"request":{"resource":{"resourceType":"Evil"}},"resource":{"resourceType":"Patient"}}]}';
     expect(parseBundle(utf8(bundle)).entries.map(({ resource }) => resource.resourceType)).toEqual([

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { addedSearchNames, searchTermsOf, similarWords, splitQueryWords, wordsOf } from '#client/clinical';
 import { EQUIVALENT_TERMS, WIDER_TERMS } from '../../../client/clinical/search/clinical-terms.ts';
 
-/** Whether a query finds a record that has only these words and codes, as the first release indexed it. */
+/** Whether a query finds a record that has only these words and codes, indexed as in the first release. */
 function finds(query: string, record: string): boolean {
   const keywords = record.startsWith('loinc:') ? [record] : wordsOf(record);
   return searchTermsOf(query).every((term) => term.some((keyword) => keywords.includes(keyword)));
@@ -26,7 +26,7 @@ describe('a search for a clinical term', () => {
     ['WBC', 'Leukocytes'],
     ['CXR', 'Plain chest X-ray'],
     ['paroxysmal AF', 'Paroxysmal atrial fibrillation'],
-  ])('finds by "%s" the record "%s"', (query, record) => expect(finds(query, record)).toBe(true));
+  ])('the query "%s" finds the record "%s"', (query, record) => expect(finds(query, record)).toBe(true));
 
   it.each([
     ['AF', 'Ventricular fibrillation'],
@@ -36,9 +36,11 @@ describe('a search for a clinical term', () => {
     ['vitamin K', 'Potassium'],
     ['heart attack', 'Panic attack'],
     ['Eliquis', 'Rivaroxaban'],
-  ])('does not find by "%s" the record "%s"', (query, record) => expect(finds(query, record)).toBe(false));
+  ])('the query "%s" does not find the record "%s"', (query, record) =>
+    expect(finds(query, record)).toBe(false),
+  );
 
-  it('still finds what was typed, and every name that it says it added', () => {
+  it('finds the typed term and every synonym that it reports as added', () => {
     for (const term of [...EQUIVALENT_TERMS, ...Object.keys(WIDER_TERMS)].flatMap((names) =>
       names.split('; '),
     )) {
@@ -49,7 +51,7 @@ describe('a search for a clinical term', () => {
     expect(addedSearchNames('AF')).toEqual(['AFib', 'atrial fibrillation']);
   });
 
-  it('never takes an abbreviation or a known term for a typing error', () => {
+  it('never treats an abbreviation or a known term as a typo', () => {
     expect(splitQueryWords('af echo PSVT heart attack potasium')).toEqual({
       words: ['potasium'],
       others: ['af', 'echo', 'psvt', 'heart attack'],

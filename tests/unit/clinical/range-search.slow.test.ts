@@ -47,7 +47,7 @@ describe('numeric ranges as keywords', () => {
     }
   });
 
-  it('find a superset between steps, which filtering the opened readings makes exact', () => {
+  it('match a superset between bucket boundaries, which is then filtered exactly after opening', () => {
     const warm = measure(TEMPERATURE, { value: 37.96 }, context);
     expect(finds('8310-5>=37.98', warm)).toBe(true);
     expect(isInRange('8310-5>=37.98', warm)).toBe(false);
@@ -56,7 +56,7 @@ describe('numeric ranges as keywords', () => {
     expect(finds('8310-5>=38', measure(TEMPERATURE, { value: 38 }, context))).toBe(true);
   });
 
-  it('search in the unit of the sign whatever unit the reading came in', () => {
+  it("use the vital sign's standard unit, regardless of the reading's unit", () => {
     const imported = {
       resourceType: 'Observation',
       code: { coding: [{ system: 'http://loinc.org', code: '8310-5' }] },
@@ -67,7 +67,7 @@ describe('numeric ranges as keywords', () => {
     expect(finds('loinc:8310-5<40', imported)).toBe(true);
   });
 
-  it('reach both parts of a blood pressure, each under its own code', () => {
+  it('cover both components of a blood pressure, each under its own code', () => {
     const pressure = measureBloodPressure({ value: 151 }, { value: 92 }, context);
     expect(finds('8480-6>=140', pressure)).toBe(true);
     expect(finds('8462-4>=140', pressure)).toBe(false);
@@ -81,7 +81,7 @@ describe('numeric ranges as keywords', () => {
     expect(finds('weight 8867-4>=100', heartRate(120))).toBe(false);
   });
 
-  it('use few keywords: ten per value, and at most two per level for a range and as many for sampled data', () => {
+  it('use ten keywords per value, and at most two per level for a range or for sampled data', () => {
     expect(keywords(heartRate(72)).filter((keyword) => keyword.startsWith('range:'))).toHaveLength(10);
     for (let bound = 0; bound < 1100; bound += 13)
       for (const query of [`8867-4>=${bound}`, `8867-4=${bound}..${bound + 77}`]) {
@@ -158,7 +158,7 @@ describe('a query with ranges', () => {
     ['temperature < -5', 'range-form'],
     ['=37.5', 'range-form'],
     ['1234-5>=3', 'range-code'],
-  ])('reports %s as %s', (query, fault) => {
+  ])('reports the query %s as %s', (query, fault) => {
     expect(rangeFaultOf(query)).toBe(fault);
   });
 
@@ -174,7 +174,7 @@ describe('a query with ranges', () => {
     '<unknown>',
     '<x-s>37</x-s><img src=/x onerror=y()>',
     '->',
-  ])('reports no fault in %s', (query) => {
+  ])('reports no error for %s', (query) => {
     expect(rangeFaultOf(query)).toBeUndefined();
   });
 });
@@ -243,7 +243,7 @@ describe('sampled data', () => {
     );
   });
 
-  it('uses the finest level that fits: exact for a few values, and eight beats for a whole day', () => {
+  it('uses the finest level that fits: exact for a few values, and buckets of eight beats for a whole day', () => {
     const level = (values: number[]): string[] => [
       ...new Set(numeric(day('8867-4', values)).flatMap((one) => /^span:[^/]+\/(\d)/.exec(one)?.[1] ?? [])),
     ];

@@ -145,7 +145,7 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
 });
 
 describe('a study with shifted dates', () => {
-  it("gets each person's dates shifted equally, and no birthday, time of day or age over 89", async () => {
+  it("shifts all of a person's dates by the same amount, and exports no birthday, time of day or age over 89", async () => {
     const on = (effectiveDateTime: string, who = 'p1'): Resource => ({
       ...pulse,
       subject: { reference: `Patient/${who}` },
@@ -217,7 +217,7 @@ describe('the table of a cohort', () => {
     expect(lines.slice(1).map((line) => line.split(',').slice(7, 9).join(''))).toEqual(['71', '<20', '1.2']);
   });
 
-  it('names a measure from our tables, never from the record', async () => {
+  it('takes the name of a measure from our tables, never from the record', async () => {
     const coded = (code: string): Resource => ({
       ...pulse,
       code: { text: 'Keller', coding: [{ system: 'http://loinc.org', code, display: 'Keller' }] },

@@ -39,7 +39,10 @@ const contextOf = (resources: Resource[], birthDate = '1958-04-12') => ({
   birthDate,
 });
 
-/** `urgent`, `fine`, or the reason why it was not checked, with `, review` if it goes to a doctor. The chart must agree. */
+/**
+ * Returns `urgent`, `fine`, or the reason why the value was not checked, plus `, review` if it goes to a
+ * doctor. The chart must agree.
+ */
 function outcome(resource: Resource, birthDate?: string, ...beside: Resource[]): string {
   const context = contextOf([resource, ...beside], birthDate);
   const { findings, unchecked, needsReview } = screenRecord(resource, context);
@@ -204,8 +207,10 @@ describe('a value that cannot be checked', () => {
     ['fluid overload', 4.2, 'specimen'],
     ['Urine sample', 38, 'specimen'],
     ['Cerebrospinal Fluid (CSF)', 2, 'specimen'],
-  ])('beside "%s", a potassium of %d is "%s": a guessed specimen hides nothing', (label, value, expected) =>
-    expect(outcome(result(`Potassium (${label})`, [value, 'mmol/L']))).toBe(expected),
+  ])(
+    'with the label "%s", a potassium of %d is "%s", so a guessed specimen never hides a value',
+    (label, value, expected) =>
+      expect(outcome(result(`Potassium (${label})`, [value, 'mmol/L']))).toBe(expected),
   );
 
   it('is marked as unchecked in the list and in its trend, unlike a normal one', () => {
@@ -251,7 +256,7 @@ describe("a child's value", () => {
   );
 });
 
-describe('an alert', () => {
+describe('alerts and reviews', () => {
   const potassium = result('2823-3', [6.9, 'mmol/L'], { id: 'k', effectiveDateTime: undefined });
   const report = (effectiveDateTime: string) => ({
     resourceType: 'DiagnosticReport',
@@ -261,7 +266,7 @@ describe('an alert', () => {
   const screen = (resource: Resource, ...beside: Resource[]) =>
     screenRecord(resource, contextOf([resource, ...beside]));
 
-  it("follows the date of a result's report, even if an export has stamped the result", () => {
+  it("use the date of a result's report, even if an export has added a timestamp to the result", () => {
     expect(screen(potassium, report(RESULT_TIME)).findings).toHaveLength(1);
     for (const one of [potassium, { ...potassium, issued: RESULT_TIME }]) {
       expect(screen(one, report('2014-05-06')).findings).toEqual([]);
@@ -269,7 +274,7 @@ describe('an alert', () => {
     }
   });
 
-  it('is raised for what is entered without a date, while an undated import goes to review', () => {
+  it('raise an alert for an undated manual entry, and send an undated import to review', () => {
     expect(screen(potassium).findings).toHaveLength(1);
     expect(screen(withOrigin(potassium, { file: 'old.json' }))).toMatchObject({
       findings: [],
@@ -278,15 +283,12 @@ describe('an alert', () => {
     });
   });
 
-  it.each(['cancelled', 'entered-in-error'])(
-    'and a review are not raised for a result that is %s',
-    (status) => {
-      for (const one of [potassium, result('Ammonia', [300, 'umol/L'], flag('H'))])
-        expect(screen({ ...one, status })).toMatchObject({ findings: [], unchecked: [], needsReview: false });
-    },
-  );
+  it.each(['cancelled', 'entered-in-error'])('are not raised for a result that is %s', (status) => {
+    for (const one of [potassium, result('Ammonia', [300, 'umol/L'], flag('H'))])
+      expect(screen({ ...one, status })).toMatchObject({ findings: [], unchecked: [], needsReview: false });
+  });
 
-  it('and a review are not raised for an old result', () => {
+  it('are not raised for an old result', () => {
     expect(
       screen(result('Ammonia', [300, 'umol/L'], flag('CH'), { effectiveDateTime: '2025-01-01' })).needsReview,
     ).toBe(false);
@@ -338,7 +340,7 @@ function isSnomedCode(code: string): boolean {
   );
 }
 
-it('translates only codes whose check digits are right', () => {
+it('translates only codes with valid check digits', () => {
   expect([...SNOMED_TO_LOINC].filter(([from, to]) => !isSnomedCode(from) || !isLoincCode(to))).toEqual([]);
   expect([isSnomedCode('271649007'), isLoincCode('2823-4')]).toEqual([false, false]);
 });

@@ -12,7 +12,7 @@ it.each([
   '"meta":{"tag":"x"},"meta":{},"reportedBoolean":true,"reportedBoolean":false',
   String.raw`"m\u0065ta":[]`,
   `"meta":{},"deep":${'['.repeat(200)}${']'.repeat(200)}`,
-])('a writer cannot dodge the staff mark, which keeps decimals as written (%#)', (members) => {
+])('a writer cannot avoid the staff mark, and marking preserves decimals (%#)', (members) => {
   expect(JSON.parse(marked(members))).toMatchObject({
     meta: { tag: [{ code: 'staff' }] },
     reportedBoolean: true,
@@ -20,7 +20,7 @@ it.each([
   expect(marked(members)).toContain('2.50');
 });
 
-it('the staff mark is added once, and leaves a proposal a proposal', () => {
+it('the staff mark is added only once, and does not mark a proposal as reported', () => {
   const once = marked('"intent":"proposal"');
   expect(once).not.toContain('reported');
   expect(markStaffEntry(utf8(once))).toEqual(utf8(once));

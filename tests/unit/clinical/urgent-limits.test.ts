@@ -53,18 +53,18 @@ describe('urgent limits', () => {
     expect(urgentSideOfPart(part(code, value, unit))).toBe(side);
   });
 
-  it('judges a bound only on the side that it proves', () => {
+  it('treats a bound as urgent only in the direction that it proves', () => {
     expect(urgentSideOfPart(part('2823-3', 8, 'mmol/L', '>'))).toBe('high');
     expect(urgentSideOfPart(part('2823-3', 8, 'mmol/L', '<'))).toBeUndefined();
   });
 
-  it('follows the age', () => {
+  it("depends on the patient's age", () => {
     expect(urgentSideOfPart(part('8867-4', 150, '/min'), { years: 0.5 })).toBeUndefined();
     expect(urgentSideOfPart(part('8867-4', 55, '/min'), { years: 0.5 })).toBe('low');
     expect(urgentSideOfPart(part('8310-5', 38.1, 'Cel'), { years: 0.1 })).toBe('high');
   });
 
-  it('calls no value urgent that lies inside the usual range of that age', () => {
+  it('never marks a value as urgent inside the usual range for that age', () => {
     for (const { code } of URGENT_MEASURES) {
       const sign = vitalSignOf(code);
       for (let years = 0; sign !== undefined && years < 20; years += 0.05) {
@@ -76,7 +76,7 @@ describe('urgent limits', () => {
     }
   });
 
-  it("reads a patient's own limits from her newest record of them", () => {
+  it("reads a patient's own limits from her newest limits record", () => {
     const limits = { '8867-4': { low: null, high: 110 }, '2708-6': { low: null, high: null } };
     const records = [limits, { '8867-4': { low: 30, high: 200 } }].map((one, i) =>
       limitsResource(one, { subject: 'Patient/1', timeMs: 1_000 - i }),
@@ -86,7 +86,7 @@ describe('urgent limits', () => {
     expect(urgentSideOfPart(part('59408-5', 88, '%'), { limits })).toBeUndefined();
   });
 
-  it('refuses limits that cross or name no measure', () => {
+  it('refuses limits with low above high, or for an unsupported measure', () => {
     expect(areValidLimits({ '8867-4': { low: 50, high: 120 } })).toBe(true);
     expect(areValidLimits({ '8867-4': { low: 120, high: 50 } })).toBe(false);
     expect(areValidLimits({ '29463-7': { low: 50, high: 120 } })).toBe(false);

@@ -18,7 +18,7 @@ const init = {
 };
 
 describe('simulateWearable', () => {
-  it('gives a day of readings that all fit the vital signs profile', () => {
+  it('generates a day of readings that all fit the vital signs profile', () => {
     const readings = [...simulateWearable(init)];
     expect(readings).toHaveLength(1440);
     for (const reading of readings) {
@@ -59,7 +59,7 @@ describe('encodeObservation', () => {
   const broken = (change: object, from = heartRate): VitalSignsObservation =>
     ({ ...from, ...change }) as never;
 
-  it('writes what the simulator gives', () => {
+  it("encodes the simulator's output", () => {
     expect(JSON.parse(new TextDecoder().decode(encodeObservation(broken({}))))).toEqual(heartRate);
   });
 
@@ -87,7 +87,7 @@ describe('encodeObservation', () => {
     expect(() => encodeObservation(broken(change))).toThrow(RecordsError);
   });
 
-  it('refuses a blood pressure whose upper value is below its lower one, or that lacks one', () => {
+  it('refuses a blood pressure with a missing component, or with systolic below diastolic', () => {
     const { component } = bloodPressure as Extract<VitalSignsObservation, { component: unknown }>;
     const [systolic, diastolic] = component;
     const swapped = [

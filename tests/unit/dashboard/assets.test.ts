@@ -31,7 +31,7 @@ describe('the assets', () => {
     return pathToFileURL(`${directory}/`);
   };
 
-  it('have content hashes in their names, and contain no way to evaluate text as code', () => {
+  it('have content hashes in their names, and never evaluate strings as code', () => {
     const { files } = loadAssets();
     const scripts = [...files].filter(([path]) => path.endsWith('.js'));
     expect(scripts.length).toBeGreaterThanOrEqual(5);
@@ -68,7 +68,7 @@ describe('the assets', () => {
     );
   });
 
-  it('may be missing, in which case the node logs it, answers 503 with advice, and still serves its API', async () => {
+  it('may be missing: the node logs it, responds with 503 and advice, and still serves its API', async () => {
     const served = await startTestDashboard({
       options: { assets: pathToFileURL(join(tmpdir(), 'phr-nothing-here/')) },
     });
@@ -86,13 +86,13 @@ describe('the assets', () => {
     }
   });
 
-  it('know which paths are pages', () => {
+  it('distinguish page paths from other paths', () => {
     const { isPage } = loadAssets(distWith({ 'assets/main.012abcd.js': '' }));
     const paths = ['/', '/patient/records/b1', '/patient/records/', '/patient/records/a/b', '/nothing', '//'];
     expect(paths.filter(isPage)).toEqual(['/', '/patient/records/b1']);
   });
 
-  it('are all that the page requests, with nothing inline', async () => {
+  it('cover everything that the page requests, with nothing inline', async () => {
     const served = await startTestDashboard();
     try {
       const page = await served.ask({ path: '/' });

@@ -46,7 +46,7 @@ export class FakeServices implements NodeServices {
   readonly accounts = new Map<string, LedgerAccount>();
   readonly calls: { name: string; args: unknown }[] = [];
   readonly blocks = new Map<string, Uint8Array>();
-  /** Thrown by every service that does work, when set. */
+  /** When set, every service that does work throws this error. */
   failure: Error | undefined;
   /** `submit` waits for this before it answers. */
   commit: Promise<void> = Promise.resolve();
@@ -249,18 +249,18 @@ export class FakeServices implements NodeServices {
     untagged: (reader) => (this.#note('untagged', reader.id), []),
   };
 
-  /** By height; set by tests. */
+  /** Notification targets by block height; set by tests. */
   readonly news = new Map<number, NotificationTarget[]>();
 
   notificationTargets(height: number): NotificationTarget[] {
     return this.news.get(height) ?? [];
   }
 
-  /** By patient (hex); set by tests. */
+  /** Open alerts by patient id (hex); set by tests. */
   readonly alerts = new Map<string, OpenAlert>();
   readonly mailReports: { patient: Uint8Array; doctors: Uint8Array[] }[] = [];
 
-  /** The block time that `careUpdates` was last asked about. */
+  /** The block time passed to the last call of `careUpdates`. */
   updatesSinceMs = 0;
 
   careUpdates(_person: Uint8Array, sinceMs: number) {
@@ -309,7 +309,7 @@ export class FakeServices implements NodeServices {
 
   readonly reportDamage = (): void => undefined;
 
-  /** No other institution is reachable. A test that needs some replaces this. */
+  /** No other institution is reachable. A test that needs peers replaces this method. */
   startPeerBackup(): { changed(): void; end(): void } {
     return { changed: () => undefined, end: () => undefined };
   }

@@ -13,7 +13,7 @@ export const hardeningKeysOf = (institution: number) =>
 /** The services of a network's first node, with real passphrase evaluations by the three others. */
 export class HardeningServices extends FakeServices {
   away: number[] = [];
-  /** An institution that answers in the name of the others, with its own keys. */
+  /** An institution that impersonates the others, using its own keys. */
   impostor: number | undefined;
   evaluations = 0;
   readonly #network: FakeNetwork;

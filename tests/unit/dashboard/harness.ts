@@ -82,7 +82,7 @@ export interface TestDashboard {
   port: number;
   host: string;
   origin: string;
-  /** A request as a program would send it; every header can be overridden, Host too. */
+  /** Sends a request as a program would. Every header can be overridden, including Host. */
   ask: (ask: TestRequest) => Promise<TestResponse>;
   /** Signs in and returns the token; the account must exist. */
   signIn: (person: Person) => Promise<string>;

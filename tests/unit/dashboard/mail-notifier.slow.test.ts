@@ -27,7 +27,7 @@ let smtpPort: number;
 let served: TestDashboard;
 const tokens = new Map<Person, string>();
 
-/** The node, with the same disk and ledger as before. */
+/** Starts the node with the same disk and ledger as before. */
 async function start(withMail = true): Promise<void> {
   const mail = {
     host: '127.0.0.1',
@@ -117,7 +117,7 @@ const stored = (): string =>
     .map((name) => readFileSync(join(folder, name), 'latin1'))
     .join('');
 
-describe('an address', () => {
+describe('an email address', () => {
   it('is active once its code is confirmed, is stored encrypted, and is deleted on request', async () => {
     expect((await choose(maria, ADDRESS)).json()).toEqual({ isConfirmed: false });
     expect(smtp.inbox[0]).toMatchObject({ from: '<phr@north.example>', to: `<${ADDRESS}>` });
@@ -170,7 +170,7 @@ describe('an address', () => {
 });
 
 describe('people are notified', () => {
-  it('of an emergency at once, and of other news in one mail every few hours that names nobody', async () => {
+  it('of an emergency immediately, and of other news in one anonymous email every few hours', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example', { topics: ['emergency'] });
     await subscribe(office, 'office@mail.example', { language: 'ar' });
@@ -205,7 +205,7 @@ describe('people are notified', () => {
     expect(smtp.inbox[0]?.text).toContain('Something new is waiting for you');
   });
 
-  it('exactly once of what happened while the node was down', async () => {
+  it('exactly once of events that happened while the node was down', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     height += 1;
@@ -221,7 +221,7 @@ describe('people are notified', () => {
   });
 
   it.each(['is-busy', 'hangs-up'] as const)(
-    'later if the mail server %s, and the log has only the code',
+    'later if the mail server %s, and only the error code is logged',
     async (mood) => {
       await subscribe(maria, ADDRESS);
       smtp.mood = mood;
@@ -245,7 +245,7 @@ describe('people are notified', () => {
     expect(smtp.inbox[0]?.text).toContain('Something urgent is waiting for you');
   });
 
-  it('of something urgent while they are suspended, but of nothing else', async () => {
+  it('only of urgent events while they are suspended', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example');
     services.addAccount(maria, 'suspended', { home: services.nodeId });
@@ -263,7 +263,7 @@ describe('a refused mail', () => {
   it.each([
     ['is deferred', '450 4.1.2 Recipient address rejected: Domain not found', soon],
     ['makes the server hang up', '', later],
-  ])('does not hold up the mail of others when its address %s', async (_, reply, wait) => {
+  ])("does not delay other people's mail when its address %s", async (_, reply, wait) => {
     // The queue is ordered by id, so the refused address comes first.
     const [first, second] = [maria, alice].toSorted((a, b) => Buffer.compare(a.id, b.id)) as [Person, Person];
     await subscribe(first, 'first@mail.example');
@@ -302,7 +302,7 @@ describe('a refused mail', () => {
     await soon(urgentMail).toEqual({ undelivered: 0, bounced: 1 });
     smtp.refusals.clear();
     served.clock.advance(MAIL_DIGEST_DELAY_MS);
-    // An urgent mail that still waited would go out before this one.
+    // An urgent email that was still queued would be sent before this one.
     commit(news);
     await soon(recipients).toEqual([`<${ADDRESS}>`]);
   });
@@ -350,7 +350,7 @@ describe('an urgent value', () => {
   const subjects = (): string[] =>
     smtp.inbox.map(({ headers }) => /^Subject: .*?: (.*)$/m.exec(headers)?.[1]?.trim() ?? '');
 
-  /** A block with an urgent record of Maria's, written by her watch. */
+  /** Commits a block with an urgent record written by Maria's watch. */
   function raise(nurses: Uint8Array[] = []): void {
     const first = { firstHeight: height + 1, sinceMs: served.clock.now(), ...services.openAlert(maria.id) };
     const people = { doctors: [alice.id], nurses, family: [maria.id], writer: idOf('watch') };
@@ -370,7 +370,7 @@ describe('an urgent value', () => {
     await subscribe(office, OFFICE.slice(1, -1), { topics: [] });
   });
 
-  it('is mailed to the doctor at once, and after a restart to her administrators when nobody acknowledges', async () => {
+  it('is emailed to the doctor immediately, and to her administrators if nobody acknowledges it, even after a restart', async () => {
     raise();
     await soon(() => services.mailReports.length === 1).toBe(true);
     expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
@@ -386,7 +386,7 @@ describe('an urgent value', () => {
     for (const { text } of smtp.inbox) expect(text).not.toContain(toHex(maria.id).slice(0, 8));
   });
 
-  it('is mailed to the nurses who chose it, and only doctors are reported to the ledger', async () => {
+  it('is emailed to the nurses who opted in, but only doctors are reported to the ledger', async () => {
     const nurses = [personOf('nina'), personOf('noor')];
     for (const [i, nurse] of nurses.entries()) {
       services.addAccount(nurse, 'active', { home: services.nodeId, role: 'staff' });
@@ -400,7 +400,7 @@ describe('an urgent value', () => {
     expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
   });
 
-  it('that the server is slow to confirm delays nobody else, is reported meanwhile, and is sent once', async () => {
+  it('is sent once despite a slow mail server, is reported as pending meanwhile, and delays no other mail', async () => {
     await subscribe(maria, ADDRESS);
     const confirmation = Promise.withResolvers<void>();
     smtp.delays.set(DOCTOR, confirmation.promise);
@@ -416,7 +416,7 @@ describe('an urgent value', () => {
     expect(served.dashboard.status().urgentMail?.undelivered).toBe(0);
   });
 
-  it('is mailed once for a run, not escalated once acknowledged, and mailed at once when it is new', async () => {
+  it('is emailed once per series, is not escalated once acknowledged, and is emailed immediately when it recurs', async () => {
     await subscribe(maria, ADDRESS);
     const toDoctor = (): number => recipients().filter((to) => to === DOCTOR).length;
     for (let i = 0; i < 20; i += 1) raise();
@@ -436,7 +436,7 @@ describe('an urgent value', () => {
     await soon(() => toDoctor() === 3).toBe(true);
   });
 
-  it('is reported as mailed only when the mail server has taken it', async () => {
+  it('is reported as emailed only when the mail server has accepted it', async () => {
     smtp.mood = 'hangs-up';
     raise();
     await soon(() => served.logger.lines.some(({ event }) => event === 'mail-not-sent')).toBe(true);
@@ -448,7 +448,7 @@ describe('an urgent value', () => {
   });
 });
 
-it('phr doctor signs in to the mail server, sends a test message if asked, and names a refusal', async () => {
+it('phr doctor signs in to the mail server, sends a test message on request, and reports a refusal', async () => {
   const mail = { host: '127.0.0.1', port: smtpPort, security: 'none', from: 'phr@north.example' };
   const diagnose = async (to?: string, more = {}): Promise<string> => {
     const [{ state, text, mend = '' }] = await diagnoseMail({ mail: { ...mail, ...more } }, to);

@@ -76,7 +76,7 @@ describe('health', () => {
     ['another route keeps failing', { failingRoutes: ['POST /mail'] }, 200, 'requests'],
     ['its clock has jumped', { clockJump: { byMs: 60_000, nowMs: 0 } }, 503, 'clock'],
     ['urgent mail is undelivered', { urgentMail: { undelivered: 1, bounced: 0 } }, 200, 'mail'],
-  ])('reports according to the evidence when %s', async (_, fields, code, part) => {
+  ])("reflects the node's actual state when %s", async (_, fields, code, part) => {
     services.current = services.statusWith(4, fields);
     const ready = await fetch(`${base}/readyz`);
     expect([ready.status, await ready.json()]).toMatchObject([code, { problems: [{ part }] }]);
@@ -107,7 +107,7 @@ describe('metrics', () => {
     services.current = uncounted;
     const lines = await linesAt('/metrics');
     expect(lines).toEqual(expect.arrayContaining(['phr_working 0', 'phr_members_in_reach 2']));
-    // Not counted yet is different from zero.
+    // A metric that has not been counted yet is omitted, not reported as zero.
     expect(lines.filter((line) => line.startsWith('phr_records'))).toEqual([]);
   });
 
@@ -126,7 +126,7 @@ describe('metrics', () => {
     );
   });
 
-  it('include all that the alerts and charts use', async () => {
+  it('include every metric that the alerts and charts use', async () => {
     monitor.answered({ route: 'GET /head', code: 'no-quorum', durationMs: 7 });
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
     for (const file of ['alerts.yml', 'grafana.json']) {

@@ -70,7 +70,10 @@ export function holdSampleBlock(services: FakeServices): void {
 /** The routes that respond at once. An event stream never ends, and is tested separately. */
 export const FINITE_ROUTES = ROUTES.filter(({ path }) => path !== '/events');
 
-/** Answers 404 without a mail server or an OpenID provider. Their own tests start one. */
+/**
+ * Whether the route responds with 404 without a mail server or an OpenID provider. The tests of those routes
+ * start one.
+ */
 export const needsOtherServer = ({ method, path }: Route): boolean =>
   (method === 'POST' && path.startsWith('/mail')) ||
   ['/openid/authorization', '/openid/callback'].includes(path);

@@ -82,7 +82,7 @@ describe('polling', () => {
   const poll = async (served: TestDashboard, headers: Record<string, string> = {}) =>
     latestEventsSchema.parse((await served.ask({ path: '/api/v1/events/latest', headers })).json());
 
-  it('gives the newer blocks, and tells only its reader of a message, once', async () => {
+  it('returns newer blocks, and announces a message once, only to its reader', async () => {
     const served = await serve();
     const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
     for (const height of [1, 2, 3])
@@ -98,7 +98,7 @@ describe('polling', () => {
     expect(told).toEqual([false, true, false]);
   });
 
-  it('tells a session that ended from one that was closed', async () => {
+  it('distinguishes an ended session from a closed one', async () => {
     const served = await serve();
     const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
     expect((await poll(served, alice)).session).toBe('live');
@@ -109,7 +109,7 @@ describe('polling', () => {
     expect(states).toEqual(['ended', 'closed', 'closed']);
   });
 
-  it('keeps the key with which a page survives a reload, until it stops', async () => {
+  it('keeps the wrapping key alive for page reloads, until polling stops', async () => {
     const served = await serve();
     const headers = await signedIn(served, 'alice');
     const key = async () => (await served.ask({ path: '/api/v1/session/wrapping-key', headers })).json();
@@ -124,7 +124,7 @@ describe('polling', () => {
   });
 });
 
-it('gives a trusted address higher rates than another', async () => {
+it('gives a trusted address higher rate limits', async () => {
   const options = { behindProxy: true, trustedNetworks: ['198.51.100.0/24'] };
   const served = await serve({ limits: { addressRate: { perSecond: 1, burst: 1 } }, options });
   const statuses = [];
@@ -157,7 +157,7 @@ describe('an event stream', () => {
     viewer.leave();
   });
 
-  it('is told of a note under a share only if its reader is signed in', async () => {
+  it("receives a note under a share only if the note's reader is signed in", async () => {
     const served = await serve();
     const [alice, bob] = [personOf('alice'), personOf('bob')];
     const viewers = [await view(served)];
@@ -196,7 +196,7 @@ describe('an event stream', () => {
     viewer.leave();
   });
 
-  it('costs nothing without viewers', async () => {
+  it('runs no timers when there are no viewers', async () => {
     const served = await serve();
     const idle = served.clock.timers;
     const viewer = await view(served);
@@ -241,7 +241,7 @@ describe('an event stream', () => {
     expect(statuses).toEqual([200, 503, 200, 200, 200, 503, 200]);
   });
 
-  it('moves to that pool when its session ends, and is closed if the pool is full', async () => {
+  it('moves to the unapproved pool when its session ends, and is closed if that pool is full', async () => {
     const served = await serve({ limits: { streamsMax: 2 } });
     const alice = await signedIn(served, 'alice');
     const views = [await view(served, alice), await view(served, alice)];
@@ -269,7 +269,7 @@ describe('an event stream', () => {
     const reader = await view(served);
     viewer.response.pause();
     const long = served.services.statusWith(4, { phase: 'x'.repeat(64 * 1024) });
-    // More than the system's buffers and ours combined.
+    // Sends more than the system's buffers and ours can hold together.
     for (let i = 0; i < 1000 && !viewer.hasEnded(); i++) {
       served.services.emit({ kind: 'status', status: { ...long, round: i } });
       await eventually(() => reader.events.length).toBeGreaterThan(i);
@@ -280,14 +280,14 @@ describe('an event stream', () => {
     reader.leave();
   });
 
-  it('ends with the dashboard', async () => {
+  it('ends when the dashboard stops', async () => {
     const served = await startTestDashboard();
     const viewer = await view(served);
     await served.dashboard.stop();
     await eventually(() => viewer.hasEnded()).toBe(true);
   });
 
-  it('is not opened for a foreign page', async () => {
+  it('is refused for a cross-origin page', async () => {
     const served = await serve();
     expect((await view(served, { origin: 'http://evil.example' })).status).toBe(403);
     expect((await view(served, { host: 'evil.example' })).status).toBe(421);

@@ -53,7 +53,7 @@ function firstOf(port: number, text: string): Promise<string> {
   return promise;
 }
 
-/** Responses that no handler produces must have the same security headers as all others. */
+/** Responses that bypass the handlers must have the same security headers as all others. */
 function expectBareRefusal(answer: string): void {
   for (const line of [
     "Content-Security-Policy: default-src 'none'",
@@ -130,7 +130,7 @@ describe('a dashboard', () => {
     expect((await served.ask({ path: '/api/v1/status', headers: foreign })).status).toBe(403);
   });
 
-  it('responds to the address that it listens on', async () => {
+  it('responds to requests for the address that it listens on', async () => {
     const { port } = await serve({ options: { host: '127.0.0.2', behindProxy: true } });
     expect((await fetch(`http://127.0.0.2:${port}/api/v1/status`)).status).toBe(200);
   });
@@ -199,7 +199,7 @@ describe('slow and broken clients', () => {
       'announces a body and never sends it',
       'POST /api/v1/transactions HTTP/1.1\r\nHost: 127.0.0.1:PORT\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{',
     ],
-  ])('are disconnected when one %s', async (_, text) => {
+  ])('are disconnected when the client %s', async (_, text) => {
     const { port } = await serve({ limits: { headersTimeoutMs: 150, requestTimeoutMs: 300 } });
     // This returns only because the server closes the connection; the client never does.
     const answer = await raw(port, text.replace('PORT', String(port)), { isOpenEnded: true });
@@ -207,7 +207,7 @@ describe('slow and broken clients', () => {
     expectBareRefusal(answer);
   });
 
-  it('that send Expect are refused, with the same headers', async () => {
+  it('are refused with the usual security headers if they send Expect', async () => {
     const { port, host } = await serve();
     const head = `POST /api/v1/session HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\nContent-Length: 2\r\n`;
     const answer = await raw(port, `${head}Expect: something\r\n\r\n{}`);
@@ -232,7 +232,7 @@ describe('slow and broken clients', () => {
       'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
       /^HTTP\/1\.1 400 /,
     ],
-  ])('that send %s get one line', async (_, text, expected) => {
+  ])('get a one-line refusal if they send %s', async (_, text, expected) => {
     const { port, logger } = await serve();
     const answer = await raw(port, text);
     expect(answer).toMatch(expected);
@@ -240,7 +240,7 @@ describe('slow and broken clients', () => {
     expect(logger.lines.filter(({ level }) => level === 'error')).toEqual([]);
   });
 
-  it('are counted while they stream, whatever length they declare', async () => {
+  it('have their bodies measured while streaming, whatever length they declare', async () => {
     const served = await serve();
     served.services.addAccount(maria);
     const head = [
@@ -256,14 +256,14 @@ describe('slow and broken clients', () => {
     expect(answer).toContain('"too-large"');
   });
 
-  it('that are refused are drained, for proxies and programs that read only after sending everything', async () => {
+  it('are drained after a refusal, since some proxies and programs read only after sending everything', async () => {
     const served = await serve();
     const bytes = 20_000_000;
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: ${bytes}\r\n\r\n`;
     expect(await firstOf(served.port, head + ' '.repeat(bytes))).toMatch(/^HTTP\/1\.1 401 /);
   });
 
-  it('that are refused and never finish are not drained for long', async () => {
+  it('are drained only briefly after a refusal if they never finish', async () => {
     const served = await serve();
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: 9\r\n\r\n`;
     let answer = '';
@@ -310,7 +310,7 @@ describe('a slow service', () => {
     expect(served.clock.timers).toBe(idle);
   });
 
-  it('delays a stop only until it responds, even if the client keeps its connection open', async () => {
+  it('delays shutdown only until it responds, even if the client keeps its connection open', async () => {
     const { services, dashboard, origin } = await serve();
     const { promise, resolve } = Promise.withResolvers<void>();
     services.commit = promise;
@@ -326,7 +326,7 @@ describe('a slow service', () => {
     await stopped;
   });
 
-  it('answers with its own reason when it has one', async () => {
+  it('responds with its own error when it has one', async () => {
     const served = await serve();
     served.services.addAccount(maria);
     const token = await served.signIn(maria);

@@ -1,13 +1,13 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
-/** What the server does with the next mails. */
+/** How the server handles the next messages. */
 export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up';
 
 export interface Mail {
   readonly from: string;
   readonly to: string;
   readonly headers: string;
-  /** Decoded. */
+  /** The decoded body of the message. */
   readonly text: string;
 }
 

@@ -48,7 +48,7 @@ function statusAt(port: number, host: string): Promise<number | undefined> {
   });
 }
 
-/** The expiry date of the certificate that a browser is shown. */
+/** The expiry date of the certificate that the server presents. */
 function lastDayAt(port: number): Promise<string> {
   return new Promise((done, failed) => {
     const socket: TLSSocket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false }, () => {
@@ -59,7 +59,7 @@ function lastDayAt(port: number): Promise<string> {
   });
 }
 
-it('serves the public name over TLS, and everything else as before', async () => {
+it('serves the public name over TLS, and leaves the other listeners unchanged', async () => {
   const node = await serve('sound');
   expect(await statusAt(portOf(node), NAME)).toBe(200);
   expect(await statusAt(portOf(node), 'phr.evil.example')).toBe(421);

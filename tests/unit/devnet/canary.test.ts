@@ -23,11 +23,11 @@ afterEach(() => {
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true });
 });
 
-describe('needles', () => {
+describe('canary patterns', () => {
   const { stem, word } = generateCanaries('kq');
   const text = `{"note":"${word('record')}"}`;
 
-  it('finds a word in UTF-8, UTF-16 of both orders and hex of both cases', () => {
+  it('finds a word in UTF-8, UTF-16 of either byte order, and hex of either case', () => {
     const hex = Buffer.from(text).toString('hex');
     const forms: [string, Buffer][] = [
       ['utf-8', Buffer.from(text)],
@@ -59,7 +59,7 @@ describe('needles', () => {
   });
 });
 
-describe('scan of files', () => {
+describe('scanning files', () => {
   it('finds a word across a window boundary, and in a file name', async () => {
     const { stem } = generateCanaries('kq');
     const directory = scratch();
@@ -85,7 +85,7 @@ describe('scan of files', () => {
   });
 });
 
-describe('scan of memory', () => {
+describe('scanning memory', () => {
   it('reads regions and their resident sizes from smaps', () => {
     const smaps = [
       '7f0000000000-7f0000002000 rw-p 00000000 00:00 0                          [heap]',
@@ -132,7 +132,7 @@ describe('scan of memory', () => {
     },
   );
 
-  it('names a process that it may not or cannot read', () => {
+  it('reports a process that it cannot or may not read', () => {
     expect(scanMemory(2 ** 22 + 1, encodedNeedles('kqx')).skipped[0]).toMatch(/memory of pid/);
   });
 });

@@ -84,7 +84,7 @@ describe('the demo', () => {
 });
 
 describe('the oracle', () => {
-  it('finds the entries of both bundles without our parser, which agrees byte for byte', () => {
+  it('finds the entries of both bundles independently of our parser, and agrees with it byte for byte', () => {
     for (const [file, count] of [
       [MARIA_BUNDLE, 223],
       [TOM_BUNDLE, 237],

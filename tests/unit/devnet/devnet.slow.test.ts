@@ -41,7 +41,7 @@ const silent = (lines: string[] = []) => ({
 });
 
 describe('plan and genesis', () => {
-  it('gives the same keys and genesis for the same seed, and others for another', async () => {
+  it('derives the same keys and genesis from the same seed, and different ones from another seed', async () => {
     const plan = (seed: string) => planDevnet({ seed, nodes: 4, basePort: 9000 });
     const [one, again, other] = await Promise.all([
       devnetGenesis(plan('demo')),
@@ -127,7 +127,7 @@ describe('ports', () => {
     }
   });
 
-  it('does not give away the ports of a node that has yet to join another network', async () => {
+  it("does not reuse the ports of another network's node that has not joined yet", async () => {
     const five = await findFreeBasePort(5, 21_500);
     expect(await findFreeBasePort(4, five)).toBeGreaterThanOrEqual(five + 50);
   });
@@ -142,7 +142,7 @@ describe('processes', () => {
     expect(signalProcess(stranger, 'SIGKILL')).toBe(false);
   });
 
-  it('starts, kills, restarts, pauses, resumes and ends nodes, and remembers them', async () => {
+  it('starts, kills, restarts, pauses, resumes and stops nodes, and records their state', async () => {
     const dataDir = scratch();
     const basePort = await findFreeBasePort(4, 22_000);
     const plan = planDevnet({ seed: 'test', nodes: 4, basePort });
@@ -182,7 +182,7 @@ describe('processes', () => {
     expect(ids.map(processState)).toEqual(['gone', 'gone', 'gone', 'gone']);
   });
 
-  it('reports at once that a node exited, with its last log lines, and leaves none running', async () => {
+  it('reports immediately that a node exited, with its last log lines, and leaves no node running', async () => {
     const dataDir = scratch();
     const plan = planDevnet({ seed: 'test', nodes: 5, basePort: await findFreeBasePort(5, 23_000) });
     const failed = startDevnet(dataDir, plan, { fresh: false, io: silent(), entry: ENTRY });

@@ -37,7 +37,7 @@ describe('the relying party, against the local OpenID provider', () => {
     await expect(signIn('ben')).rejects.toThrow('403');
   });
 
-  it('refuses an answer with the state, nonce or verifier of another attempt', async () => {
+  it('refuses a response with the state, nonce or verifier of another attempt', async () => {
     for (const name of ['state', 'nonce', 'codeVerifier'])
       await expect(signIn('ana', { [name]: 'x'.repeat(43) })).rejects.toMatchObject({ name: 'OpenIdError' });
   });

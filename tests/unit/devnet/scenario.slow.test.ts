@@ -34,7 +34,7 @@ const monthOf = (seed: string): UploadRecord[] =>
   });
 
 describe('the scenario clinic', () => {
-  it('has 8 patients, 5 doctors, 2 researchers of 2 studies, an auditor', () => {
+  it('has 8 patients, 5 doctors, 2 researchers in 2 studies, and an auditor', () => {
     const count = (role: string) =>
       CLINIC_PEOPLE.filter((one) => one.role === role && one.outcome === 'active').length;
     expect([count('patient'), count('doctor'), count('researcher'), count('auditor')]).toEqual([8, 5, 2, 1]);
@@ -49,7 +49,7 @@ describe('the scenario clinic', () => {
       ).toBe(true);
   });
 
-  it('is the same plan for the same seed and day, whatever the hour', () => {
+  it('produces the same plan for the same seed and day, at any hour', () => {
     expect(planClinic(devnet(), NOW_MS + 3_600_000)).toEqual(plan);
     expect(planClinic(devnet(), NOW_MS + 24 * 3_600_000)).not.toEqual(plan);
   });
@@ -59,7 +59,7 @@ describe('the scenario clinic', () => {
     expect(plan.months).toEqual(['2026-10', '2026-11']);
   });
 
-  it('names only its own people, and nobody as her own doctor or delegate', () => {
+  it('refers only to its own people, and makes nobody her own doctor or delegate', () => {
     const known = new Set([...plan.people, ...plan.administrators].map(({ account }) => account));
     const named = [
       ...plan.assignments.flatMap(({ patient, doctor }) => [patient, doctor]),
@@ -96,7 +96,7 @@ describe('the scenario clinic', () => {
     }
   });
 
-  it('lets documents and grants come from the patient or a doctor in charge of her', () => {
+  it('has documents and grants only from the patient or her doctor in charge', () => {
     const inCharge = (patient: string, who: string): boolean =>
       patient === who ||
       plan.assignments.some((one) => one.patient === patient && one.doctor === who && one.state === 'active');
@@ -120,7 +120,7 @@ describe('charts', () => {
     expect(drawn).toHaveLength(6);
   });
 
-  it('have a Patient with name and birth date, and something in several categories, for every patient', () => {
+  it('have a Patient with name and birth date, and entries in several categories, for every patient', () => {
     for (const person of patients) {
       const records = generateChart(person, plan);
       const resources = records.map(({ resource }): unknown =>
@@ -187,7 +187,7 @@ describe('wearables', () => {
 });
 
 describe('accounts', () => {
-  it('lists only administrators for an empty network, and everybody with a dashboard for the clinic', () => {
+  it('lists only administrators for an empty network, and every dashboard user for the clinic', () => {
     expect(new Set(seededAccounts(devnet(), 'empty').map(({ role }) => role))).toEqual(
       new Set(['administrator']),
     );

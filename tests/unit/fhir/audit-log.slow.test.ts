@@ -35,7 +35,7 @@ async function scene(rules = RULES_KNOWN) {
     onTestFinished(() => router.close());
     return createRouterCaller(router);
   };
-  /** The records that the lines of this action name, in the order of the lines. */
+  /** The records named by the audit lines with this action, in order. */
   const named = async (action = 'open'): Promise<string[]> =>
     (await maria.audit.whoHasSeen(patient)).lines
       .filter((line) => line.action === action)
@@ -44,7 +44,7 @@ async function scene(rules = RULES_KNOWN) {
 }
 
 describe('a doctor’s FHIR server', () => {
-  it('gives out no record of a suspended patient without a line in her list', async () => {
+  it('writes an audit line for every record that it serves of a suspended patient', async () => {
     const { administrators, patient, result, serve, named } = await scene();
     await administrators[0]!.people.suspend(patient);
     expect((await serve()('GET', 'Observation')).body.total).toBe(1);
@@ -52,7 +52,7 @@ describe('a doctor’s FHIR server', () => {
     expect(await named()).toEqual([result]);
   });
 
-  it('refuses a suspended patient under earlier rules, and says that a search of all patients is incomplete', async () => {
+  it('refuses a suspended patient under earlier rules, and marks a search of all patients as incomplete', async () => {
     const { network, administrators, alice, patient, serve } = await scene(3);
     const tom = await registerAndApprove(network, 'tom', 'patient');
     await administrators[0]!.care.assign(tom.keys.id, alice.keys.id);
@@ -72,7 +72,7 @@ describe('a doctor’s FHIR server', () => {
     });
   });
 
-  it('names again what it serves from memory after an hour, by every route', async () => {
+  it('writes a new audit line after an hour for records served from memory, on every route', async () => {
     const { network, patient, result, allergy, serve, named } = await scene();
     const call = serve();
     await call('GET', 'Observation');
@@ -97,7 +97,7 @@ describe('a doctor’s FHIR server', () => {
     }
   });
 
-  it('names the records of a bulk export before its files can be fetched', async () => {
+  it('writes audit lines for a bulk export before its files can be fetched', async () => {
     const { result, serve, named } = await scene();
     const call = serve();
     const begun = await call('GET', '$export?_type=Observation', { headers: { prefer: 'respond-async' } });
@@ -107,7 +107,7 @@ describe('a doctor’s FHIR server', () => {
     expect(await named('export')).toEqual([result]);
   });
 
-  it('reads without a quorum only with a queue on disk, which its next start sends', async () => {
+  it('reads without a quorum only if audit lines can be queued on disk, and sends them at the next start', async () => {
     const { network, maria, alice, patient, result, serve, named } = await scene();
     const directory = mkdtempSync(join(tmpdir(), 'phr-audit-queue-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -11,7 +11,7 @@ import {
   type TestResource,
 } from './router-fixture.ts';
 
-/** The published client libraries with which programs for other servers are written. */
+/** Published client libraries that programs for other FHIR servers use. */
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const code = { coding: [{ system: 'http://loinc.org', code: '4548-4' }] };
 
@@ -51,7 +51,7 @@ it('serves @medplum/core', async () => {
   await expect(failed).rejects.toMatchObject({ outcome: { issue: [{ code: 'not-found' }] } });
 });
 
-it('serves fhirclient, as apps of SMART on FHIR use it', async () => {
+it('serves fhirclient, as SMART on FHIR apps use it', async () => {
   const storage = {
     get: async () => undefined,
     set: async <T>(_: string, value: T) => value,

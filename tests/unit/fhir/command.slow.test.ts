@@ -41,7 +41,7 @@ afterAll(() => {
   rmSync(cwd, { recursive: true });
 });
 
-/** Runs `phr fhir` under the practice's doctor. */
+/** Runs `phr fhir` as the practice's doctor. */
 async function serve(flags = '') {
   const stop = new AbortController();
   const started = Promise.withResolvers<string>();
@@ -119,7 +119,7 @@ it("pulls a Group's export as a registered client of our server", async () => {
   expect((await pull('--group ward-5 --to-client-id puller')).err).toContain('another pull');
 });
 
-it("files a result that follows a discharge, and pages staff for a stranger's on a live ward without naming her", async () => {
+it('files a result that arrives after discharge, and pages staff anonymously for an unknown patient on a live ward', async () => {
   const pager = await startMockSource();
   const paged = Promise.withResolvers<unknown>();
   pager.faults.set('/page', [(response) => paged.resolve(json(response.req).finally(() => response.end()))]);

@@ -18,7 +18,7 @@ afterAll(() => server.router.close());
 const desk = (value: string, system = DESK_SYSTEM) => ({ system, value });
 const send = (value: string) => server.post(result('', 'Sodium', { subject: { identifier: desk(value) } }));
 
-it("matches a desk number only if the server's own institution issued it", async () => {
+it("matches a desk-issued patient number only if the server's own institution issued it", async () => {
   await hospital.admit('Seven');
   const body = { resourceType: 'Patient', identifier: [desk('Seven')] };
   expect((await send('Seven')).status).toBe(422);
@@ -55,7 +55,7 @@ it("keeps each institution's number when another adds its own", async ({ onTestF
   });
 });
 
-it('does not mistake the number of a patient who has moved here for its own', async () => {
+it("does not mistake a transferred patient's old number for one of its own", async () => {
   const { network, program, ward } = hospital;
   const maria = await hospital.join('maria', 'patient', 0);
   const { id } = maria.keys;

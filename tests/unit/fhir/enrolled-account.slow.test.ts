@@ -60,7 +60,7 @@ describe('a hospital system that patients have enrolled', () => {
     }));
     const bundle = { resourceType: 'Bundle', type: 'transaction', entry };
     const first = responseEntries(await call('POST', '', { body: bundle }));
-    // After a restart it knows only what the ledger says.
+    // After a restart, the server knows only what is on the ledger.
     const again = responseEntries(await open()('POST', '', { body: bundle }));
     expect(again.map(({ response }) => response.location)).toEqual(
       first.map(({ response }) => response.location),
@@ -69,7 +69,8 @@ describe('a hospital system that patients have enrolled', () => {
     expect(again.map(({ response }) => response.status)).toEqual(['200 OK', '200 OK']);
     const doctor = createRouterCaller(createTestRouter(alice));
     expect((await doctor('GET', `Observation?patient=${toHex(patient)}`)).body.total).toBe(3);
-    // It cannot store her name, and says so unless the Patient is only there to be matched.
+    // The server cannot store the patient's name, and reports that unless the Patient is included only for
+    // matching.
     const body = {
       resourceType: 'Patient',
       identifier: [{ system: SYSTEM, value: 'mrn-7' }],

@@ -102,7 +102,7 @@ describe('searches', () => {
     ['Condition?onset-age=gt3', 'c'],
     ['RiskAssessment?probability=gt0.3', 'risk'],
     ['*?_type=Condition&_type=RiskAssessment,Condition', 'c risk'],
-  ])('answers %s', async (search, expected) => {
+  ])('supports %s', async (search, expected) => {
     const answer = await ward.get(`${ward.a}/${search}`);
     expect([answer.status, ids(answer)]).toEqual([200, expected]);
   });
@@ -124,7 +124,7 @@ describe('searches', () => {
     );
   });
 
-  it('takes all parameters of an operation, and one test under two codes as one', async () => {
+  it('accepts all parameters of an operation, and treats one test under two codes as one', async () => {
     expect(await ward.total(`${ward.a}/$everything?_type=Condition&_type=Observation`)).toBe(5);
     const lastn = `Observation/$lastn?patient=${ward.a}`;
     expect(ids(await ward.get(lastn))).toBe('r3 r2');
@@ -132,7 +132,7 @@ describe('searches', () => {
     expect(ids(await ward.call('POST', lastn, { body }))).toBe('r3 r2 r1');
   });
 
-  it('does not shift pages when their resources change, and says so when one was erased', async () => {
+  it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
     );
@@ -171,7 +171,7 @@ describe('scopes', () => {
     return await token({ ...app, grant_type: 'authorization_code', code, code_verifier: TOKEN });
   }
 
-  it('gives a token that may only read the record that it names, and no list', async () => {
+  it('lets a read-only token fetch a record by id, but not list records', async () => {
     const init = {
       scopes: 'system/*.r system/Observation.d system/Flag.s',
       headers: { prefer: 'respond-async' },
@@ -191,7 +191,7 @@ describe('scopes', () => {
     expect((await ward.call('GET', 'Observation/r0/_history', init)).status).toBe(200);
   });
 
-  it('grants the part that is registered, and less on a refresh that asks for less', async () => {
+  it('grants only the registered scopes, and fewer on a refresh that asks for fewer', async () => {
     const first = await launch('offline_access patient/*.cruds');
     expect(first.scope).toBe('offline_access patient/*.rs');
     const refresh = { grant_type: 'refresh_token', refresh_token: first.refresh_token };
@@ -211,7 +211,7 @@ describe('scopes', () => {
   });
 });
 
-it('tells subscribers and incremental exports of deletions, corrections and erasures', async () => {
+it('reports deletions, corrections and erasures to subscribers and incremental exports', async () => {
   const heard: string[] = [];
   const send = vi.spyOn(globalThis, 'fetch').mockImplementation(async (_, init) => {
     const { entry } = JSON.parse(init?.body as string) as {
@@ -266,7 +266,7 @@ it('tells subscribers and incremental exports of deletions, corrections and eras
   ]);
 });
 
-it('writes audit lines for what each client is told, and none for other patients', async () => {
+it('writes audit lines for the data returned to each client, and none for other patients', async () => {
   await ward.create(result(maria, 'audited'));
   const lines = async () =>
     (await ward.maria.audit.whoHasSeen(ward.maria.keys.id)).lines.map(({ action }) => action);

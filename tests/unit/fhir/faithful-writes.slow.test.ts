@@ -116,7 +116,7 @@ it('reads back every version as it was sent, however it was written', async () =
 });
 
 describe('shared resources', () => {
-  it('puts the drug and its maker into the record of each prescription', async () => {
+  it('copies the drug and its manufacturer into the record of each prescription', async () => {
     const maker = await ward.create({ resourceType: 'Organization', name: 'Maker' });
     const warfarin = {
       resourceType: 'Medication',
@@ -138,7 +138,7 @@ describe('shared resources', () => {
       const search = `MedicationRequest?patient=${patient}&identifier=${i}&medication.manufacturer.name=Maker&_include=MedicationRequest:medication`;
       expect(responseResources(await ward.get(search))[1]).toMatchObject(warfarin);
       expect(JSON.stringify((await ward.get(`${patient}/$summary`)).body)).toContain('Warfarin');
-      // The pages read the record without this server.
+      // The dashboard reads the record without this server.
       const { hits } = await ward.alice.records.search({
         patient: fromHex(patient.slice(8)),
         categories: ['medication'],
@@ -152,7 +152,7 @@ describe('shared resources', () => {
     expect(await ward.total('Medication?code=w')).toBe(1);
   });
 
-  it('updates every copy, but not for the app of one patient', async () => {
+  it('updates every copy, except when the app is confined to one patient', async () => {
     await ward.put(doctor('x', 'Old'));
     await ward.batch(
       ...[ward.a, ward.b].map((patient) =>
@@ -167,7 +167,7 @@ describe('shared resources', () => {
     );
   });
 
-  it('writes them into no record that does not refer to them, and keeps them encrypted', async () => {
+  it('copies them only into records that refer to them, and keeps them encrypted', async () => {
     const signed = (id: string) => postEntry(result(ward.a, id, { performer: [to(`Practitioner/${id}`)] }));
     const batch = await ward.batch(
       putEntry(doctor('y', 'Used')),
@@ -249,7 +249,7 @@ describe('conditions and transactions', () => {
     },
   );
 
-  it('refuses an update that would lose something', async () => {
+  it('refuses an update that would lose data', async () => {
     const sent = result(ward.a, 'whole', { id: 'whole', ...numbered('u') });
     await ward.put(sent);
     const [part] = responseResources(await ward.get('Observation?_id=whole&_elements=status'));
@@ -263,7 +263,7 @@ describe('conditions and transactions', () => {
     expect(answers.map(({ status }) => status)).toEqual([422, 400, 409, 400, 412]);
   });
 
-  it('deletes by a condition, and writes nothing if any entry fails', async () => {
+  it('deletes conditionally, and writes nothing if any entry fails', async () => {
     const key = await ward.create(result(ward.a, 'wrong', numbered('d')));
     const replacement = postEntry(result(ward.a, 'right', numbered('d')), undefined, 'identifier=d');
     const remove = { request: { method: 'DELETE', url: 'Observation?identifier=d' } };
@@ -282,7 +282,7 @@ describe('conditions and transactions', () => {
   });
 
   it.each(['transaction', 'batch'] as const)(
-    'stores two equal doses of a %s as two, and once',
+    'stores two identical doses in a %s separately, but not again on a retry',
     async (kind) => {
       const dose = postEntry({
         resourceType: 'MedicationAdministration',
@@ -297,7 +297,7 @@ describe('conditions and transactions', () => {
     },
   );
 
-  it('tells equal reports apart by the visits of their results', async () => {
+  it('distinguishes identical reports by the visits of their results', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
     for (const day of ['Monday', 'Tuesday']) {
       const done = await ward.transaction(

@@ -1,4 +1,4 @@
-/** An institution's server on the in-memory network, as a member of Ward 4. */
+/** An institution's FHIR server on the in-memory network, as a member of Ward 4. */
 import { toHex } from '#crypto';
 import { FhirRouter, SharedStore, TeamAccount, type FhirRouterInit } from '#client/fhir';
 import { DESK_SYSTEM, deskSystemOf, type OfflineStore } from '#client/sdk';
@@ -10,7 +10,7 @@ export async function openHospital() {
   const { network, consultant, dayNurse, gp, practice, ward } = region;
   const program = await region.join('server', 'staff', 1);
   await consultant.teams.addMembers(ward, [program.keys.id]);
-  /** The system of the numbers that the practice's desk gives. */
+  /** The identifier system of the patient numbers that the practice's desk issues. */
   const practiceSystem = deskSystemOf(gp.nodeId);
   const disk = new Map<string, Uint8Array>();
   const files: OfflineStore = {

@@ -35,7 +35,7 @@ let whole: FhirFixture;
 let lacking: FhirFixture;
 beforeAll(async () => {
   [whole, lacking] = [await openFhirFixture([allergy('Latex')]), await openFhirFixture([allergy('Latex')])];
-  // The server has already answered once, and must not repeat that answer.
+  // The server has already responded once, and must not serve that response again.
   await lacking.call('GET', 'AllergyIntolerance');
   await writeUnderLostKey(lacking, allergy('Penicillin'));
 });
@@ -67,7 +67,7 @@ describe('a record with entries that the server has no keys for', () => {
     );
   });
 
-  it('is named in an error file of a bulk export', async () => {
+  it('is listed in an error file of a bulk export', async () => {
     expect(await exportErrors(whole)).toEqual([]);
     expect(await exportErrors(lacking)).toMatchObject([
       { issue: [{ code: 'incomplete', diagnostics: expect.stringContaining(lacking.patient) as string }] },
@@ -76,7 +76,7 @@ describe('a record with entries that the server has no keys for', () => {
 });
 
 describe('a record that is only shared with the account', () => {
-  it('is not served, so a share cannot pass for a whole record', async () => {
+  it('is not served, so a share cannot be mistaken for a whole record', async () => {
     await shareWithBob(whole, ['allergy'], '2026-11');
     const call = createRouterCaller(createTestRouter(whole.bob));
     expect((await catchFhirError(call('GET', `Patient/${whole.patient}/$everything`))).status).toBe(404);

@@ -51,7 +51,7 @@ describe("an institution's FHIR server", () => {
     expect((await server.post(result(`Patient/${toHex(hospital.patient)}`, 'Sodium'))).status).toBe(422);
   });
 
-  it('touches only the patient whom a request is about, even after a restart', async () => {
+  it('accesses only the patient that a request is about, even after a restart', async () => {
     const doctor = { resourceType: 'Practitioner', id: 'lab-1', name: [{ family: 'Okafor' }] };
     const lab = { resourceType: 'Organization', identifier: [{ system: 'urn:labs', value: '1' }] };
     const send = (number: string) =>
@@ -113,7 +113,7 @@ describe("an institution's FHIR server", () => {
     expect(lineCount(ben)).toBeGreaterThan(before);
   });
 
-  it("names user, client and purpose in the audit line, for holders of the patient's keys only", async () => {
+  it("records user, client and purpose in the audit line, readable only with the patient's keys", async () => {
     const { gp, desk, network } = hospital;
     const [first, ofBen] = [lineCount(ann), lineCount(ben)];
     const read = (name: string, purpose: string) => {
@@ -147,7 +147,7 @@ describe("an institution's FHIR server", () => {
     for (const text of ['Haddad', 'ward-app', 'HRESCH']) expect(ledger.includes(text)).toBe(false);
   });
 
-  it('keeps names, numbers and ids off its disk, and a second server out', async () => {
+  it('stores no names, numbers or ids on disk, and locks out a second server', async () => {
     await expect(hospital.start(file)).rejects.toThrow('locked');
     const disk = Buffer.concat(readdirSync(directory).map((name) => readFileSync(join(directory, name))));
     expect(disk.includes('slots_by_term')).toBe(true);
@@ -218,7 +218,7 @@ describe("an institution's FHIR server", () => {
     });
   });
 
-  it('keeps the equal drugs of two patients apart unless the sender identifies them', async () => {
+  it('keeps identical drugs of two patients separate unless the sender identifies them', async () => {
     const drug = postEntry(
       { resourceType: 'Medication', code: { coding: [{ code: 'w' }] } },
       'urn:uuid:drug',
@@ -255,7 +255,7 @@ describe("an institution's FHIR server", () => {
     expect(entryStatuses(await server.call('POST', '', lenient))).toEqual([201, 201]);
   });
 
-  it('follows demographics that were changed while it was stopped', async () => {
+  it('picks up demographics that changed while it was stopped', async () => {
     await restart(async () => {
       const other = await hospital.start();
       const { body } = await other.get(ben.reference);
@@ -314,7 +314,7 @@ describe("an institution's FHIR server", () => {
     expect(server.client.vault.keyrings.map(({ patient }) => toHex(patient))).not.toContain(toHex(ann.id));
   });
 
-  it('follows erasures, and remembers them across a restart', async () => {
+  it('applies erasures, and remembers them across a restart', async () => {
     const maria = await hospital.join('maria', 'patient', 0);
     const { id } = maria.keys;
     const write = (text: string) => maria.createResource(result(`Patient/${toHex(id)}`, text));
@@ -331,7 +331,7 @@ describe("an institution's FHIR server", () => {
     expect((await server.get(`Patient/${toHex(id)}`)).status).toBe(404);
   });
 
-  it('forgets what a restart of the network has undone', async () => {
+  it('forgets data that a network restart has undone', async () => {
     const restore = hospital.network.backUp();
     const send = async () => (await server.put(result(ben.reference, 'Calcium', { id: 'ca' }))).status;
     expect([await send(), await send()]).toEqual([201, 200]);
@@ -339,7 +339,7 @@ describe("an institution's FHIR server", () => {
     expect(await send()).toBe(201);
   });
 
-  it('drops a patient when her care runs out, and all of a team that it leaves', async () => {
+  it('drops a patient when her care expires, and all patients of a team that it leaves', async () => {
     const { network, dayNurse, consultant, ward, program } = hospital;
     wait(network, 93 * DAY_MS);
     expect(await server.total('Patient')).toBe(0);

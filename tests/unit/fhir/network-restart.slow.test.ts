@@ -15,11 +15,11 @@ async function enrolledRouter({ network, maria }: Clinic): Promise<FhirRouter> {
   return new FhirRouter({ account, scopes: ENROLLED_SCOPES, version: '1', onFailure: () => undefined });
 }
 
-describe('a FHIR server that runs through a restart by agreement', () => {
+describe('a FHIR server that keeps running through an agreed network restart', () => {
   it.each([
     ['a doctor', async ({ alice }: Clinic) => createTestRouter(alice)],
     ['an enrolled system', enrolledRouter],
-  ])('stores again, once, what was undone or has no copy left, as %s', async (_, open) => {
+  ])('stores undone or lost resources again exactly once, as %s', async (_, open) => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     const patient = maria.keys.id;

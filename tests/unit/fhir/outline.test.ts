@@ -39,7 +39,7 @@ const filter = fc
   )
   .map((parts) => parts.join(''));
 
-it('rules out no record that has a match, and holds no values or text', () => {
+it('an outline never excludes a matching record, and holds no values or text', () => {
   const seen = { matched: 0, ruledOut: 0 };
   const few = { minLength: 1, maxLength: 2 };
   fc.assert(

@@ -48,7 +48,7 @@ beforeAll(async () => {
   fixture = { ...fixture, call: createRouterCaller(createTestRouter(alice)) };
 });
 
-describe('the patient of a resource that is written through the FHIR server', () => {
+describe('the patient of a resource written through the FHIR server', () => {
   it.each([
     ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
     ['that number as an identifier', { identifier: FAMILY }, 422],
@@ -116,7 +116,7 @@ describe('the patient of a resource that is written through the FHIR server', ()
     expect(responseEntries(await sent('1999-12-24'))).toHaveLength(2);
   });
 
-  it('cannot be changed to somebody unknown', async () => {
+  it('cannot be changed to an unknown person', async () => {
     const { body } = await post(
       glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
     );
@@ -136,7 +136,7 @@ describe('deletions through the FHIR server', () => {
       }),
     );
 
-  it('spare a resource that has changed since the caller saw it', async () => {
+  it('skip a resource that has changed since the caller read it', async () => {
     const { body } = await create(1);
     const address = `Observation/${body.id}`;
     await fixture.call('PUT', address, { body: { ...body, status: 'amended' } });
@@ -147,7 +147,7 @@ describe('deletions through the FHIR server', () => {
     expect((await fixture.call('GET', address)).body.status).toBe('amended');
   });
 
-  it('spare a resource that the same transaction creates again', async () => {
+  it('skip a resource that the same transaction creates again', async () => {
     const { body } = await create(2);
     const { id: _, meta: _meta, ...resource } = body;
     const address = `Observation/${body.id}`;

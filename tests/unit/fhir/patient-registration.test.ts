@@ -44,7 +44,7 @@ const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
   call('POST', resource.resourceType, { body: resource });
 
 describe('a program that creates patients', () => {
-  it('has them registered, writes about them, and finds them again', async () => {
+  it('registers patients, writes to their records, and finds them again', async () => {
     const created = await post(JOHN);
     const { id } = created.body;
     expect([created.status, created.body]).toMatchObject([201, { name: JOHN.name, gender: 'male' }]);
@@ -56,7 +56,7 @@ describe('a program that creates patients', () => {
     ).toBe(id);
     // Without a number, equal details do not prove that it is the same person.
     expect((await catchFhirError(post(JOHN))).status).toBe(409);
-    // The patient takes the account over with the code, and has the whole record.
+    // The patient claims the account with the code, and gets the whole record.
     const [{ recoveryCode, name, ...kept }] = codes as [RegisteredPatient];
     expect([name, kept]).toEqual(['John A. Smith', { id, birthDate: '1974-12-25' }]);
     const john = fixture.network.client(
@@ -70,7 +70,7 @@ describe('a program that creates patients', () => {
     expect(failures).toEqual([]);
   });
 
-  it('creates one with results in the same Bundle', async () => {
+  it('creates a patient with results in the same Bundle', async () => {
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const entry = [
       { fullUrl: patient, resource: { resourceType: 'Patient', name: [{ text: 'Ana' }] } },
@@ -110,7 +110,7 @@ describe('a program that creates patients', () => {
     expect(codes.length).toBe(before + 1);
   });
 
-  it('is told of a duplicate without the account number, and of a missing name', async () => {
+  it('gets an error for a duplicate, without the account number, and for a missing name', async () => {
     const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
     const duplicate = await catchFhirError(post(again));
     expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
@@ -120,7 +120,7 @@ describe('a program that creates patients', () => {
     expect((await catchFhirError(post(nameless))).issues[0]?.expression).toBe('Patient.name');
   });
 
-  it('creates none with a token for one patient', async () => {
+  it('cannot create a patient with a token that is confined to one patient', async () => {
     const before = codes.length;
     const app = createRouterCaller(router, fixture.patient);
     const body = { ...JOHN, birthDate: '1975-01-01' };

@@ -53,7 +53,7 @@ beforeAll(async () => {
 });
 
 describe('a record behind the FHIR server', () => {
-  it('has one Patient, with her account number as its id, to which everything refers', async () => {
+  it('has one Patient, whose id is the account number and to which everything refers', async () => {
     const { body } = await get('Patient');
     expect(body).toMatchObject({ type: 'searchset', total: 1 });
     expect(body.entry?.[0]).toMatchObject({
@@ -94,7 +94,7 @@ describe('a record behind the FHIR server', () => {
     ['patient.gender=female&date=2026-11-01', [1]],
     ['subject:Patient.name=nobody', []],
     ['encounter:missing=false', []],
-  ])('finds by %s', async (question, days) => {
+  ])('can be searched by %s', async (question, days) => {
     const found = await get(`Observation?_sort=-date&${question}`);
     expect(
       responseResources(found).map(({ effectiveDateTime }) => Number(effectiveDateTime.slice(8, 10))),
@@ -123,7 +123,7 @@ describe('a record behind the FHIR server', () => {
     expect((await get('Observation?_summary=count')).body).toMatchObject({ total: results.length + 1 });
   });
 
-  it('includes what matches refer to and what refers to them', async () => {
+  it('supports _include and _revinclude', async () => {
     const encounters = await get('Condition?_include=Condition:encounter&_count=1');
     const [condition, encounter] = responseEntries(encounters);
     expect(encounter).toMatchObject({ resource: { resourceType: 'Encounter' }, search: { mode: 'include' } });
@@ -132,7 +132,7 @@ describe('a record behind the FHIR server', () => {
     expect(idsOf(back)).toContain(condition?.resource.id);
   });
 
-  it('finds what others refer to', async () => {
+  it('finds resources by the resources that refer to them', async () => {
     const found = async (question: string): Promise<number> => (await get(question)).body.total;
     expect(await found('Patient?_has:Observation:patient:code=4548-4')).toBe(1);
     expect(await found('Patient?_has:Observation:patient:code=0000-0')).toBe(0);
@@ -142,7 +142,7 @@ describe('a record behind the FHIR server', () => {
     expect(diagnosed).toBeLessThan(encounters);
   });
 
-  it('reads a resource with its version, and says if the caller already has it', async () => {
+  it('reads a resource with its version, and supports conditional reads', async () => {
     const [id] = idsOf(await get('Observation?identifier=order-1'));
     const one = await get(`Observation/${id}`);
     expect(one).toMatchObject({
@@ -212,7 +212,7 @@ describe('a record behind the FHIR server', () => {
     expect((await refusal('$export')).status).toBe(400);
   });
 
-  it('searches several types at once, and finds the last result of each kind', async () => {
+  it('searches several types at once, and finds the latest result of each kind', async () => {
     const found = await get('?_type=Condition,Encounter&_count=500');
     const [conditions, encounters] = [await get('Condition'), await get('Encounter')];
     expect(found.body.total).toBe(conditions.body.total + encounters.body.total);
@@ -249,13 +249,13 @@ describe('a record behind the FHIR server', () => {
     ['Observation?_include=Nothing:at', 400, '_include'],
     ['Observation/12', 404, undefined],
     ['Starship', 404, undefined],
-  ])('refuses %s with the parameter at fault', async (address, status, expression) => {
+  ])('refuses %s and names the invalid parameter', async (address, status, expression) => {
     const error = await refusal(address);
     expect(error.status).toBe(status);
     expect(error.issues[0]?.expression).toBe(expression);
   });
 
-  it('ignores unknown parameters if the caller asks for that, and says so', async () => {
+  it('ignores unknown parameters on request, and reports that it did', async () => {
     const found = await get('Observation?colour=red&code=4548-4', { prefer: 'handling=lenient' });
     expect(found.body.total).toBe(results.length);
     expect(found.body.entry?.at(-1)).toMatchObject({ search: { mode: 'outcome' } });
@@ -284,7 +284,7 @@ describe('a record behind the FHIR server', () => {
     for (const address of forbidden) await expect(ask(address)).rejects.toMatchObject({ status: 403 });
   });
 
-  it('promises in its metadata only what it supports', async () => {
+  it('declares in its metadata only what it supports', async () => {
     const { body } = await get('metadata');
     const types = body.rest[0]?.resource ?? [];
     expect(types.map(({ type }) => type)).toContain('ServiceRequest');
@@ -298,7 +298,7 @@ describe('a record behind the FHIR server', () => {
   });
 
   /** Compares with the responses of `@medplum/fhir-router` for the same resources. */
-  it('reads parameters as other servers do', async () => {
+  it('interprets parameters as other servers do', async () => {
     const lasting = { start: '2014-08-09T12:18:29-04:00', end: '2015-02-01' };
     const add = [
       fhirUploadRecord({ resourceType: 'CarePlan', status: 'active', intent: 'plan', period: lasting }),

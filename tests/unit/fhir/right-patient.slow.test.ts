@@ -68,7 +68,7 @@ describe('matching a patient', () => {
       expect((await ward.post(result('', 'K', { subject }))).status).toBe(422);
   });
 
-  it('finds by patient what was sent by number, also before this release', async () => {
+  it('finds resources sent with a patient number by patient, including those from earlier releases', async () => {
     const allergy = (text: string) => ({
       resourceType: 'AllergyIntolerance',
       code: { text },
@@ -81,7 +81,7 @@ describe('matching a patient', () => {
     expect(responseResources(found)).toMatchObject([{ patient }, { patient }]);
   });
 
-  it('keeps and follows a reference to another patient, also from before this release', async () => {
+  it('keeps and follows a reference to another patient, including one from an earlier release', async () => {
     const { a, b } = ward;
     const coverage = {
       resourceType: 'Coverage',
@@ -132,7 +132,7 @@ describe('matching a patient', () => {
     ];
     expect(answers.map(({ status }) => status)).toEqual([409, 409, 422, 422, 422]);
     expect((await ward.get('Observation/k1')).body.subject).toEqual(to(b));
-    // An earlier release let the first of those through.
+    // An earlier release accepted the first of these writes.
     await upload(a, { ...other, meta: { tag: [{ system: 'urn:phr-mesh:fhir', code: 'chosen-id' }] } });
     expect([(await ward.get('Observation/k1')).status, await ward.total('Observation?_id=k1')]).toEqual([
       409, 2,
@@ -181,7 +181,7 @@ describe("a reference into another patient's record", () => {
     ).toMatchObject(refusal);
   });
 
-  it('does not arise when its target comes later', async () => {
+  it('cannot be created by sending its target later', async () => {
     const early = postEntry(result(ward.a, 'early', { specimen: to('Specimen/late') }));
     expect(entryStatuses(await ward.batch(early, putEntry(specimen('late'))))).toEqual([201, 409]);
     expect((await ward.put({ ...specimen('late'), subject: to(ward.a) })).status).toBe(201);
@@ -189,7 +189,7 @@ describe("a reference into another patient's record", () => {
 });
 
 describe('updating a patient', () => {
-  it('stores each change under the id of the sender, across a restart', async () => {
+  it("stores each change under the sender's id, across a restart", async () => {
     const eva = person('Eva', { id: 'abc' });
     expect(await ward.put(eva)).toMatchObject({ status: 201, body: eva });
     const changed = { ...eva, deceasedBoolean: true, link: [{ type: 'replaced-by', other: to(ward.b) }] };
@@ -208,7 +208,7 @@ describe('updating a patient', () => {
     await next.router.close();
   });
 
-  it('keeps the results of another person with the same id out of her record', async () => {
+  it("keeps the results of another person with the same id out of the patient's record", async () => {
     await ward.put(person('Ben', { id: '1' }));
     for (const stranger of [person('Kim', { id: '1' }), person('Kim', { id: '1', identifier: undefined })])
       expect(
@@ -216,7 +216,7 @@ describe('updating a patient', () => {
       ).toEqual([422, 409]);
   });
 
-  it('refuses a create that would drop details, and a number that is not hers', async () => {
+  it('refuses a create that would drop details, and a number that belongs to someone else', async () => {
     const id = ward.a.slice(8);
     const answers = [
       await ward.post(person('Ann')),
@@ -230,7 +230,7 @@ describe('updating a patient', () => {
     expect(answers.map(({ status }) => status)).toEqual([200, 409, 409, 403, 404]);
   });
 
-  it('shows the update although other hospitals have described her too', async () => {
+  it('shows the update even if other hospitals have also described the patient', async () => {
     const id = toHex(ward.maria.keys.id);
     const imports = ['2024', '2025'].map((year) =>
       person('Maria', { id: year, meta: { lastUpdated: `${year}-01-01T00:00:00Z` } }),
@@ -242,7 +242,7 @@ describe('updating a patient', () => {
     expect(await ward.total(`Observation?patient=${id}`)).toBe(1);
   });
 
-  it('keeps the update when her profile is copied into the record again', async () => {
+  it("keeps the update when the patient's profile is copied into the record again", async () => {
     const { network, alice, administrators } = ward;
     const ove = network.client(network.person('ove'));
     const { id } = ove.keys;
@@ -302,12 +302,12 @@ describe('registering a patient', () => {
     expect(entryStatuses(again)).toEqual([201, 201]);
   });
 
-  it('registers a namesake who has another number, and flags one who has only a year of birth', async () => {
+  it('registers a namesake with a different number, and flags one who has only a year of birth', async () => {
     expect((await ward.post(person('Ann', { identifier: undefined, birthDate: '2020' }))).status).toBe(409);
     expect(await ward.create(person('Ann', { identifier: [mrn('Ann II')] }))).not.toBe(ward.a);
   });
 
-  it('asks the sender about a namesake elsewhere, and approves nobody meanwhile', async () => {
+  it('asks the sender about a namesake at another institution, and approves nobody meanwhile', async () => {
     const { identities, people } = ward.administrators[0]!;
     const match = { institution: ward.bob.nodeId, person: ward.bob.keys.id, basis: 'names' } as const;
     const check = vi.spyOn(identities, 'check').mockImplementation(async (_, { givenNames }) => ({
@@ -326,7 +326,7 @@ describe('registering a patient', () => {
     expect((await ward.post(person('Uma'), { 'x-confirm-namesake': 'true' })).status).toBe(201);
   });
 
-  it('answers 429 when the checks of this hour are used up, and then makes no more applications', async () => {
+  it('responds with 429 when the hourly identity checks are used up, and then submits no more applications', async () => {
     expect(CHECKS_PER_HOUR_MAX).toBe(IDENTITY_EVALUATIONS_PER_HOUR);
     vi.spyOn(ward.administrators[0]!.identities, 'check').mockRejectedValueOnce(
       new ClientError('no-access', { code: 'limit-reached' }),
@@ -362,7 +362,7 @@ describe('a Bundle', () => {
     expect(await ward.total(`Observation?patient=${ward.a}&encounter.status=planned`)).toBe(1);
   });
 
-  it('keeps equal groups of a batch apart, and resolves a link in a URI', async () => {
+  it('keeps identical groups in a batch separate, and resolves a link in a URI', async () => {
     const entries = ['urn:uuid:first', 'urn:uuid:second'].flatMap((valueUri) => [
       postEntry({ resourceType: 'Specimen', subject: to(ward.a) }, valueUri),
       postEntry(result(ward.a, 'equal', { extension: [{ url: 'urn:sample', valueUri }] })),
@@ -405,7 +405,7 @@ describe('a Bundle', () => {
   });
 
   it.each(['transaction', 'batch'])(
-    'says which part of a %s is stored when the network stops',
+    'reports which part of a %s was stored when the network stops',
     async (type) => {
       const entry = [ward.a, ward.b, `Patient/${toHex(ward.maria.keys.id)}`].map((patient) =>
         postEntry(result(patient, type)),

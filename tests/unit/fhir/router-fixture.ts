@@ -128,7 +128,7 @@ export function createRouterCaller(router: FhirRouter, patient?: string): FhirFi
   };
 }
 
-/** Maria with the record of a synthetic patient, and the router of Alice, who is in charge of her. */
+/** Sets up Maria with a synthetic patient's record, and the router of Alice, her doctor in charge. */
 export async function openFhirFixture(
   records: readonly UploadRecord[] = lunaRecords(),
 ): Promise<FhirFixture> {

@@ -32,7 +32,10 @@ beforeAll(async () => {
 const count = async (question: string): Promise<number> =>
   (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;
 
-/** What uploaders and apps do on public test servers, where they assume that they are the only user. */
+/**
+ * Reproduces how uploaders and apps behave on public test servers, where they assume that they are the only
+ * user.
+ */
 describe('programs written for another server', () => {
   it('keeps a client-assigned id for as long as the resource exists', async () => {
     const put = (value: number, more = {}): Promise<FhirTestResponse> =>

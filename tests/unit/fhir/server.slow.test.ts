@@ -185,7 +185,7 @@ interface TokenAnswer {
   readonly error: string;
 }
 
-describe('programs with tokens of their own', () => {
+describe('programs with their own tokens', () => {
   const form = async (path: string, fields: Record<string, string>): Promise<Response> =>
     await fetch(`${origin}${path}`, {
       method: 'POST',
@@ -321,7 +321,7 @@ describe('programs with tokens of their own', () => {
         ...changes,
       });
 
-    it('reads the one patient, and renews its token', async () => {
+    it('reads only the approved patient, and renews its token', async () => {
       const page = await fetch(`${origin}${question()}`);
       expect(await page.text()).toContain('patient/Observation.read');
       expect((await form(question(), { token: `${TOKEN}x` })).status).toBe(403);

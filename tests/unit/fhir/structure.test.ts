@@ -9,7 +9,7 @@ const issuesOf = (resource: object): string[] =>
 describe('validation', () => {
   const task = { resourceType: 'Task', status: 'draft', intent: 'order' };
 
-  it('accepts every type of a choice, and requires one of them', () => {
+  it('accepts every type of a choice element, and requires one of them', () => {
     const type = { text: 'scan' };
     expect(issuesOf({ ...task, input: [{ type, valueBase64Binary: 'AA==' }] })).toEqual([]);
     expect(issuesOf({ ...task, input: [{ type }] })).toEqual(['Task.input[0].value is missing']);
@@ -23,7 +23,7 @@ describe('validation', () => {
     ['Meta', 'project'],
     ['Binary', 'url'],
     ['ResearchStudy', 'studyDesign'],
-  ])('does not know %s.%s, which Medplum adds to R4', (type, name) => {
+  ])('rejects %s.%s, which Medplum adds to R4', (type, name) => {
     expect(elementsOf(type)?.has(name)).toBe(false);
   });
 });
@@ -37,7 +37,7 @@ it.each([
     meta: { profile: ['urn:a'], tag: [{ code: '1', userSelected: true }] },
     extension: [{ url: 'urn:b', extension: [{ url: 'c', valueAge: { value: 3 } }] }],
   },
-])('keeps the lists and numbers of $resourceType through XML', async (resource) => {
+])('preserves the lists and numbers of $resourceType through XML', async (resource) => {
   const json = await convertFhirXml([new TextEncoder().encode(encodeFhirXml(resource))]);
   expect(JSON.parse(new TextDecoder().decode(json))).toEqual(resource);
 });

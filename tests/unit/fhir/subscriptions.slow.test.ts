@@ -74,7 +74,7 @@ function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
   return router;
 }
 
-it('notifies a subscriber once of what others wrote, even after her downtime and a restart', async () => {
+it("notifies a subscriber once of other people's writes, even after its downtime and a restart", async () => {
   if (fixture === undefined) throw new Error('no fixture');
   const { alice, maria, patient } = fixture;
   let saved = '[]';
@@ -121,7 +121,7 @@ it('notifies a subscriber once of what others wrote, even after her downtime and
 
 it('calls only this machine and the origins that the hospital allows', async () => {
   if (fixture === undefined) throw new Error('no fixture');
-  // Nothing could leave, even if the guard failed.
+  // With `fetch` mocked, no request can leave the machine even if the guard fails.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
   const router = notifying(fixture.alice, { origins: ['https://lab.hospital.example'] });
   const call = createRouterCaller(router);
@@ -224,7 +224,7 @@ describe('subscriptions at a server with registered programs', () => {
     return await tokenFor({ ...app, grant_type: 'authorization_code', code, code_verifier: verifier });
   }
 
-  /** Calls with the token in the address. */
+  /** Calls the server with the token in the URL. */
   const call = (token: string, path: string, init?: RequestInit) =>
     fetch(`${origin}/${token}/fhir/${path}`, init);
   const listed = async (token: string) =>
@@ -254,7 +254,7 @@ describe('subscriptions at a server with registered programs', () => {
     return receivers().toSorted((a = '', b = '') => a.localeCompare(b));
   }
 
-  it('never stores or sends the token in the address of a subscriber', async () => {
+  it("never stores or sends a token that appears in a subscriber's URL", async () => {
     const { id } = await subscribe(TOKEN, 'owner');
     await receiversOfNewResult('owner');
     for (const text of [saved, ...heard.map((one) => one.text)]) {
@@ -264,7 +264,7 @@ describe('subscriptions at a server with registered programs', () => {
     }
   });
 
-  it('shows a program its own subscriptions only', async () => {
+  it('shows a program only its own subscriptions', async () => {
     const tokens = [
       await systemToken('vendor'),
       await systemToken('ward'),
@@ -298,7 +298,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(await receiversOfNewResult('ward')).toEqual(['ward']);
   });
 
-  it('stops the subscriptions of a replaced token, of apps and of a forbidden origin at a restart, and says so', async () => {
+  it('stops and reports the subscriptions of a replaced token, of apps and of a forbidden origin at a restart', async () => {
     await subscribe(TOKEN, 'owner');
     await subscribe(await appToken('app'), 'app');
     await subscribe(await systemToken('vendor'), 'vendor');
@@ -306,7 +306,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(await receiversOfNewResult('ward')).toEqual(['app', 'owner', 'vendor', 'ward']);
     await stop?.();
     const stored = JSON.parse(saved) as { resource: { channel: { endpoint: string } } }[];
-    // Still the test's receiver, but no longer an address that `parseSubscription` accepts.
+    // This address still points to the test's receiver, but `parseSubscription` no longer accepts it.
     stored[2]!.resource.channel.endpoint = endpoint!.replace('//', '//name@');
     saved = JSON.stringify(stored);
     await start(BOTH, `${TOKEN}-2`);
@@ -315,7 +315,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect((await listed(`${TOKEN}-2`)).map(({ status }) => status)).toEqual(['off', 'off', 'active']);
   });
 
-  it('ends the subscription of an app with its approval, and any other after a year', async () => {
+  it("ends an app's subscription when its approval ends, and any other after a year", async () => {
     const nowMs = Date.now();
     vi.useFakeTimers({ toFake: ['Date'], now: nowMs });
     const ends = [await subscribe(await appToken('app'), 'app'), await subscribe(TOKEN, 'owner')];
@@ -327,7 +327,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(reasons).toEqual(['ended', 'ended']);
   });
 
-  it('opens the subscriptions of release 0.2.0, and continues those with all rights without their token', async () => {
+  it('loads the subscriptions of release 0.2.0, and continues those with full rights without their token', async () => {
     await stop?.();
     const sinceMs = (await fixture!.alice.head()).time;
     const old = (id: string, scopes: string) => ({

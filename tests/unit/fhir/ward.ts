@@ -53,7 +53,7 @@ export const putEntry = (resource: SentResource) => ({
 export const entryStatuses = (answer: FhirTestResponse): number[] =>
   responseEntries(answer).map(({ response }) => Number.parseInt(response.status, 10));
 
-/** A client that gets a refusal as an answer, as it would over HTTP. */
+/** A client that returns a refusal as a response instead of throwing, as it would over HTTP. */
 export function createFhirClient(router: FhirRouter, patient?: string) {
   const call: FhirFixture['call'] = (...args) =>
     createRouterCaller(

@@ -178,7 +178,7 @@ describe('writing through the FHIR server', () => {
     expect(await count('value-quantity=4.3,4.4,4.5')).toBe(2);
   });
 
-  it('writes nothing of a transaction with one fault, and names the element', async () => {
+  it('writes nothing from a transaction with one invalid entry, and names the element', async () => {
     const bundle = laboratoryBundle([7.1]) as { entry: { resource: Record<string, unknown> }[] };
     const [, result] = bundle.entry;
     if (result) result.resource['status'] = 'done';

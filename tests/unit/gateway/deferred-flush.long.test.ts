@@ -74,7 +74,7 @@ describe('a gateway that writes infrequently', () => {
     await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 2 }));
   });
 
-  it("makes one segment of a stream's readings while the node is down", async () => {
+  it("combines a stream's readings into one segment while the node is down", async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     fixture.wire = () => Promise.reject(new TypeError('fetch failed'));
@@ -97,7 +97,7 @@ describe('a gateway that writes infrequently', () => {
     expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
   });
 
-  it('puts the rest of a day only into its daily record, and then counts it as sent', async () => {
+  it("writes a day's remaining readings only to the daily record, and then counts them as sent", async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const parts = [pulseReadings(20), pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS)];

@@ -44,7 +44,7 @@ describe('the enrolment code', () => {
       expect(() => readEnrolmentCode(wrong)).toThrow('input-invalid');
   });
 
-  it('accepts only a timely answer that was made with it', () => {
+  it('accepts only a timely answer that was made with the same code', () => {
     const code = invitation();
     const answer = encodeDeviceAnswer(backend, code, device);
     expect(readDeviceAnswer(backend, { code, answer, nowMs: GATEWAY_NOW_MS })).toMatchObject({
@@ -64,7 +64,7 @@ describe('the enrolment code', () => {
 });
 
 describe('the enrolment file of a gateway', () => {
-  it("is created once, for the code's network, and opens only with its passphrase", async () => {
+  it('is created once, for the network in the code, and opens only with its passphrase', async () => {
     const directory = join(scratch, 'home');
     const init = {
       backend,

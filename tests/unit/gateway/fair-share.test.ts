@@ -32,7 +32,7 @@ describe('the queue of senders', () => {
     });
     for (const one of left.keys()) line.enqueue(one);
     await until(() => expect(turns).toHaveLength(14));
-    // Every quiet one has had its turn before the noisy one has its third.
+    // Every quiet sender has had a turn before the noisy one gets its third.
     const third = turns.flatMap((one, i) => (one === 'noisy' ? [i] : []))[2] ?? 0;
     expect(turns.slice(0, third).filter((one) => one.startsWith('quiet'))).toHaveLength(8);
     await line.stop();
@@ -97,7 +97,7 @@ describe('the disk', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('can be filled by one device only up to its share, and the others continue', async () => {
+  it('can be filled by one device only up to its quota, while other devices continue', async () => {
     const intake = new Intake({ file, now: () => GATEWAY_NOW_MS, bytesMax: 2 * 1024 * 1024 });
     const [a, b] = [
       { patient: 'a', queue: queueOf('a', 1) },
@@ -112,7 +112,7 @@ describe('the disk', () => {
     expect(file.bytes).toBeGreaterThan(1024 * 1024);
     expect(file.bytes).toBeLessThan(1.3 * 1024 * 1024);
     for (let i = 2; i < 40; i += 1) expect((await intake.accept(b, 'watch', MESSAGE(i))).accepted).toBe(1);
-    // A new device gets its share too.
+    // A new device gets its quota too.
     expect((await intake.accept(a, 'another', MESSAGE(1))).accepted).toBe(1);
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
   });

@@ -16,7 +16,7 @@ const reading = (value: number, flags: FlaggedReading['flags'] = []): FlaggedRea
   flags,
 });
 
-/** The minutes at which segments were made, with a reading each minute. */
+/** Returns the minutes at which segments were created, given one reading per minute. */
 function segments(
   hours: number,
   valueAt: (minute: number) => number,
@@ -58,7 +58,7 @@ describe('readings are sealed', () => {
     ]);
   });
 
-  it('not early for an impossible value', () => {
+  it('no earlier than usual for an impossible value', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.isWatched = false;
     flushPolicy.addReadings([reading(600, ['implausible'])], 0);

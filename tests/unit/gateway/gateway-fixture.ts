@@ -91,7 +91,7 @@ export class GatewayFixture {
       onEnrolment: (event) => this.events.push(event),
       backend,
       port: 0,
-      // Segments are made when a test says so.
+      // Segments are created only when a test asks for them.
       segmentMs: Number.MAX_SAFE_INTEGER,
       quietMs: Number.MAX_SAFE_INTEGER,
       graceMs: 60_000,
@@ -135,7 +135,7 @@ export class GatewayFixture {
   }
 }
 
-/** The three steps between a patient's client and a gateway. */
+/** Runs the three enrolment steps between a patient's client and a gateway. */
 async function enrol(
   network: FakeNetwork,
   init: { client: PhrClient; directory: string; months: readonly string[]; name?: string },

@@ -28,7 +28,7 @@ const sent = async (gateway: Gateway): Promise<void> =>
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 
 describe('from a wearable to the doctor', () => {
-  it('the patient and the doctor open every reading as it was sent, and find it by code and flag', async () => {
+  it('the patient and the doctor can open every reading as it was sent, and find it by code and flag', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const readings = pulseReadings(50);
@@ -50,7 +50,7 @@ describe('from a wearable to the doctor', () => {
     expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
-  it('continues in the new generation, and holds readings without a kit until the patient provides one', async () => {
+  it('the gateway continues in a new key generation, and holds readings until the patient provides a kit', async () => {
     fixture = await GatewayFixture.open(['2026-11']);
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(5));
@@ -77,7 +77,7 @@ describe('from a wearable to the doctor', () => {
     expect(hits.map(({ compartment }) => compartment.generation).toSorted()).toEqual([0, 1, 1]);
   });
 
-  it('compacts a day into one record, and makes a new version when late data arrives', async () => {
+  it('the gateway compacts a day into one record, and writes a new version when late data arrives', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const all = [
@@ -116,7 +116,7 @@ describe('from a wearable to the doctor', () => {
 });
 
 describe('a search for a range of values', () => {
-  it('finds the day with a matching sample, as segments and compacted, and not the quiet day', async () => {
+  it('finds the day with a matching sample, before and after compaction, but not a day without one', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const patient = fixture.maria.keys.id;
@@ -264,7 +264,7 @@ describe('the keys of a gateway', () => {
   });
 });
 
-describe('exactly once', () => {
+describe('each reading is stored exactly once', () => {
   it('when the node is down, when responses are lost, and across a restart', async () => {
     fixture = await GatewayFixture.open();
     const first = await fixture.gateway();
@@ -299,7 +299,7 @@ describe('exactly once', () => {
     });
   });
 
-  it('even if somebody saw the ids in transit and anchored something else under them', async () => {
+  it('even if someone saw the ids in transit and anchored other content under them', async () => {
     fixture = await GatewayFixture.open();
     const mallory = await registerAndApprove(fixture.network, 'mallory', 'patient', 2);
     const seen = frontRunAnchors(fixture.network, mallory, 2);
@@ -317,7 +317,7 @@ describe('exactly once', () => {
     expect(objects).toHaveLength(2);
   });
 
-  it('two gateways on one directory: the second does not start', async () => {
+  it('because a second gateway on the same directory does not start', async () => {
     fixture = await GatewayFixture.open();
     await fixture.gateway();
     await expect(fixture.gateway()).rejects.toMatchObject({ code: 'already-running' });

@@ -43,7 +43,7 @@ describe.each([
   });
   afterAll(() => fixture.close());
 
-  it('a device that sends too fast is told when to retry, loses nothing, and delays no other', async () => {
+  it('a device that sends too fast is told when to retry, loses nothing, and delays no other device', async () => {
     transport = await open(fixture);
     const [noisy, quiet] = [device('noisy'), device('quiet')];
     for (let n = 1; n <= BURST_MESSAGES; n += 1)
@@ -105,7 +105,7 @@ describe.each([
     expect(await arrived(source)).toHaveLength(name === 'HTTP' ? 1 : 3);
   });
 
-  it('a new device is refused once the gateway has its maximum of counters, and known ones continue', async () => {
+  it('a new device is refused once the gateway has its maximum number of counters, and known devices continue', async () => {
     const file = new QueueDatabase(join(fixture.directory, 'queue.sqlite'));
     const seal = new DiskCipher(fixture.enrolment.keys.root);
     const { lane } = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: (nonce) => nonce });

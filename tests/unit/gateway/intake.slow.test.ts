@@ -30,7 +30,7 @@ const sent = async (): Promise<void> => {
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 };
 
-describe('a message that is refused', () => {
+describe('a refused message', () => {
   beforeAll(async () => {
     fixture = await GatewayFixture.open();
     ({ gateway, url } = await fixture.gateway());
@@ -90,7 +90,7 @@ describe('a message that is refused', () => {
       'message-too-large',
     ],
   ] as [string, unknown, number, string][])(
-    'refuses %s, and stores no part of it',
+    'is not stored, even in part: %s',
     async (what, message, status, code) => {
       const source = what.toLowerCase().replaceAll(' ', '-');
       const before = gateway.status();
@@ -173,7 +173,7 @@ describe('over HTTP', () => {
     const claimed = objects.find(({ tags }) => tags.includes('clock'))?.resource.extension?.[0]?.valueString;
     expect(claimed).toBe(`${GATEWAY_NOW_MS + YEAR_MS} 0`);
     expect((await readBack(fixture.maria, patient, 'flag:clock')).readings).toHaveLength(2);
-    // An artefact is not a finding, so it is not in the doctor's list of abnormal values.
+    // An artefact is not a clinical finding, so it is not in the doctor's list of abnormal values.
     expect((await readBack(fixture.maria, patient, 'flag:abnormal')).readings).toEqual([]);
   });
 
@@ -242,7 +242,7 @@ describe('over MQTT', () => {
     answers.length = 0;
   };
 
-  it('accepts readings from an authenticated source, and tells it what happened to others', async () => {
+  it('accepts readings from an authenticated source, reports a replay to it, and counts other refusals', async () => {
     await connected();
     const readings = pulseReadings(10);
     await publish(readings);
@@ -261,7 +261,7 @@ describe('over MQTT', () => {
     );
   });
 
-  it('receives what was sent while it was down, from a broker that retains it', async () => {
+  it('receives messages sent while it was down, from a broker that retains them', async () => {
     await connected();
     await publish(pulseReadings(5));
     await until(() => expect(answers).toContainEqual({ accepted: 5, flagged: 0, next: 6 }));

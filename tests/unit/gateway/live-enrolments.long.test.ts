@@ -40,7 +40,7 @@ const cutOff = (): void => {
 const connect = (): void => {
   fixture.wire = (_path, send) => send();
 };
-/** As at the start of "phr gateway run". */
+/** Starts the gateway from its files, as "phr gateway run" does. */
 const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
   const { enrolments, leftOut } = await openEnrolments({
     backend: fixture.network.backend,
@@ -55,7 +55,7 @@ describe('a new enrolment', () => {
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch', pulseReadings(3));
     await fixture.enrol('bed-2');
-    // The gateway notices it without being told.
+    // The gateway detects the new enrolment by itself.
     await eventually(() => expect(served(gateway)).toEqual(['default', 'bed-2']));
     expect(kinds('bed-2')).toEqual(['taken-up']);
     expect((await post(url, 'bed-2', pulseReadings(5))).status).toBe(200);
@@ -69,7 +69,7 @@ describe('a new enrolment', () => {
     );
   });
 
-  it('is reported once if it does not open or is for another network, and is loaded once it is fixed', async () => {
+  it('is reported once if it cannot be opened or is for another network, and is loaded once it is fixed', async () => {
     await fixture.enrol('bed-2');
     const sound = readFileSync(enrolmentFile('bed-2'), 'utf8');
     const genesis = toBase64Url(fixture.enrolment.genesis);
@@ -98,7 +98,7 @@ describe('a new enrolment', () => {
     expect(fixture.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
   });
 
-  it('is skipped while the gateway is at its limit, until another one ends', async () => {
+  it('is skipped while the gateway is at its limit, until another enrolment ends', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway({ enrolmentsMax: 2 });
     await fixture.enrol('bed-3');
@@ -123,7 +123,7 @@ describe('a new enrolment', () => {
     expect((await post(url, 'bed-3', pulseReadings(1))).status).toBe(200);
   });
 
-  it('has its own lanes and counters if it reuses the name of one that ended', async () => {
+  it('has its own lanes and counters if it reuses the name of an ended enrolment', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway();
     const before = other('bed-2');
@@ -184,7 +184,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     const first = await stuck();
     withdrawEnrolment(fixture.directory, 'bed-2');
     await fixture.stop(first.gateway);
-    // Withdraw again while no gateway is running; it reports what is pending.
+    // Withdraw again while no gateway is running; the result reports what is pending.
     expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'waits', readings: 7 });
     const second = await restarted();
     expect((await post(second.url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
@@ -197,7 +197,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(existsSync(enrolmentFile('bed-2'))).toBe(false);
   });
 
-  it('keeps what the ledger refuses after the patient revoked the device, until it is discarded and counted', async () => {
+  it('keeps readings that the ledger refuses after a revocation, until they are discarded and counted', async () => {
     const { gateway } = await stuck();
     const { client, enrolment } = other('bed-2');
     await client.care.revokeDevice(enrolment.keys.id);
@@ -218,7 +218,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(await seenOf('bed-2')).toEqual([]);
   });
 
-  it('is discarded at once while no gateway is running, and the others are kept', async () => {
+  it('is discarded immediately while no gateway is running, without affecting other enrolments', async () => {
     const first = await stuck();
     await fixture.post(first.url, 'watch', pulseReadings(3));
     await fixture.stop(first.gateway);
@@ -235,7 +235,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(listEnrolments(fixture.directory)).toEqual([]);
   });
 
-  it('does not vanish silently with its folder: the next start reports how many readings are unreadable', async () => {
+  it('reports its unreadable readings at the next start if its folder was deleted', async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     rmSync(dirname(enrolmentFile('bed-2')), { recursive: true });
@@ -244,7 +244,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(fixture.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
   });
 
-  it('also ends if it is damaged, as soon as it has nothing to lose or is discarded', async () => {
+  it('also ends if it is damaged, as soon as it has no pending data or is discarded', async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     writeFileSync(enrolmentFile('bed-2'), '{}');

@@ -77,12 +77,12 @@ describe('a gateway of several patients', () => {
       const { readings: seen } = await readBack(client, client.keys.id, `source:${device}`);
       expect(seen).toEqual(expectedPulseLines(device, readings.slice(0, count)));
     }
-    // Counters belong to a source within a lane, so the same name in another lane has its own.
+    // Counters belong to a source within a lane, so the same name in another lane has its own counter.
     expect((await post(second.url, 'bed-2', pulseReadings(1, 5))).status).toBe(200);
     expect((await post(second.url, 'bed-3', pulseReadings(1, 5))).body.error?.code).toBe('replayed');
   });
 
-  it('lets a device write only to its own patient, even if it uses its secret for another or names another', async () => {
+  it('lets a device write only to its own patient, even if it uses its secret for another patient or names one', async () => {
     const { gateway, url } = await fixture.gateway();
     const secret = secretIn('bed-2');
     for (const address of [`bed-3/${device}`, device, `default/${device}`])
@@ -173,7 +173,7 @@ describe('over MQTT', () => {
       await publish(device, 'bed-2', 1);
       await publish(`bed-9/${device}`, 'bed-2', 1);
       await until(() => expect(gateway.status().refusals).toMatchObject({ forged: 3, 'source-unknown': 1 }));
-      // Nothing was accepted, or this counter would be used up. A refusal does not delay later messages.
+      // Nothing was accepted, or this counter would already be used. A refusal does not delay later messages.
       await publish(`bed-3/${device}`, 'bed-3', 1);
       const accepted = `phr/bed-3/${device}/answers {"accepted":1,"flagged":0,"next":2}`;
       await until(() => expect(answers).toContain(accepted));
@@ -187,7 +187,7 @@ describe('over MQTT', () => {
 });
 
 describe('an enrolment that ends', () => {
-  it('does not affect the others when one patient revokes it', async () => {
+  it('does not affect other enrolments when one patient revokes it', async () => {
     const { gateway, url } = await fixture.gateway();
     const { client, enrolment } = other('bed-2');
     await client.care.revokeDevice(enrolment.keys.id);

@@ -5,7 +5,7 @@ import { until } from '../../until.ts';
 import { admitFifthNode, fifthNode } from '../sdk/support/membership-changes.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture, pulseReadings } from './gateway-fixture.ts';
 
-it('a gateway takes the fingerprint of changed members once, and remembers them over a restart', async () => {
+it('a gateway needs the fingerprint of changed members only once, and remembers them across a restart', async () => {
   const fixture = await GatewayFixture.open();
   onTestFinished(async () => {
     vi.useRealTimers();

@@ -55,7 +55,7 @@ it('reports a subscription that the broker refuses after a reconnection, and ask
   await until(() => expect(gateway.status().mqtt).toBe('connected'));
 });
 
-it('has a client id that the strictest broker accepts', async () => {
+it('uses a client id that the strictest broker accepts', async () => {
   const named = new Promise<string>((resolve) => broker.on('client', ({ id }) => resolve(id)));
   await fixture.gateway({ mqttUrl });
   expect(await named).toMatch(/^[0-9a-zA-Z]{1,23}$/);

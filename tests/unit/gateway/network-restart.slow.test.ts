@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../until.ts';
 import { expectedPulseLines, GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 
-describe('a gateway after a restart by agreement', () => {
-  it('sends lost segments and days again, whether it was running or not', async () => {
+describe('a gateway after an agreed network restart', () => {
+  it('resends lost segments and daily records, whether or not it was running', async () => {
     const fixture = await GatewayFixture.open();
     onTestFinished(() => fixture.close());
     const { network, maria } = fixture;
@@ -37,7 +37,7 @@ describe('a gateway after a restart by agreement', () => {
     await measure();
     await expectEachOnce();
 
-    // The day's object replaces the segments, and the restart brings those back.
+    // The daily record replaces the segments, and the restart brings the segments back.
     restore = network.backUp();
     await measure();
     fixture.pass(86_400_000);
@@ -48,7 +48,7 @@ describe('a gateway after a restart by agreement', () => {
     await settled();
     await expectEachOnce();
 
-    // The day's object is on the ledger, but in no backup.
+    // The daily record is on the ledger, but not in any backup.
     const search = async () =>
       (await maria.records.search({ patient, categories: ['vital-signs'], keywords: '*' })).hits;
     const [day] = await search();

@@ -21,7 +21,7 @@ const DAY_MS = 24 * 3_600_000;
 const SEGMENTS = 5;
 const READINGS = 6;
 
-describe('a day that somebody watched', () => {
+describe('a day that was sent in live segments', () => {
   let fixture: GatewayFixture;
   let gateway: Gateway;
   let url: string;
@@ -39,7 +39,7 @@ describe('a day that somebody watched', () => {
 
   const settled = async (): Promise<void> =>
     await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
-  /** Readings of two minutes, sent at once. */
+  /** Two minutes of readings, sent immediately. */
   const segment = async (source = 'watch-1') => {
     const readings = pulseReadings(READINGS, n, fixture.time.wallMs - 60_000);
     n += READINGS;
@@ -58,7 +58,7 @@ describe('a day that somebody watched', () => {
     (await client.records.search({ patient: fixture.maria.keys.id, ...all })).hits;
   const get = (key: Uint8Array): Uint8Array | undefined => fixture.network.state.get(key);
 
-  it('leaves one record, for readers who had the segments, later readers, and those who query a node', async () => {
+  it('ends up as one record for earlier readers, later readers and readers who query a node', async () => {
     const { maria, alice, network, enrolment } = fixture;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -75,7 +75,7 @@ describe('a day that somebody watched', () => {
     for (const reader of [alice, maria, newcomer]) {
       const { readings, objects } = await readBack(reader, patient);
       expect([readings, objects.map(({ tags }) => tags)]).toEqual([lines.toSorted(), [['day']]]);
-      // Keywords find it too, since its tag sequences continue from where the segments began.
+      // Keywords find the daily record too, since its tag sequences continue from where the segments began.
       expect((await readBack(reader, patient, 'loinc:8867-4 form:day')).objects).toHaveLength(1);
       expect((await readBack(reader, patient, 'form:segment')).objects).toEqual([]);
     }
@@ -88,7 +88,7 @@ describe('a day that somebody watched', () => {
       true,
     ]);
     // Two keys were removed for each segment and two added for the day. One audit entry says that the doctor
-    // opened it.
+    // opened the daily record.
     expect(readStanding(get, patient, enrolment.keys.id)).toBe(1);
     for (const { recordId } of segments) expect(readRecord(get, recordId)).toBeUndefined();
     expect([...network.state.entries()].length).toBeLessThan(keys);
@@ -110,7 +110,7 @@ describe('a day that somebody watched', () => {
     for (let i = 0; i < SEGMENTS; i += 1) await segment();
     const hits = (await hitsOf(maria)).toReversed();
     const segments = hits.map(({ recordId }) => recordId);
-    // A segment that she amended stays on the ledger as the previous version.
+    // A segment that the patient amended stays on the ledger as the previous version.
     const { recordId, header } = hits[1]!;
     const amended = { resource: new TextEncoder().encode('{}'), category: 'vital-signs', month: '2026-11' };
     const [hers] = await maria.records.upload({
@@ -125,7 +125,7 @@ describe('a day that somebody watched', () => {
     const left = hits.map((hit, i) => (i === 1 ? hit.header.toString() : undefined));
     expect(kept).toEqual([...left, hers!.header.toString(), day!.header.toString()]);
     expect(register.numberOf(day!.recordId)).toBe(SEGMENTS + 1);
-    // Each is due for removal, which needs its number.
+    // Each segment is due for removal, which requires its number.
     const { transactions } = decodeBlock(network.chain.at(-1)!.block);
     const { transaction, hash } = decodeTransaction(transactions[0]!);
     const going = retentionEffects(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
@@ -163,7 +163,7 @@ describe('a day that somebody watched', () => {
     expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
   });
 
-  it('loses nothing of the next day, of other devices, or of late readings', async () => {
+  it('does not affect readings from the next day, from other devices or that arrive late', async () => {
     const { maria } = fixture;
     const patient = maria.keys.id;
     const lines = [...(await segment()), ...(await segment('cuff'))];
@@ -181,7 +181,7 @@ describe('a day that somebody watched', () => {
     expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
   });
 
-  it('is left unchanged if the keys for its month are gone', async () => {
+  it('is not compacted if the keys for its month are gone', async () => {
     const { maria, enrolment } = fixture;
     const patient = maria.keys.id;
     const lines = await segment();

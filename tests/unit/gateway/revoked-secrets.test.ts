@@ -21,7 +21,7 @@ describe('the secret of a lost wearable', () => {
   const withSecret = async (source: string, n: number, secret: string) =>
     (await fixture.post(url, source, pulseReadings(1, n), secret)).status;
 
-  it('is refused by the running gateway from the next message on, its replacement is accepted, and no other changes', async () => {
+  it('is refused from the next message on, while its replacement and all other secrets are accepted', async () => {
     const [old, others] = [secrets.secretOf('watch-1'), secrets.secretOf('watch-2')];
     expect(await withSecret('watch-1', 1, old)).toBe(200);
     epochs.withdraw('watch-1');
@@ -32,15 +32,15 @@ describe('the secret of a lost wearable', () => {
     expect(await withSecret('watch-2', 1, others)).toBe(200);
     epochs.withdraw('watch-1');
     for (const secret of [old, renewed]) expect(await withSecret('watch-1', 3, secret)).toBe(401);
-    // A source whose name equals another's name plus epoch does not get that one's secret.
+    // A source whose name equals another source's name plus epoch does not get that source's secret.
     expect(secrets.secretOf('watch-12')).not.toBe(secrets.secretOf('watch-1'));
-    // A restarted gateway knows it too.
+    // A restarted gateway also knows about the revocation.
     await fixture.stop(gateway);
     ({ gateway, url } = await fixture.gateway());
     expect(await withSecret('watch-1', 3, old)).toBe(401);
   });
 
-  it('is not revived by an older, modified or missing file: nothing is accepted at all', async () => {
+  it('is not revived by an older, modified or missing file, which makes the gateway refuse everything', async () => {
     const file = join(fixture.directory, 'sources.json');
     const sound = readFileSync(file, 'utf8');
     const none = new SourceSecrets(fixture.enrolment.keys.root).secretOf('watch-1');

@@ -88,11 +88,11 @@ describe('the clock of the gateway', () => {
     expect(clock.now()).toBe(START_MS + 1000);
   });
 
-  it('never starts earlier than its previous time', () => {
+  it('never starts earlier than the time at which it stopped', () => {
     expect(at(0, START_MS).clock.now()).toBe(START_MS);
   });
 
-  it('is corrected by blocks, if it is behind any block or ahead of one that was just committed', () => {
+  it('is corrected when it is behind any block, or ahead of a block that was just committed', () => {
     const late = at(0);
     late.clock.observe(START_MS, false);
     expect(late.clock.now()).toBe(START_MS);

@@ -8,7 +8,7 @@ const STEPS = 60;
 const SEEDS = [20_261_122, 7, 4_711];
 let fixture: GatewayFixture;
 
-/** Mulberry32: the same steps for the same seed. */
+/** Mulberry32, a seeded random number generator, so that each seed repeats the same steps. */
 function randomOf(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
@@ -125,7 +125,7 @@ describe('two weeks of a gateway', () => {
     },
   );
 
-  it('included every kind of fault', () => {
+  it('control: the runs included every kind of fault', () => {
     expect(totals.size).toBe(6);
     for (const [what, count] of totals) expect(count, what).toBeGreaterThan(0);
   });

@@ -19,7 +19,7 @@ it.each([
   expect(decoded(reading)?.map((value) => Number(value.toPrecision(4)))).toEqual(values);
 });
 
-it('refuses a glucose value without a unit that no meter could read in mmol/L', () => {
+it('refuses a glucose value without a unit if it is implausible in mmol/L', () => {
   expect(() => decoded({ code: '15074-8', value: 54 })).toThrow(
     expect.objectContaining({ code: 'unit-mismatch' }),
   );

@@ -43,7 +43,7 @@ const alerts = async () =>
     hits.length,
   ]);
 
-it('sends an urgent reading at once, and a run again only when it gets worse or lasts', async () => {
+it('sends an urgent reading immediately, and repeats it only when the value worsens or persists', async () => {
   await fixture.maria.alerts.setNotices(patient, true);
   await send(110);
   await flush();
@@ -62,7 +62,7 @@ it('sends an urgent reading at once, and a run again only when it gets worse or 
   expect(await alerts()).toEqual([[192, 3]]);
 });
 
-it('raises an alert for a blood pressure of which only one value is plausible', async () => {
+it('raises an alert for a blood pressure with only one plausible value', async () => {
   const reading = { n: 1, timeMs: fixture.time.wallMs, code: '85354-9', values: [62, 18] };
   await fixture.post(url, 'watch', [reading]);
   await sent();
@@ -70,7 +70,7 @@ it('raises an alert for a blood pressure of which only one value is plausible', 
   expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'low']]);
 });
 
-it("follows the institution's limits, and so does a reader without them", async () => {
+it("applies the institution's limits, as does a reader that does not have them", async () => {
   await fixture.stopAll();
   const limits = [{ loinc: '8867-4', unit: '/min', high: 110 }];
   ({ gateway, url } = await fixture.gateway({
@@ -82,7 +82,7 @@ it("follows the institution's limits, and so does a reader without them", async 
   expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'high']]);
 });
 
-it("keeps an alert through the day's compaction, and raises none again once it is acknowledged", async () => {
+it("keeps an alert through the day's compaction, and does not raise it again once it is acknowledged", async () => {
   await send(70);
   await flush();
   await send(192);
@@ -99,7 +99,7 @@ it("keeps an alert through the day's compaction, and raises none again once it i
   expect((await readBack(fixture.maria, patient)).readings).toHaveLength(3);
 });
 
-it("applies a doctor's limit to readings that waited through an outage and were compacted unsent", async () => {
+it("applies a doctor's limit to readings that were queued during an outage and compacted before sending", async () => {
   fixture.wire = () => Promise.reject(new TypeError('offline'));
   await send(70, 95);
   gateway.segment();

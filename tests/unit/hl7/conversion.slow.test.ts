@@ -69,16 +69,16 @@ describe('a result', () => {
     [{ 14: '202607010830' }, { effectiveDateTime: '2026-07-01T08:30:00+02:00' }],
     [{ 14: '20260701083005.25-0330' }, { effectiveDateTime: '2026-07-01T08:30:05.25-03:30' }],
     [{ 14: '20260701' }, { effectiveDateTime: '2026-07-01' }],
-  ])('reads %j', (fields, expected) => {
+  ])('is parsed from %j', (fields, expected) => {
     expect(stored('Observation', oru(obx(fields)))).toMatchObject([expected]);
   });
 
-  it('keeps trailing zeros, and reads neither null nor nothing as zero', () => {
+  it('keeps trailing zeros, and never reads a null or empty value as zero', () => {
     expect(JSON.stringify(stored('Observation', oru(obx({ 5: '4.10' }))))).toContain('"value":4.10');
     for (const value of ['', '""']) expect(results(oru(obx({ 5: value })))).toEqual(['final']);
   });
 
-  it('joins lines of text, and keeps notes and files with what they belong to', () => {
+  it('joins lines of text, and attaches notes and files to the right resource', () => {
     const line = (text: string) => obx({ 2: 'TX', 3: 'IMP', 5: text, 6: '' });
     const pdf = obx({ 2: 'ED', 3: 'PDF', 5: '^AP^PDF^Base64^JVBERg==' });
     const text = oru('NTE|||Fasting', line('No'), line('fracture'), obx(), 'NTE|||Haemolysed\nsample', pdf);
@@ -92,7 +92,7 @@ describe('a result', () => {
     ]);
   });
 
-  it('ends as the newest version, whatever the order of arrival', () => {
+  it('ends up as the newest version, whatever the order of arrival', () => {
     const life = [
       potassium(9, 'P', '4'),
       potassium(10, 'F', '5'),
@@ -112,7 +112,7 @@ describe('a result', () => {
     );
   });
 
-  it('marks a changed final value as corrected, and applies changes of status alone', () => {
+  it('marks a changed final value as corrected, and applies status-only changes', () => {
     expect(results(potassium(9, 'F', '4'), potassium(10, 'F', '5'))).toEqual(['corrected 5']);
     expect(results(potassium(9, 'P', '4'), potassium(10, 'U', ''))).toEqual(['final 4']);
     expect(results(potassium(8, 'P', '4'), message(msh(), pid(), obr({ 25: 'X' })))).toEqual(['cancelled 4']);
@@ -139,7 +139,7 @@ describe('a result', () => {
     ]);
   });
 
-  it('does not guess which version or which result is meant', () => {
+  it('is refused when it is unclear which version or result it updates', () => {
     expect(() => results(potassium(9, 'F', '4'), potassium(10, 'P', '5', { 22: '' }))).toThrow('unclear');
     expect(() => results(oru(obx(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several results');
     expect(() => results(oru(obx(), obr(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several');
@@ -165,7 +165,7 @@ describe('ADT', () => {
     );
   });
 
-  it('deletes with the null value, and keeps what is left empty', () => {
+  it('clears a field sent as null, and keeps a field that is left empty', () => {
     const updates = [
       adt(1, 'A08', pid('Ann', { 11: '1 Elm St', 13: '555' })),
       adt(2, 'A08', pid('Ann', { 11: '""' })),
@@ -221,7 +221,7 @@ describe('a message', () => {
     expect(keywords.map((all) => all.includes('type:documentreference'))).toEqual([false, true]);
   });
 
-  it('becomes valid FHIR or is refused, however it is damaged', () => {
+  it('is converted to valid FHIR or refused, however it is damaged', () => {
     const edit = fc.tuple(
       fc.nat(250),
       fc.nat(4),
@@ -254,7 +254,7 @@ describe('a file', () => {
   const [first, second] = [potassium(9, 'F', '4'), potassium(10, 'C', '5')];
   const both = message(first, second);
 
-  /** The results that remain after importing these files, and what was left out. */
+  /** The results that remain after importing these files, and what was skipped. */
   async function imported(...files: (string | Buffer)[]): Promise<string[]> {
     const [resources, rejected]: [Resource[], string[]] = [[], []];
     for (const file of files)
@@ -291,7 +291,7 @@ describe('a file', () => {
     expect(await imported(second, first, potassium(11, 'P', '3', { 22: '' }))).toEqual(['corrected 5']);
   });
 
-  it('reports cut, missing, refused and partly converted messages by line', async () => {
+  it('reports truncated, missing, refused and partly converted messages by line', async () => {
     expect(await imported(both.slice(0, both.lastIndexOf('|mmol')))).toEqual(['final 4', 'file-damaged 5']);
     expect(await imported(`\v${first}\u001C\r\v${second}`)).toEqual(['final 4', 'file-damaged 5']);
     expect(await imported(message('BHS|^~\\&', first, 'BTS|2'))).toEqual(['final 4', 'file-damaged 6']);
@@ -319,7 +319,7 @@ describe('an allergy', () => {
     expect(lines(adt(1, 'A01', pid(), al1))).toEqual(expected.map((line) => expect.stringMatching(line)));
   });
 
-  it('has the newest reaction in any order, and outlives messages that say less', () => {
+  it('keeps the newest reaction in any order of arrival, and is not erased by less detailed messages', () => {
     const sent = ['AL1|1||^Nuts|MI|Rash', 'AL1|1||^Nuts|SV|Shock', 'AL1|1||^Nuts', 'NK1|1'];
     inAnyOrder(
       sent.map((al1, i) => adt(i, 'A08', pid(), al1)),

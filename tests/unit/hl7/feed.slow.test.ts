@@ -72,7 +72,7 @@ const account = (name: string): string => people.get(name)?.replace('Patient/', 
 const command = (...words: string[]) =>
   phr(['hl7', ...words, '--url', url, '--token-file', join(scratch, 'token')]);
 
-/** @returns the reasons for everything that is held afterwards, oldest first */
+/** @returns the reasons of all messages that are held afterwards, oldest first */
 async function deliver(...messages: string[]): Promise<unknown[]> {
   for (const text of messages) expect(receive(text)).toContain('MSA|AA');
   init.inbox.retryAll();
@@ -110,7 +110,7 @@ it('keeps each version of a result, and moves one that was filed for the wrong p
   ]);
 });
 
-it('writes nothing more after a crash between the ledger and the inbox', async () => {
+it('writes no duplicate after a crash between the ledger commit and the inbox update', async () => {
   vi.spyOn(init.inbox, 'finish').mockImplementation(() => undefined);
   const sent = [
     potassium(9, 'P', '4.10', { 3: 'B' }),
@@ -144,7 +144,7 @@ it('raises one alert for a critical value that a later message repeats', async (
   ]);
 });
 
-it('holds every message whose patient is not certain, and reveals nobody on disk or in the log', async () => {
+it('holds every message whose patient is uncertain, and reveals no identity on disk or in the log', async () => {
   const cases = [
     [{ 3: 'Ann^^^WEST^MR' }, 'no-number'],
     [{ 3: 'Ann^^^EAST^AN' }, 'no-number'],
@@ -174,7 +174,7 @@ it('files a message once the network is back', async () => {
   expect(await results('Ann', 'D')).toEqual(['final 4 v1']);
 });
 
-it('changes a number in a merge, and never joins two records', async () => {
+it('changes a patient number on a merge, and never joins two records', async () => {
   const merge = adt(1, 'A40', pid('Dov', { 3: '77^^^EAST' }), 'MRG|Dov^^^EAST');
   expect(await deliver(merge, adt(2, 'A40', pid(), 'MRG|Ben^^^EAST'))).toEqual(['merge-of-records']);
   expect((await ward.get(`Patient/${account('Dov')}`)).body).toMatchObject({
@@ -183,7 +183,7 @@ it('changes a number in a merge, and never joins two records', async () => {
   expect((await command('file', '2', '--patient', account('Ann'))).err).toContain('still held');
 });
 
-it('lets staff link a number once, after which the other messages follow', async () => {
+it('lets staff link a number once, and then files the other messages with that number', async () => {
   const eve = pid('Eve', { 7: '19900101' });
   await deliver(adt(1, 'A01', eve), potassium(9, 'F', '7', { 7: hl7Time(Date.now()) }, eve));
   expect(await command('list')).toMatchObject({
@@ -199,7 +199,7 @@ it('lets staff link a number once, after which the other messages follow', async
   expect(events).toContainEqual({ event: 'hl7-filed', id: 1, by: 'operator' });
 });
 
-it('replaces a final result with a doubtful one only when staff overrule', async () => {
+it('replaces a final result with a doubtful one only when staff override it', async () => {
   expect(
     await deliver(potassium(9, 'F', '4', { 3: 'E' }), potassium(10, 'P', '5', { 3: 'E', 22: '' })),
   ).toEqual(['order-unclear']);
@@ -222,7 +222,7 @@ it('shows the queue as text and only after sign-in, and accepts a discarded mess
   expect(await deliver(sent)).toEqual(['details-differ']);
 });
 
-it('stores an allergy, and brings back a withdrawn one only for a new reaction', async () => {
+it('stores an allergy, and reactivates a withdrawn one only for a new reaction', async () => {
   const search = `AllergyIntolerance?patient=${account('Ben')}`;
   const send = async (at: number, reaction: string): Promise<number> => {
     expect(await deliver(adt(at, 'A08', pid('Ben'), `AL1|1|DA|^Penicillin||${reaction}`))).toEqual([]);
@@ -261,13 +261,13 @@ it('raises the alarm for each held urgent result, and repeats it until they are 
   expect(await callsAt(999)).toBe(0);
 });
 
-it('holds an urgent result at once when an outage stops the messages before it', async () => {
+it('holds an urgent result immediately when an outage blocks the messages before it', async () => {
   vi.spyOn(init.repository.account, 'patients').mockRejectedValue(new ClientError('unreachable'));
   await deliver(potassium(9, 'F', '4'), potassium(10, 'F', '7', { 7: hl7Time(Date.now()) }));
   expect(init.inbox.heldUrgent()).toEqual([2]);
 });
 
-it("judges a message by the institution's codes, and tells the operator what it could not check", () => {
+it("screens a message with the institution's codes, and tells the operator what it could not check", () => {
   const result = (id: string, fields: Record<number, string>): Buffer =>
     Buffer.from(
       message(msh({ 4: 'NORTH', 10: id }), pid('Nobody'), obr({ 7: hl7Time(Date.now()) }), obx(fields)),
@@ -284,7 +284,7 @@ it("judges a message by the institution's codes, and tells the operator what it 
   expect(add.mock.calls.map(([, [queued]]) => queued?.isUrgent)).toEqual([true, false]);
 });
 
-it('discards the held and parked messages of a patient who erases her account, and nobody else’s', async () => {
+it('discards only the held and parked messages of a patient who erases her account', async () => {
   const { network, letters } = ward;
   await ward.create(person('Fay'));
   const fay = network.client(
@@ -294,7 +294,7 @@ it('discards the held and parked messages of a patient who erases her account, a
   await start();
   expect(await deliver(potassium(10, 'F', '5', { 3: 'F1' }, pid('Fay')))).toEqual([]);
 
-  // Her care ends, so the server no longer knows her number when the late results come.
+  // Fay's care ends, so the server no longer knows her number when the late results arrive.
   await fay.care.endAssignment(fay.keys.id, ward.alice.keys.id);
   await stop();
   await start();

@@ -1,4 +1,4 @@
-/** Files HL7 messages into a record in memory, and reads it as the pages do. */
+/** Files HL7 messages into an in-memory record, and reads it as the dashboard does. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import {

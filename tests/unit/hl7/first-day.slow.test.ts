@@ -1,4 +1,4 @@
-/** An institution's feed with a live ward, among messages about people who are not in care. */
+/** Tests an institution's feed with one live ward, mixed with messages about people who are not in care. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -77,7 +77,7 @@ const movement = (event: string, patient: string, ...more: string[]): string =>
   message(header({ 9: `ADT^${event}` }), patient, ...more);
 const receive = (text: string): string => String(feed.intake.receive(Buffer.from(text)));
 
-/** @returns the reasons for what is held afterwards, oldest first */
+/** @returns the reasons of all messages that are held afterwards, oldest first */
 async function deliver(...messages: string[]): Promise<unknown[]> {
   for (const text of messages) receive(text);
   while ((await feed.fileDue()) > 0);
@@ -108,7 +108,7 @@ const arrivals = async (team = hospital.ward, reader = desk): Promise<string[]> 
 const alertsOf = async (patient: Uint8Array): Promise<number> =>
   (await hospital.consultant.alerts.list({ patient })).alerts.flatMap(({ hits }) => hits).length;
 
-it('lists an arrival for the desk, opens nothing, and files her messages once she is enrolled', async () => {
+it("lists an arrival for the desk, opens no record, and files the patient's messages once she is enrolled", async () => {
   const { network, ward, consultant } = hospital;
   await deliver();
   const [height, posts] = [network.height, vi.spyOn(network.arrivals, 'post')];
@@ -136,14 +136,14 @@ it('lists an arrival for the desk, opens nothing, and files her messages once sh
   expect(await server.total('Observation?patient.identifier=urn:mrn|Ada')).toBe(2);
   expect([await arrivals(), init.inbox.counts().parked, await alertsOf(patient)]).toEqual([[], 1, 1]);
 
-  // A late urgent result of a discharged patient has no worklist, so it calls the pager.
+  // A late urgent result for a discharged patient is on no worklist, so the feed calls the pager.
   await deliver(movement('A03', pid('Ada'), place('W4')));
   await consultant.carePeriods.end(patient, ward);
   expect(await deliver(result(pid('Ada'), '4'), result(pid('Ada')))).toEqual(['not-in-care!']);
   expect(await arrivals()).toEqual([]);
 });
 
-it('gives the list only to the team, and accepts none from a receptionist', async () => {
+it('shows the arrivals list only to the team, and accepts no list from a receptionist', async () => {
   await deliver(movement('A01', pid('Bea'), place('W4')));
   expect(await arrivals()).toEqual(['Bea Bea new']);
   expect(await hospital.network.client(hospital.gp.keys).arrivals.list(hospital.ward)).toMatchObject({
@@ -152,7 +152,7 @@ it('gives the list only to the team, and accepts none from a receptionist', asyn
   await expect(desk.arrivals.post(hospital.ward, [])).rejects.toMatchObject({ api: { code: 'forbidden' } });
 });
 
-it('records the number of an arrival whose card the desk scans, unless the card is somebody else’s', async () => {
+it("records an arrival's number when the desk scans her card, unless the card is someone else’s", async () => {
   const { ward } = hospital;
   const [cai, twin] = [await enrolAtPractice('Cai'), await enrolAtPractice('Twin')];
   await deliver(movement('A01', pid('Cai'), place('W4')));
@@ -171,13 +171,13 @@ it('records the number of an arrival whose card the desk scans, unless the card 
   expect(init.inbox.counts()).toMatchObject({ held: 0, parked: 0 });
 });
 
-it('holds an urgent result of a patient who was admitted without her number, even if it came first', async () => {
+it('holds an urgent result of a patient admitted without her number, even if the result arrived first', async () => {
   expect(await deliver(result(pid('Dov')))).toEqual([]);
   await desk.carePeriods.admit({ card: (await enrolAtPractice('Dov')).card, team: hospital.ward });
   expect(await deliver()).toEqual(['unknown-patient!']);
 });
 
-it('calls the pager for strangers only on a live ward, also for a result from before the transfer', async () => {
+it('pages staff for an unknown patient only on a live ward, including for a result from before the transfer', async () => {
   expect(await deliver(result(pid('Eli'), '7.8', place('ED')), result(pid('Flo')))).toEqual([]);
   expect(await deliver(result(pid('Gus'), '7.8', place('W4')))).toEqual(['not-in-care!']);
   expect(await deliver(movement('A02', pid('Eli'), place('W4')), result(pid('Eli')))).toEqual(
@@ -190,7 +190,7 @@ it('calls the pager for strangers only on a live ward, also for a result from be
   expect([reads.mock.calls.length, init.inbox.counts().parked]).toEqual([3, 2]);
 });
 
-it('follows transfers, merges and discharges in the list, whatever their order', async () => {
+it('applies transfers, merges and discharges to the arrivals list, in any order', async () => {
   const [admission, clinic] = [
     movement('A01', pid('Hal'), place('W4')),
     place('CLINIC', { 2: 'O', 19: 'V2' }),
@@ -221,7 +221,7 @@ it('files a late result under a merged number only if the details agree', async 
   expect(await deliver(result(pid('Jon', { 7: '19510101' })))).toEqual(['details-differ!']);
 });
 
-it('keeps what it cannot read, tells staff if it may concern a patient in care, and reads it once it can', async () => {
+it('keeps an unreadable message, tells staff if it may concern a patient in care, and files it once it is readable', async () => {
   const { patient } = await enrol('Kim');
   const silent = (fields: Fields, person: string): string =>
     message(
@@ -254,7 +254,7 @@ it('keeps what it cannot read, tells staff if it may concern a patient in care, 
   expect([await deliver(), await alertsOf(patient)]).toEqual([['unreadable', 'unreadable', 'too-large!'], 1]);
 });
 
-it('files the given messages about a patient whose number the desk entered, and lists the faulty one', async () => {
+it('files the sample messages of a patient whose number the desk entered, and lists the invalid one', async () => {
   start({ settings: { zone: 0, authorities: new Map([['CLINIC', 'urn:mrn']]) } });
   const profile = { family: 'Lindqvist', given: 'Ove', birthDate: '1951-03-14', number: 'MRN-954322' };
   await desk.cards.enrol({ profile, team: hospital.ward, stay: true, emergency: false });
@@ -267,7 +267,7 @@ it('files the given messages about a patient whose number the desk entered, and 
   expect(init.inbox.counts()).toMatchObject({ queued: 0, held: 0, parked: 0 });
 });
 
-it('logs nothing from the PID of a message whose header runs on into it', () => {
+it('logs nothing from the PID segment of a message whose header is not separated from it', () => {
   for (let fields = 4; fields < 10; fields += 1)
     receive(header().split('|', fields).join('|') + pid('Uma', { 1: '1' }));
   expect(events).toHaveLength(6);
@@ -283,7 +283,7 @@ it('files a message that was saved just before a crash, for each of its patients
   expect([await deliver(), await alertsOf(lea.patient), await alertsOf(max.patient)]).toEqual([[], 1, 1]);
 });
 
-it('never lets strangers or unreadable messages fill the inbox, and reports what it removes', async () => {
+it('never lets unknown patients or unreadable messages fill the inbox, and reports what it removes', async () => {
   const { patient } = await enrol('Ned');
   start({}, { messagesMax: 5, parkedMessagesMax: 6 });
   for (let i = 0; i < 5; i += 1)
@@ -310,7 +310,7 @@ it('parks routine messages during an outage, and holds urgent ones for the pager
   expect(init.inbox.counts()).toMatchObject({ parked: 1, held: 1, urgent: 1 });
 });
 
-it('opens an inbox of release 0.3.0, and keeps holding what its staff were called about', async () => {
+it('opens an inbox of release 0.3.0, and keeps holding the messages that staff were paged about', async () => {
   const { patient } = await enrol('Pia');
   directory = mkdtempSync(join(scratch, 'released-'));
   const [{ root, id }, secret] = [server.client.keys, new Uint8Array(32).fill(7)];
@@ -334,7 +334,7 @@ it('opens an inbox of release 0.3.0, and keeps holding what its staff were calle
   expect(init.inbox.counts().parked).toBe(1);
 });
 
-it('reports a silent sender across a restart, refusals and the backlog, with every metric that the rules use', async () => {
+it('reports a silent sender across a restart, refusals and the backlog, with every metric that the alert rules use', async () => {
   await deliver(result(pid('Ray'), '7.8', place('W4')));
   start({ wards: new Map([['W4', 'Ward 5']]) }, { messagesMax: 2 });
   await deliver('not HL7', 'no room for this one');

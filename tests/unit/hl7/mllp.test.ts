@@ -9,7 +9,7 @@ import { msh } from './messages.ts';
 
 const framed = (...messages: string[]): string => messages.map((one) => `\v${one}\u001C\r`).join('');
 
-/** Sends to a server that echoes, and returns its answer or its reason for hanging up. */
+/** Sends to an echo server, and returns its response or its reason for closing the connection. */
 async function exchange(sent: string, senders?: BlockList): Promise<string> {
   let dropped = '';
   const server = new MllpServer({
@@ -24,7 +24,7 @@ async function exchange(sent: string, senders?: BlockList): Promise<string> {
   return answer + dropped;
 }
 
-it('finds the same frames wherever the stream is cut', () => {
+it('finds the same frames wherever the stream is split', () => {
   fc.assert(
     fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 40 }), (messages, size) => {
       const [reader, stream] = [new FrameReader(), Buffer.from(framed(...messages))];
@@ -36,7 +36,7 @@ it('finds the same frames wherever the stream is cut', () => {
   );
 });
 
-it('limits the size of a frame, and reads the next one', () => {
+it('rejects an oversized frame, and reads the next one', () => {
   const frames = [...new FrameReader().read(Buffer.from(framed('x'.repeat(2 * MESSAGE_BYTES_MAX), 'y')))];
   expect(frames.map(({ length }) => length)).toEqual([MESSAGE_BYTES_MAX + 1, 1]);
 });
@@ -45,7 +45,7 @@ it('answers whole frames in order, even after the sender has closed its side', a
   expect(await exchange(`${framed('a', 'b', 'c')}\vcut`)).toBe(framed('a', 'b', 'c'));
 });
 
-it('hangs up on other protocols and on senders that are not listed', async () => {
+it('closes the connection for other protocols and for unlisted senders', async () => {
   expect(await exchange(`POST / HTTP/1.1\r\n\r\n${framed('a')}`)).toBe('not-mllp');
   expect(await exchange(`\vMSH|cut${framed('MSH|')}`)).toBe('not-mllp');
   const senders = new BlockList();
@@ -61,7 +61,7 @@ it.each([
   ['SU', 'NE', 'CA - - -'],
   ['NE', 'AL', 'AA AE AR AR'],
   ['NE', 'NE', '- - - -'],
-])('acknowledges as MSH-15 "%s" and MSH-16 "%s" ask', (accept, application, codes) => {
+])('acknowledges according to MSH-15 "%s" and MSH-16 "%s"', (accept, application, codes) => {
   const header = peekHeader(Buffer.from(msh({ 10: 'é7', 15: accept, 16: application })));
   const outcomes = [
     'queued',

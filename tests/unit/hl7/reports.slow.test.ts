@@ -40,7 +40,7 @@ const [KLEBSIELLA, COLI] = ['Klebsiella pneumoniae', 'Escherichia coli'];
 const susceptibilities = (chart: FiledChart): string[] =>
   chart.latest.filter((line) => line.startsWith('Mero'));
 
-describe('a narrative', () => {
+describe('a narrative report', () => {
   const original = scan(9, ...numbered('F', 'No fracture.', 'No midline shift.', 'No bleeding is seen.'));
 
   it.each([
@@ -51,7 +51,7 @@ describe('a narrative', () => {
     ],
     ['report-addendum', /^CT chest.*: Embolus in the right pulmonary artery\.; Addendum: discussed/],
     ['prelim-no-growth', /^Blood culture: Staphylococcus aureus \(abnormal\)$/],
-  ])('of %s is one entry, in either order and when it is sent again', (name, entry) => {
+  ])('becomes one entry, in either order and when resent: %s', (name, entry) => {
     const messages = messagesOf(name);
     for (const sent of [messages, messages.toReversed()]) {
       const chart = filed(...sent);
@@ -68,7 +68,7 @@ describe('a narrative', () => {
       'lines numbered from zero',
       [text('Subdural', { 4: '0', 11: 'C' }), text('on the left.', { 4: '1', 11: 'C' })],
     ],
-  ])('is replaced whole by a correction with %s', (_, lines) => {
+  ])('is replaced entirely by a correction with %s', (_, lines) => {
     const [entry, ...others] = filed(original, scan(12, ...lines)).timeline;
     expect([entry, others]).toEqual([
       expect.stringMatching(/: Subdural on the left\.( \(corrected\))?$/),
@@ -94,7 +94,7 @@ describe('a narrative', () => {
     ]);
   });
 
-  it('holds a change that covers only a part, until somebody confirms it', () => {
+  it('holds a partial change until someone confirms it', () => {
     const sections = scan(
       9,
       text('There is no mass.', { 3: 'F^Findings' }),
@@ -112,7 +112,7 @@ describe('a narrative', () => {
     }
   });
 
-  it('is one text if OBX-3 numbers its lines', () => {
+  it('is joined into one text if OBX-3 numbers its lines', () => {
     const lines = (...all: string[]) => all.map((line, i) => text(line, { 3: `^Report Line ${i + 1}` }));
     const chart = filed(
       scan(9, ...lines('Do not', 'start', 'feeding.')),
@@ -121,7 +121,7 @@ describe('a narrative', () => {
     expect(chart.timeline).toEqual(['CT head (corrected): Report text: Start feeding. (corrected)']);
   });
 
-  it('in notes is kept when an addendum comes, and replaced by other notes', () => {
+  it('keeps its notes when an addendum arrives, and replaces them when other notes arrive', () => {
     const noted = scan(9, 'NTE|||There is an embolus.');
     for (const addendum of [
       scan(12, 'NTE|||Addendum: phoned.'),
@@ -147,7 +147,7 @@ describe('a narrative', () => {
     expect(filed(report(9, CULTURE, none), report(12, CULTURE, found)).latest).toEqual([`Organism: ${COLI}`]);
   });
 
-  it('leaves the rest of a panel when one value is corrected', () => {
+  it('keeps the rest of a panel when one value is corrected', () => {
     const others = [
       obx({ 3: 'NA^Sodium', 5: '140' }),
       text('The sample is slightly icteric.', { 3: 'C^Comment' }),
@@ -157,7 +157,7 @@ describe('a narrative', () => {
     ).toEqual(['Comment: The sample is slightly icteric.', 'Potassium: 4.4 mmol/L', 'Sodium: 140 mmol/L']);
   });
 
-  it('keeps texts of different times apart, and corrects one by its time', () => {
+  it('keeps texts with different times separate, and corrects one by its time', () => {
     const [series = ''] = messagesOf('text-series');
     const correction = series.replace(/OBX\|1.*\s+/, '').replace('70/40||||||F', '90/60||||||C');
     expect(filed(series).alerts).toBe(1);
@@ -182,7 +182,7 @@ describe('a susceptibility', () => {
   const both = [organism(KLEBSIELLA, '1'), organism(COLI, '2')];
   const expected = [`Mero (${COLI}): S`, `Mero (${KLEBSIELLA}): R`];
 
-  it.each(['two-isolates', 'two-isolates-timed'])('of %s names its organism in every view', (name) => {
+  it.each(['two-isolates', 'two-isolates-timed'])('names its organism in every view: %s', (name) => {
     const chart = filed(...messagesOf(name));
     const lines = [
       `Meropenem (${KLEBSIELLA}): ≥ 16 mg/L, resistant`,
@@ -262,7 +262,7 @@ describe('a susceptibility', () => {
       expect(() => filed(report(9, CULTURE, ...segments))).toThrow('which organism');
   });
 
-  it('never replaces that of another isolate of the same species', () => {
+  it('never replaces the susceptibility of another isolate of the same species', () => {
     const chart = filed(
       report(
         9,
@@ -280,7 +280,7 @@ describe('a susceptibility', () => {
     );
   });
 
-  it('is withdrawn or cancelled with its isolate, and with no other', () => {
+  it('is withdrawn or cancelled only together with its own isolate', () => {
     expect(filed(...messagesOf('child-withdrawn')).latest).toEqual([]);
     const panels = [panel({ 26: 'ORG^1' }), drug('Mero', 'R'), panel({ 26: 'ORG^2' }), drug('Mero', 'S')];
     const culture = report(9, CULTURE, ...both, ...panels);
@@ -290,7 +290,7 @@ describe('a susceptibility', () => {
     ]);
   });
 
-  it('without an interpretation is recognised by its unit and OBX-4', () => {
+  it('is recognised by its unit and OBX-4 when it has no interpretation', () => {
     const measured = (subId: string) => obx({ 3: 'M^Mero', 4: subId, 5: subId, 6: 'mg/L' });
     expect(susceptibilities(filed(report(9, CULTURE, ...both, measured('1'), measured('2'))))).toEqual([
       `Mero (${COLI}): 2 mg/L`,
@@ -315,7 +315,7 @@ describe('a cancellation', () => {
   const critical = report(9, { 2: 'P1' }, obx({ 5: '7.4', 8: 'HH' }));
   const reason = obx({ 2: 'ST', 3: 'WHY^Reason', 5: 'Wrong patient', 6: '', 11: 'X' });
 
-  it('with a reason covers the results and their alerts', () => {
+  it('cancels the results and their alerts when it has a reason', () => {
     const messages = messagesOf('cancelled-with-reason');
     expect(filed(...messages.slice(0, 1)).alerts).toBe(1);
     for (const chart of [filed(...messages), filed(...messages.toReversed())])
@@ -336,20 +336,20 @@ describe('a cancellation', () => {
     expect([chart.alerts, chart.ofType('DiagnosticReport')]).toMatchObject([0, [{ status: 'cancelled' }]]);
   });
 
-  it('leaves a result that it repeats as final on the timeline', () => {
+  it('keeps a result on the timeline if it repeats that result as final', () => {
     const chart = filed(critical, report(12, { 25: 'X' }, obx({ 5: '7.4', 8: 'HH' })));
     expect([chart.alerts, chart.timeline[0]]).toEqual([1, 'Potassium: 7.4 mmol/L (critical, high)']);
   });
 });
 
-describe('a record that release 0.3.0 filed', () => {
+describe('a record filed by release 0.3.0', () => {
   it.each([
     'report-corrected',
     'report-addendum',
     'cancelled-with-reason',
     'prelim-no-growth',
     'child-withdrawn',
-  ])('ends as a new one would after %s', (name) => {
+  ])('ends up identical to a new record after %s', (name) => {
     const [first = '', ...later] = messagesOf(name);
     const [old, fresh] = [FiledChart.legacy(name).file(later), filed(first, ...later)];
     const standing = ({ timeline }: FiledChart) =>
@@ -367,7 +367,7 @@ describe('a record that release 0.3.0 filed', () => {
     },
   );
 
-  it('shows both susceptibilities although their organisms are unknown', () => {
+  it('shows both susceptibilities even though their organisms are unknown', () => {
     expect(susceptibilities(FiledChart.legacy('two-isolates-timed'))).toHaveLength(2);
   });
 });
@@ -397,7 +397,7 @@ it.each([
   expect(await imported([...messages, ...messages])).toEqual(await imported([messages.join('')]));
 });
 
-it('is one entry in the list of phr read too, with its parts below it', () => {
+it('phr read also lists a report as one entry, with its parts below it', () => {
   const { resources } = filed(scan(9, text('No fracture.')));
   const context = createRecordContext([...resources.values()], { nowMs: Date.now() });
   const lines = resourceListLines(context, ENGLISH_DISPLAY_MESSAGES).filter(

@@ -1,4 +1,7 @@
-/** What hospitals send: other message types, faults that must not lose a result, and each sender's quirks. */
+/**
+ * Tests real-world senders: other message types, faults that must not lose a result, and each sender's
+ * quirks.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   at,
@@ -48,7 +51,7 @@ describe('a critical result', () => {
     expect([chart.alerts, chart.problems]).toEqual([1, problems.map((one) => expect.stringContaining(one))]);
   });
 
-  it.each(['R21', 'R22', 'R23', 'R24'])('of an OUL %s has its own order and specimen', (event) => {
+  it.each(['R21', 'R22', 'R23', 'R24'])('keeps its own order and specimen in an OUL %s', (event) => {
     const [order, orc] = [(test: string) => obr({ 3: '', 4: test }), (number: string) => `ORC|SC||${number}`];
     const part = (test: string, specimen: string, result: string): string[] =>
       ({
@@ -72,8 +75,8 @@ describe('a critical result', () => {
   });
 });
 
-describe('a value', () => {
-  it('keeps the exponent of its unit, and its letters under a wrong MSH-18', () => {
+describe('an observation value', () => {
+  it('keeps the exponent and letters of its unit, even with a wrong MSH-18', () => {
     const units = (...sent: string[]) =>
       filed(...sent)
         .ofType('Observation')
@@ -88,7 +91,7 @@ describe('a value', () => {
     ]);
   });
 
-  it('is critical by a widespread flag, and is reported if its flag or number is unclear', () => {
+  it('is marked critical by a commonly used flag, and is reported if its flag or number is unclear', () => {
     const chart = filed(...messagesOf('flags'), oru(obx({ 5: '1,234' })));
     expect([chart.alerts, chart.problems]).toEqual([
       3,
@@ -96,7 +99,7 @@ describe('a value', () => {
     ]);
   });
 
-  it('that repeats is not read as one number, and one of another day shows its date', () => {
+  it('is not merged into one number when it repeats, and shows its date when it is from another day', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
     );
@@ -107,7 +110,7 @@ describe('a value', () => {
     ]);
   });
 
-  it('of a monitor is a vital sign, and the next reading does not replace it', () => {
+  it('is stored as a vital sign when a monitor sends it, and is not replaced by the next reading', () => {
     const reading = (time: number, value: string): string =>
       oru(
         obx({
@@ -133,7 +136,7 @@ describe('a value', () => {
     ['CT1^CT head without contrast', 'imaging'],
     ['CTNG^CT NG PCR', 'laboratory'],
     ['ECG^12-lead ECG', 'procedure'],
-  ])('of the order %s is filed under %s without OBR-24', (test, category) => {
+  ])('in the order %s is filed under %s when OBR-24 is missing', (test, category) => {
     const chart = filed(
       message(msh(), pid(), obr({ 4: test }), obx({ 2: 'TX', 3: 'R', 5: 'Normal', 6: '' })),
     );
@@ -183,21 +186,21 @@ describe('a file', () => {
     ]);
   });
 
-  it('is taken out of a CDA document that only wraps it', () => {
+  it('is extracted from a CDA document that only wraps it', () => {
     const cda = btoa(`<ClinicalDocument><nonXMLBody><text representation="B64">${data}</text></nonXMLBody>`);
     const chart = filed(oru(file(`^TEXT^XML^Base64^${cda}`)));
     expect(chart.ofType('DiagnosticReport')).toMatchObject([{ presentedForm: [{ data }, { data: cda }] }]);
     expect(chart.timeline.join()).not.toContain('JVBER');
   });
 
-  it('is not joined to another that has no signature either', () => {
+  it('is not joined to the next file when neither has a file signature', () => {
     const letter = file(`^TEXT^XML^Base64^${btoa('one')}`);
     expect(filed(oru(letter, letter)).ofType('DiagnosticReport')).toMatchObject([
       { presentedForm: [{}, {}] },
     ]);
   });
 
-  it('is reported if its end is missing', () => {
+  it('is reported if it is truncated', () => {
     expect(filed(oru(file(whole.slice(0, -12)))).timeline).toEqual([
       expect.stringContaining('damaged or incomplete'),
     ]);
@@ -208,7 +211,7 @@ describe('an allergy update', () => {
   const iam = (time: number, fields: Fields): string =>
     adt(time, 'A60', pid(), segment('IAM', { 2: 'DA', 3: 'PEN^Penicillin', 6: 'A', ...fields }));
 
-  it.each(['allergy-a60', 'allergy-iam'])('in %s ends "none known"', (name) => {
+  it.each(['allergy-a60', 'allergy-iam'])('replaces "none known" when sent in %s', (name) => {
     const messages = messagesOf(name);
     expect(allergies(filed(...messages.slice(0, 1)))).toContain('none known');
     expect(allergies(filed(...messages))).toMatch(/^Allergies: .*Penicillin.*Anaphylaxis/);
@@ -239,7 +242,7 @@ describe('an allergy update', () => {
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
   });
 
-  it('causes a warning only if a message may contain one that was not converted', () => {
+  it('warns only if a message may contain an allergy that was not converted', () => {
     const after = (...more: string[]): string =>
       allergies(filed(adt(1, 'A01', pid(), 'AL1|1||NKA'), adt(2, 'A08', pid(), ...more)));
     expect(after('OBX|1|ST|^Smoker||No', 'DG1|1||^Pneumonia')).not.toContain('document');
@@ -249,7 +252,7 @@ describe('an allergy update', () => {
 });
 
 describe('a routine event', () => {
-  it('changes the class of its visit, or nothing, and is grouped under the visit on the timeline', () => {
+  it('changes at most the class of its visit, and is grouped under the visit on the timeline', () => {
     const arrival = adt(1, 'A04').replace('PV1||I', 'PV1||E');
     const chart = filed(
       arrival,
@@ -300,13 +303,13 @@ describe('a document', () => {
     }
   });
 
-  it('says so if it was only announced', () => {
+  it('shows that it has no text or file if it was only announced', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
     ]);
   });
 
-  it('is shared as a document, with its original', () => {
+  it('is filed in the document category, together with its original', () => {
     expect(filed(first).ofType('DocumentReference').map(categoryOf)).toEqual(['document', 'document']);
   });
 });
@@ -321,7 +324,7 @@ describe('a sender’s quirks', () => {
   const codes = (...senders: object[]) => parseLocalCodes(JSON.stringify({ version: 1, senders }));
   const sent = oru(obx({ 3: 'X^Test', 8: 'C', 14: hour(9) }));
 
-  it('apply to its messages and to no others', () => {
+  it("apply only to that sender's messages", () => {
     const own = new FiledChart(
       codes({ facility: 'EAST' }, { facility: 'EAST', application: 'LAB', ...habits }),
     ).file([sent]);

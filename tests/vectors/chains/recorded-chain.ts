@@ -7,7 +7,7 @@ const CHAIN_BYTES_MAX = 64 * 1024 * 1024;
 export interface RecordedChain {
   readonly genesis: Uint8Array;
   readonly blocks: readonly { readonly block: Uint8Array; readonly certificate: Uint8Array }[];
-  /** Blocks only show what the rules accept. These show what they must keep refusing. */
+  /** Transactions that the rules must keep refusing; the blocks show only what the rules accept. */
   readonly refusals: readonly RecordedRefusal[];
 }
 

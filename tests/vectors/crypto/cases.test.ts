@@ -53,7 +53,7 @@ describe('the frozen cases', () => {
     expect(OPERATION_NAMES.filter((name) => !readme.includes(`\`${name}\``))).toEqual([]);
   });
 
-  it("would detect a change, since a case with a different result fails", async () => {
+  it("control: a case with a different result fails", async () => {
     const [one] = frozen.get('group.json')!;
     const result = await runCase(backends[0]!, one!);
     expect(result).toEqual({ out: true });

@@ -24,7 +24,7 @@ describe('the runner of the suites', () => {
     return (await runSuite({ file: '', least: 1, check: outcome }, path)).faults;
   };
 
-  it('names a valid vector that fails, an invalid one that passes and an acceptable one that differs', async () => {
+  it("reports a valid vector that fails, an invalid one that passes and an acceptable one that differs", async () => {
     const [valid, invalid, acceptable] = ['valid', 'invalid', 'acceptable'].map((result) => ({
       tcId: 7,
       result,

@@ -32,7 +32,7 @@ const CASES = smallOrderEncodings().flatMap((A) =>
 );
 
 describe('ZIP 215: the edge cases of Ed25519', () => {
-  it("number 196, from 14 encodings of which 6 are non-canonical, and are all valid under its rules (positive control)", () => {
+  it("positive control: all 196 cases, from 14 encodings of which 6 are non-canonical, are valid under its rules", () => {
     const encodings = smallOrderEncodings();
     const canonical = new Set(ED25519_TORSION_SUBGROUP);
     expect(encodings).toHaveLength(14);
@@ -44,7 +44,7 @@ describe('ZIP 215: the edge cases of Ed25519', () => {
     }
   });
 
-  it("are all refused by the platform too, which accepts a valid signature", async () => {
+  it("are all refused by the platform's verifier, which accepts a valid signature", async () => {
     const [{ signatures }] = backends as [(typeof backends)[number]];
     const { publicKey, secretKey } = signatures.keyPair(new Uint8Array(32).fill(7));
     const good = { signature: signatures.sign(MESSAGE, secretKey), message: MESSAGE, publicKey };

@@ -37,7 +37,7 @@ async function signIn(name: string, at: 'north' | 'east', home = 'doctor'): Prom
 const panelOf = (window: Page, title: Parameters<typeof uiText>[0]) =>
   window.getByRole('region', { name: uiText(title), exact: true });
 
-/** Starts the gateway by her bed with the code on the doctor's page, and returns its answer. */
+/** Starts the bedside gateway with the code on the doctor's page, and returns the gateway's answer. */
 async function pairGateway(code: string): Promise<string> {
   const place = { backend: gp.backend, directory, passphrase: 'a gateway by the bed' };
   // Only browsers resolve the page's host name, which ends in `.localhost`.
@@ -80,7 +80,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it('her GP connects her wearable, shares her vital signs and signs out', async () => {
+it("the GP connects the patient's wearable, shares her vital signs and signs out", async () => {
   page = await signIn('greta', 'north');
   await navigateAndWait(page, `${chart}/devices`);
   await click(page, uiText('patient.devices.invite'));
@@ -181,7 +181,7 @@ it('the GP returns to one worklist with a result, a request, a message and an ap
   await page.context().close();
 });
 
-it('the nurse’s locked page signals news without a name, and calls it urgent only when the node knows', async () => {
+it('the nurse’s locked page signals updates without a name, and marks them urgent only when the node knows they are', async () => {
   page = await fixture.window('north');
   const issued = page.waitForResponse(/updates\/token/);
   await signInToHome(page, 'nils', 'doctor');

@@ -1,4 +1,7 @@
-/** A patient who never signs in, from enrolment to her claim. `PHR_SCREENS=folder` keeps a screenshot of each page. */
+/**
+ * Follows a patient who never signs in, from enrolment until she claims her account. `PHR_SCREENS=folder`
+ * keeps a screenshot of each page.
+ */
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -73,7 +76,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('lets the receptionist enrol her in one form, and print the card after closing the tab', async () => {
+it('lets the receptionist enrol the patient in one form, and print the card after closing the tab', async () => {
   const first = await signIn('rosa', 'north');
   await navigateAndWait(first, '/doctor/enrol');
   await click(first, uiText('desk.enrol.action'));
@@ -107,7 +110,7 @@ it('lets the receptionist enrol her in one form, and print the card after closin
   await page.close();
 });
 
-it('lets her doctor record an allergy and consent to alerts, and refer her with a letter', async () => {
+it("lets the patient's doctor record an allergy and consent to alerts, and refer her with a letter", async () => {
   gpPage = await signIn('greta', 'north');
   await see(gpPage, uiText('urgent.none'));
   await see(gpPage, 'VOGEL, Erna');
@@ -133,7 +136,7 @@ it('lets her doctor record an allergy and consent to alerts, and refer her with 
   await see(gpPage, uiText('team.refer.done'));
 });
 
-it('shows the night nurse her allergy and the letter, and nothing that is for doctors only', async () => {
+it('shows the night nurse the allergy and the letter, but nothing that is for doctors only', async () => {
   nursePage = await signIn('nils', 'east');
   await see(nursePage, 'Palpitations since Monday.');
   await nursePage.locator('nav a[href="/doctor"] .count').waitFor();
@@ -201,7 +204,7 @@ it('closes the chart to the ward at discharge', async () => {
   expect(await nursePage.getByText('Penicillin').count()).toBe(0);
 });
 
-it('warns of a short summary referral, and opens the full record with her card', async () => {
+it("warns about a short summary-only referral, and opens the full record with the patient's card", async () => {
   // The referral form always gives 92 days.
   await gp.carePeriods.open({ patient, team: ward, scope: 'summary', untilMs: Date.now() + 3 * DAY_MS });
   await nursePage.close();
@@ -237,7 +240,7 @@ it('lets the consultant ask for an extension', async () => {
   await page.close();
 });
 
-it('lets her doctor retire in favour of a colleague', async () => {
+it("lets the patient's doctor retire and hand over to a colleague", async () => {
   await navigateAndWait(gpPage, '/doctor/team');
   await gpPage.locator('#colleague').selectOption(clientIdHex(successor));
   await confirm(gpPage, uiText('team.add'));
@@ -254,7 +257,7 @@ it('lets her doctor retire in favour of a colleague', async () => {
   await page.close();
 });
 
-it('shows her all of it, and who had her keys, when she claims her account a year later', async () => {
+it('shows the patient her whole record, and who had her keys, when she claims her account a year later', async () => {
   const [first, second] = await Promise.all([
     fixture.administrator('north', 0),
     fixture.administrator('north', 1),

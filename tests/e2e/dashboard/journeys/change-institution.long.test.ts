@@ -8,7 +8,8 @@ import { activate, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
 /**
- * A patient moves to another institution. The three days in which her old one can stop the move are skipped.
+ * A patient moves to another institution. The test skips the three days in which her old institution can stop
+ * the move.
  */
 
 const DAY_MS = 24 * 3_600_000;
@@ -34,7 +35,7 @@ async function ask(page: Page): Promise<void> {
   await page.getByRole('link', { name: uiText('ties.moving.choose.missing') }).waitFor();
   await tickCheckbox(page.getByLabel('south', { exact: true }));
   await press(page, uiText('design.continue'));
-  // The details that her current institution has are prefilled.
+  // The form is prefilled with the details held by her current institution.
   await expect.poll(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
   await press(page, uiText('design.continue'));
   await typeInto(page.getByLabel(uiText('public.register.birth-date'), { exact: true }), '1971-03-09');

@@ -1,4 +1,7 @@
-/** North loses its line to the other three institutions, restarts while it is alone, and gets the line back. */
+/**
+ * North loses its connection to the other three institutions, restarts while it is isolated, and then
+ * reconnects.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -73,7 +76,9 @@ async function assign(patient: PhrClient, at: string): Promise<void> {
   await patient.care.acceptAssignment(alice.keys.id, { writeName: true });
 }
 
-/** One by one through east, so that placement leaves north out of about a quarter of them. */
+/**
+ * Writes records one at a time through east, so that placement leaves north out of about a quarter of them.
+ */
 async function writeElsewhere({ keys }: PhrClient): Promise<void> {
   await fixture.level();
   const client = await fixture.client(keys, 'east');
@@ -125,12 +130,12 @@ afterAll(async () => {
 });
 
 const northStore = (): string => join(fixture.dataDir, 'north', 'data', 'blocks');
-/** Looks on north's disk: asking the node would make it fetch them. */
+/** Reads north's disk directly, because asking the node would make it fetch the blocks. */
 const absentAtNorth = (cids: readonly CID[]): CID[] =>
   cids.filter((cid) => !holdsBytes(northStore(), blocks.get(cid)!));
 
-describe('before the cut', () => {
-  it('north holds all records of its own patient, and those of another once its doctor is assigned', async () => {
+describe('before the partition', () => {
+  it('north holds all records of its own patient, and of another patient once a north doctor is assigned', async () => {
     await writeElsewhere(maria);
     await writeElsewhere(maria);
     const hers = [...blocks.keys()];
@@ -153,7 +158,7 @@ describe('before the cut', () => {
     await expect.poll(() => absentAtNorth(hers), WAIT).toEqual(fetched.slice(0, 2));
   });
 
-  it('a sign-in makes a browser and a directory known', async () => {
+  it('a sign-in registers the browser and the command-line directory as known devices', async () => {
     const devtools = await ward.context().newCDPSession(ward);
     await devtools.send('WebAuthn.enable');
     await devtools.send('WebAuthn.addVirtualAuthenticator', {
@@ -180,8 +185,8 @@ describe('before the cut', () => {
   });
 });
 
-describe('during the cut', () => {
-  it('a passphrase works on the known browser only, also after a restart of the node', async () => {
+describe('during the partition', () => {
+  it('a passphrase works only on the known browser, even after the node restarts', async () => {
     await fixture.level();
     for (const name of OTHERS) await signalNode(fixture.dataDir, name, 'SIGSTOP');
     await fixture.kill('north');
@@ -196,7 +201,7 @@ describe('during the cut', () => {
     await signInToHome(ward, 'alice', 'doctor');
   });
 
-  it('a chart names a record that the node cannot get, and is otherwise complete', async () => {
+  it('a chart reports a record that the node cannot fetch, and is otherwise complete', async () => {
     const context = ward.context();
     const error = { code: 'block-unavailable', message: '', safe: '', action: '' };
     await context.route(new RegExp(`/store/(read|${String(written[31]!.header)})$`), (route) =>
@@ -217,7 +222,7 @@ describe('during the cut', () => {
     ]).toEqual([31, 16]);
   });
 
-  it('notes and readings are not yet confirmed, and an urgent value says that nobody was told', async () => {
+  it('notes and readings are shown as unconfirmed, and an urgent value warns that nobody was notified', async () => {
     for (const [patient, text] of [
       [omar, LATE_NOTE],
       [maria, NOTE],
@@ -241,7 +246,7 @@ describe('during the cut', () => {
       });
   });
 
-  it('they outlast an idle lock of hours, a reload, a sign-out and a sign-in by passkey', async () => {
+  it('unconfirmed entries survive hours of idle lock, a reload, a sign-out and a passkey sign-in', async () => {
     await ward.clock.setSystemTime(Date.now() + 6 * 3_600_000);
     const lock = ward.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(JOURNEY_PASSPHRASE);
@@ -259,8 +264,8 @@ describe('during the cut', () => {
   });
 });
 
-describe('after the cut', () => {
-  it('two tabs and the command store each entry once, and the openings reach the audit log', async () => {
+describe('after the partition', () => {
+  it('two tabs and the command line store each entry once, and the reads reach the audit log', async () => {
     for (const name of OTHERS) await signalNode(fixture.dataDir, name, 'SIGCONT');
     await expect.poll(condition, WAIT).toBe('working');
     await omar.care.endAssignment(omar.keys.id, alice.keys.id, { patienceMs: WAIT_MS });
@@ -282,7 +287,7 @@ describe('after the cut', () => {
     await expect.poll(opened, WAIT).toContain(toHex(written[31]!.recordId));
   });
 
-  it('the note for a former patient is shown to its writer until she deletes it', async () => {
+  it('an unsent note for a former patient is shown to its author until she deletes it', async () => {
     await press(ward, uiText('outbox.open'));
     await ward.getByRole('dialog').getByText(LATE_NOTE).waitFor();
     await ward.getByRole('dialog').getByText('HADDAD, Omar').waitFor();
@@ -292,7 +297,7 @@ describe('after the cut', () => {
     expect(await count(omar, 'DocumentReference')).toBe(0);
   });
 
-  it('a note whose page closed while it was sent is stored once, although its draft is sent again', async () => {
+  it('a note whose page closed during sending is stored once, even though its draft is sent again', async () => {
     await ward.context().route('**/api/v1/receipts', () => undefined);
     await Promise.all([ward.waitForRequest('**/api/v1/receipts'), writeNote(ward, maria, 'Slept well.')]);
     await ward.goto('about:blank');

@@ -1,4 +1,7 @@
-/** The desk's procedures: a duplicate enrolment, a lost card, a death recorded in error, and a claim without a card. */
+/**
+ * Tests the front desk's procedures: a duplicate enrolment, a lost card, a death recorded in error, and a
+ * claim without a card.
+ */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
@@ -137,7 +140,7 @@ it('cancels a lost card, ends the care that it opened, and replaces it', async (
   await navigateAndWait(office, '/administrator/pending');
   await see(office, letters);
   await confirm(office, uiText('team.approve'));
-  // The doctor has moved on to another page, which activates the card.
+  // The doctor has navigated to another page, which activates the card.
   await expect
     .poll(() => nurse.cards.status(patient), { timeout: 60_000 })
     .toMatchObject({ state: 'active' });
@@ -166,7 +169,7 @@ it('closes the record after a death, and reopens it if that was a mistake', asyn
   await doctor.close();
 });
 
-it('lets her claim her account without a card, through another institution and her doctor', async () => {
+it('lets the patient claim her account without a card, through another institution and her doctor', async () => {
   await navigateAndWait(office, `/administrator/people/${toHex(patient)}`);
   await office.getByText(uiText('administrator.lost.title')).click();
   const link = await office.getByText('/recover/clinic#').innerText();

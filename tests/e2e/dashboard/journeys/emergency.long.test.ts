@@ -42,7 +42,7 @@ beforeAll(async () => {
 afterAll(async () => time?.close());
 
 describe('an emergency at night, with one node down', () => {
-  it('a search that finds nobody says that the patient may still have a record', async () => {
+  it('warns that the patient may still have a record when a search finds nobody', async () => {
     const page = await time.window('east');
     await signInToHome(page, 'bob', 'doctor');
     await navigateAndWait(page, '/doctor/requests/new');
@@ -89,7 +89,7 @@ describe('an emergency at night, with one node down', () => {
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
-  it("is countersigned by an administrator of the same institution, and the doctor's page updates by itself", async () => {
+  it("is countersigned by an administrator of the same institution, and the doctor's page updates automatically", async () => {
     const name = await time.administrator('east', 0);
     vouching = await time.window('east');
     await signInToHome(vouching, name, 'administrator');
@@ -106,7 +106,7 @@ describe('an emergency at night, with one node down', () => {
       .waitFor();
   });
 
-  it('opens the summary through three institutions, and says which one was missing', async () => {
+  it('opens the summary through three institutions, and reports which one was unavailable', async () => {
     const page = of(bob);
     await press(page, uiText('doctor.emergency.open'));
     await page.getByText('Latex, severe').first().waitFor();
@@ -139,7 +139,7 @@ describe('an emergency at night, with one node down', () => {
     await page.context().close();
   });
 
-  it('expires by itself, so nothing opens after the idle window is unlocked', async () => {
+  it('expires automatically, so nothing opens after the idle window is unlocked', async () => {
     time.nodes.pass(4 * HOUR_MS + 60_000);
     const page = of(bob);
     await page.clock.fastForward('04:01:00');

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => time?.close());
 
-it('erases a patient’s own account once she has confirmed who she is', async () => {
+it('erases a patient’s own account after she reauthenticates', async () => {
   const una = await time.admit('una', { role: 'patient', family: 'Berg', given: 'Una', at: 'north' });
   await una.createResource({ resourceType: 'Basic', code: { text: 'An entry' } });
   const page = await time.window('north');
@@ -32,7 +32,7 @@ it('erases a patient’s own account once she has confirmed who she is', async (
   await page.context().close();
 });
 
-it('says that a duplicate must wait, and erases the account without it when asked', async () => {
+it("reports that a duplicate's erasure must wait, and erases the account without it on request", async () => {
   const admit = (name: string, role: 'patient' | 'doctor') =>
     time.admit(name, { role, family: 'Keller', given: name, at: 'north' });
   const [pia, pina, gwen] = [

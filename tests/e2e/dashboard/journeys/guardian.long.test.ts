@@ -25,7 +25,9 @@ beforeAll(async () => {
 });
 afterAll(async () => time?.close());
 
-/** Her keys are created with the first record, and nobody else gets them until she has a guardian. */
+/**
+ * The patient's keys are created with her first record, and nobody else gets them until she has a guardian.
+ */
 async function addReading(): Promise<void> {
   const page = await time.window('north');
   await signInToHome(page, 'pia', 'patient');
@@ -39,7 +41,10 @@ async function addReading(): Promise<void> {
 
 const systolic = (page: Page) => page.getByLabel(uiText('patient.reading.systolic'));
 
-/** What Gwen enters for Pia stays Pia's through the menu, a page of no profile, a reload, a second tab and Back. */
+/**
+ * Checks that Gwen's input stays in Pia's profile across the menu, a page outside any profile, a reload, a
+ * second tab and Back.
+ */
 async function staysInProfile(page: Page): Promise<void> {
   const banner = page.getByText(uiText('ties.guardian.acting', { name: 'KELLER, Pia' }));
   await navigateAndWait(page, '/account/alerts');
@@ -171,7 +176,7 @@ describe('a guardian', () => {
     expect(time.complaints).toEqual([]);
   });
 
-  it('is rejected by a patient who was suspended to silence her', async () => {
+  it('can be rejected by a patient who was suspended to stop her from objecting', async () => {
     const [first, second] = time.nodes.administrators('north');
     const [patient, guardian] = [fromHex(ward), time.nodes.person('gwen').id];
     await first.guardians.propose({ patient, guardian, untilMs: time.nodes.clock.now() + 30 * 86_400_000 });

@@ -33,7 +33,9 @@ const MESSAGES = Number(process.env['HL7_MESSAGES'] ?? byTier(40, 1_000));
 const FILING_MS = WAIT_MS + MESSAGES * 1_000;
 const TOKEN = 't'.repeat(32);
 const SYSTEM = 'urn:phr-mesh:office-number';
-/** All have the same family name and date of birth. The ward admits the last one only after the feed. */
+/**
+ * All patients have the same family name and date of birth. The ward admits the last one only after the feed.
+ */
 const NAMES = ['Ann', 'Ben', 'Cai', 'Dov', 'Eve'];
 const NOW = hl7Time(Date.now());
 
@@ -160,26 +162,30 @@ afterAll(async () => {
   await fixture?.close();
 });
 
-it('has every acknowledged message after it is killed while filing', { timeout: 2 * FILING_MS }, async () => {
-  const feed = RESULTS.map(({ text }) => text);
-  let acknowledged = (await sendAll(feed.slice(0, MESSAGES / 4))).length;
-  const filed = async (): Promise<number> =>
-    await queue().then(({ queued, held }) => acknowledged - queued - held);
-  await expect.poll(filed, { timeout: FILING_MS, interval: 250 }).toBeGreaterThan(0);
-  const exited = once(server, 'exit');
-  for await (const _ of send(feed.slice(acknowledged)))
-    if (++acknowledged === MESSAGES / 2) server.kill('SIGKILL');
-  await exited;
-  expect(acknowledged).toBeLessThan(MESSAGES);
+it(
+  'keeps every acknowledged message when it is killed while filing',
+  { timeout: 2 * FILING_MS },
+  async () => {
+    const feed = RESULTS.map(({ text }) => text);
+    let acknowledged = (await sendAll(feed.slice(0, MESSAGES / 4))).length;
+    const filed = async (): Promise<number> =>
+      await queue().then(({ queued, held }) => acknowledged - queued - held);
+    await expect.poll(filed, { timeout: FILING_MS, interval: 250 }).toBeGreaterThan(0);
+    const exited = once(server, 'exit');
+    for await (const _ of send(feed.slice(acknowledged)))
+      if (++acknowledged === MESSAGES / 2) server.kill('SIGKILL');
+    await exited;
+    expect(acknowledged).toBeLessThan(MESSAGES);
 
-  await startServer();
-  const answers = await sendAll(feed);
-  expect(answers.map((answer) => answer.split('|', 3).join())).toEqual(feed.map((_, i) => `MSA,AA,M${i}`));
-  expect(answers.findIndex((answer) => !answer.endsWith('already received'))).toBeGreaterThanOrEqual(
-    acknowledged,
-  );
-  await settled(0, MESSAGES / NAMES.length);
-});
+    await startServer();
+    const answers = await sendAll(feed);
+    expect(answers.map((answer) => answer.split('|', 3).join())).toEqual(feed.map((_, i) => `MSA,AA,M${i}`));
+    expect(answers.findIndex((answer) => !answer.endsWith('already received'))).toBeGreaterThanOrEqual(
+      acknowledged,
+    );
+    await settled(0, MESSAGES / NAMES.length);
+  },
+);
 
 it('parks an admission and its results until the ward scans the card', { timeout: FILING_MS }, async () => {
   await sendAll([adt(1, 'A01', pid('Eve'))]);
@@ -190,7 +196,7 @@ it('parks an admission and its results until the ward scans the card', { timeout
 });
 
 it(
-  'has stored each result once, for the right patient, with its report and original',
+  'stores each result once, for the right patient, with its report and original',
   { timeout: FILING_MS },
   async () => {
     for (const [name, { patient }] of [...patients].filter(([one]) => NAMES.includes(one))) {
@@ -283,7 +289,7 @@ it('lets a receptionist enrol one arrival and scan the card of another', { timeo
   await page.close();
 });
 
-it('imports a file once, and only for the patient whom it is about', async () => {
+it('imports a file once, and only for the patient it is about', async () => {
   writeFileSync(file('cai.hl7'), message(msh(), pid('Cai'), obr(), obx()));
   writeFileSync(file('nurse-code'), recoveryCodeOf(nurse.keys.root), { mode: 0o600 });
   const importFor = async (name: string): Promise<unknown> => {
@@ -303,7 +309,7 @@ it('imports a file once, and only for the patient whom it is about', async () =>
   expect(await importFor('Cai')).toEqual([0, 0]);
 });
 
-it('shows a culture and a corrected report as one entry each, with the originals behind them', async () => {
+it('shows a culture and a corrected report as one entry each, with access to the originals', async () => {
   const forDov = (text: string): string =>
     text
       .replace(/^PID.*/m, pid('Dov'))

@@ -47,7 +47,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('pairs a gateway for her, whose urgent reading reaches the worklist', async () => {
+it('pairs a gateway for the patient, and its urgent reading reaches the worklist', async () => {
   const file = (name: string): string => join(folder, name);
   writeFileSync(file('passphrase'), JOURNEY_PASSPHRASE);
   writeFileSync(file('genesis'), fixture.nodes.genesisBytes);
@@ -91,7 +91,7 @@ it('pairs a gateway for her, whose urgent reading reaches the worklist', async (
   await inspect(page, 'chart-devices');
 });
 
-it('answers a request that was sent to her, and lists the share', async () => {
+it('answers a request that was sent to the patient, and lists the share', async () => {
   await surgeon.sharing.requestAccess({ patient, to: patient, message: 'Before her hip operation' });
   await navigateAndWait(page, '/doctor/requests');
   await see(page, 'Before her hip operation');
@@ -104,7 +104,7 @@ it('answers a request that was sent to her, and lists the share', async () => {
   await inspect(page, 'chart-shares');
 });
 
-it('arranges cover for all her patients in at most six clicks, and ends it in one', async () => {
+it("arranges cover for all of the doctor's patients in at most six clicks, and ends it in one", async () => {
   await fixture.nodes.administrators('north')[0].care.assign(son.keys.id, gp.keys.id);
   await son.createResource({ resourceType: 'Procedure', code: { text: 'Appendectomy' } });
   await son.care.acceptAssignment(gp.keys.id);
@@ -140,7 +140,7 @@ it('arranges cover for all her patients in at most six clicks, and ends it in on
   await inspect(page, 'patients');
 });
 
-it('renews her guardian, and says what a suspension does', async () => {
+it("renews the patient's guardian, and explains the effect of a suspension", async () => {
   const [first, second] = fixture.nodes.administrators('north');
   const guardian = son.keys.id;
   await first.guardians.propose({ patient, guardian, untilMs: Date.now() + 20 * DAY_MS });

@@ -1,4 +1,7 @@
-/** What the pages tell people after a recovery, and those who shared with them. */
+/**
+ * Tests what the dashboard tells people after a recovery, and what it tells those who shared records with
+ * them.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recoveryCodeOf, toHex } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
@@ -32,7 +35,7 @@ async function recover({ backend, chainId, keys: { id: person } }, name) {
   return client;
 }
 
-it('leads a recovered doctor to her old code, and tells a patient to share again', async () => {
+it('prompts a recovered doctor for her old code, and tells a patient to share again', async () => {
   const [administrator] = fixture.nodes.administrators('north');
   const [greta, tom, ute] = [
     await admit('Greta', 'doctor'),
@@ -77,7 +80,7 @@ it('leads a recovered doctor to her old code, and tells a patient to share again
   expect(fixture.complaints).toEqual([]);
 });
 
-it('sends a recovered patient on a ward to its doctor, who unlocks her record', async () => {
+it("refers a recovered inpatient to the ward's doctor, who unlocks her record", async () => {
   const [sami, nils, vera] = [
     await admit('Sami', 'doctor'),
     await admit('Nils', 'staff'),

@@ -52,7 +52,7 @@ it('asks the administrators to finish a check that was not made at the desk', as
   await office.close();
 });
 
-it('names the limit on searches, and still finds her in an emergency, which auditors see', async () => {
+it('reports the search limit, and still finds the patient in an emergency, which auditors can see', async () => {
   for (let i = 0; i < IDENTITY_SEARCHES_PER_DAY; i++)
     await rescuer.identities.find({ familyName: 'Holm', givenNames: 'Nils', birthDate: '1950-01-02' });
   const page = await signIn('noor', 'doctor', 'east');
@@ -76,7 +76,7 @@ it('names the limit on searches, and still finds her in an emergency, which audi
   await auditor.close();
 });
 
-it('shows an urgent value by polling, and says so when it cannot check', async () => {
+it('shows an urgent value by polling, and warns when it cannot check', async () => {
   const page = await signIn('sami', 'doctor', 'north');
   await navigateAndWait(page, '/account');
   await gp.createResource(

@@ -43,7 +43,7 @@ afterAll(async () => time?.close());
 
 /** Creates new keys on a fresh device. @returns the request file, its fingerprint and the recovery code */
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
-  // The office finds her by name, so nobody types her account number.
+  // The administrators find the patient by name, so nobody types her account number.
   await navigateAndWait(of(first), '/administrator/people');
   await activate(of(first).getByRole('link', { name: 'KELLER, Maria' }));
   await activate(of(first).getByText(uiText('administrator.lost.title')));
@@ -63,7 +63,7 @@ async function askForNewKeys(): Promise<{ file: string; letters: string; code: s
 async function startAt(page: Page, request: { file: string; letters: string }): Promise<void> {
   await navigateAndWait(page, '/administrator/recovery');
   await page.getByLabel(uiText('administrator.recovery.file')).setInputFiles(request.file);
-  // The office and the patient compare the same fingerprint.
+  // The administrator and the patient compare the same fingerprint.
   await page.locator('.summary').getByText(request.letters).waitFor();
   await press(page, uiText('administrator.recovery.submit'));
   await page.getByText(uiText('design.commit.agreed')).waitFor();
@@ -81,7 +81,7 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
     await press(page, uiText('patient.reading.add'));
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    // A doctor in charge has her keys too.
+    // A doctor in charge has the patient's keys too.
     await time.nodes.administrators('north')[0].care.assign(fromHex(id), alice.keys.id);
     await navigateAndWait(page, '/patient/sharing');
     await press(page, 'Accept: Alice Brunner');
@@ -116,10 +116,10 @@ describe('a lost phone', () => {
     await page.context().close();
   });
 
-  it("she stops an impostor's recovery from her own window", async () => {
+  it("the patient stops an impostor's recovery from her own window", async () => {
     first = await time.window('north');
     await signInToHome(first, await time.administrator('north', 0), 'administrator');
-    // She is signed in before it begins.
+    // The patient signs in before the recovery begins.
     const page = await time.window('north');
     await signInToHome(page, 'maria', 'patient', NEW_PASSPHRASE);
     await startAt(first, await askForNewKeys());
@@ -157,7 +157,7 @@ describe('a lost phone', () => {
     await later.getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
-  it('her new code opens the account, the old one does not, and the page explains what stays locked', async () => {
+  it('the new recovery code opens the account, the old one does not, and the page explains what stays locked', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code);
@@ -176,7 +176,8 @@ describe('a lost phone', () => {
     await page.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(page, uiText('design.continue'));
     await page.getByText(uiText('patient.home.lead')).waitFor();
-    // She can sign again, but cannot open what was encrypted to the lost keys. The page says whom to ask.
+    // The patient can sign again, but cannot open what was encrypted to the lost keys. The page says whom to
+    // ask.
     const failure = page.locator('main .failure').first();
     await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();
     expect(await failure.innerText()).toContain('ask your doctor to restore');
@@ -187,7 +188,7 @@ describe('a lost phone', () => {
     owner = page;
     await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
     await page.getByText(uiText('sealed.what')).waitFor();
-    // The page names who can unlock it, and does not offer an option that would lock out her doctor.
+    // The page names who can unlock the record, and offers no option that would lock out her doctor.
     await page
       .getByRole('region', { name: uiText('sealed.helpers') })
       .getByText('Alice Brunner')
@@ -203,7 +204,7 @@ describe('a lost phone', () => {
       .waitFor();
   });
 
-  it('her doctor re-encrypts the record to the new keys, and it opens again', async () => {
+  it("the patient's doctor re-encrypts the record to the new keys, and it opens again", async () => {
     const home = await time.window('north');
     await signInToHome(home, 'maria-new', 'patient');
     const retry = home.locator('main .failure').getByRole('button');

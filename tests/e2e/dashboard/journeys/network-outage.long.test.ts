@@ -76,7 +76,7 @@ const openedIds = async (): Promise<string[]> => {
   return lines.filter(({ kind }) => kind === 'access.report').flatMap(({ records }) => records.map(toHex));
 };
 
-describe('a network that stops while a form is filled', () => {
+describe('a network outage while a form is being filled in', () => {
   it('is explained on the page, which keeps everything that was typed', async () => {
     reading = await openWindow(fixture, 'north');
     await signInToHome(reading, 'alice', 'doctor');
@@ -102,7 +102,8 @@ describe('a network that stops while a form is filled', () => {
     await reading.getByText('Spirometry').first().waitFor();
     const notice = reading.getByText(PENDING);
     await notice.waitFor();
-    // The worker that opened the record ends here: only the browser's storage has the line now.
+    // Navigating ends the worker that opened the record, so the audit line now exists only in the browser's
+    // storage.
     await reading.goto(new URL('/network', reading.url()).href);
     await notice.waitFor();
     expect(await axeViolations(reading)).toEqual([]);
@@ -110,11 +111,11 @@ describe('a network that stops while a form is filled', () => {
     expect(await openedIds()).not.toContain(spirometry);
   });
 
-  it('accepts the submission and the pending audit entry when it is back', async () => {
+  it('accepts the submission and the pending audit entry when the network is back', async () => {
     await fixture.restart('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(PENDING).waitFor({ state: 'detached' });
-    // Her node may be a block behind the one that took the line.
+    // The patient's node may be a block behind the node that accepted the audit line.
     await expect.poll(openedIds).toContain(spirometry);
     await alice.getByText(uiText('outbox.stored')).waitFor();
     await navigateAndWait(alice, `/doctor/patients/${patient}`);

@@ -1,4 +1,7 @@
-/** What the pages tell a lead or a doctor who lacks keys, and a patient with an older recovery code. */
+/**
+ * Tests what the dashboard tells a lead or a doctor who lacks keys, and a patient with an older recovery
+ * code.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
@@ -45,7 +48,7 @@ it('lets a reinstated lead remove a member, and tells her who can renew the key'
   await page.close();
 });
 
-it('says who has the keys that a doctor lacks', async () => {
+it('shows who holds the keys that a doctor lacks', async () => {
   const administrators = fixture.nodes.administrators('north');
   const [vera, olaf, nora] = [
     await admit('Vera', 'doctor'),
@@ -60,7 +63,7 @@ it('says who has the keys that a doctor lacks', async () => {
     doctors: [olaf.keys.id],
     untilMs: (await vera.head()).time + 30 * 86_400_000,
   });
-  // Cover rests while the doctor who named it is suspended, so it misses these keys.
+  // Cover is paused while the doctor who arranged it is suspended, so the covering doctor misses these keys.
   await administrators[0].people.suspend(vera.keys.id);
   await nora.createResource({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
   for (const one of administrators) await one.people.reinstate(vera.keys.id);

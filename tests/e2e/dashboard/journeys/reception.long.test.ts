@@ -43,7 +43,7 @@ beforeAll(async () => {
       emergency: false,
     });
   visitor = await enrol('Sandvik');
-  // A patient who chooses a team herself is in no roster until a member opens her record.
+  // A patient who chooses a team herself is not on its roster until a member opens her record.
   const holm = await fixture.admit('ove', { role: 'patient', given: 'Ove', family: 'Holm', at: 'north' });
   await writeOwnerOnce(holm, holm.keys.id, {});
   await holm.carePeriods.open({ patient: holm.keys.id, team: practice });
@@ -102,7 +102,7 @@ it('lets the receptionist enrol, admit and find patients', async () => {
   expect((await gp.searchResources({ patient: visitor.patient })).resources).toHaveLength(1);
 });
 
-it('shows her a patient’s registration instead of a chart, and lets her discharge', async () => {
+it('shows the receptionist a patient’s registration instead of a chart, and lets her discharge the patient', async () => {
   const chart = `/doctor/patients/${toHex(visitor.patient)}`;
   await navigateAndWait(desk, `${chart}/series/all`);
   await see(desk, /Receptionists can’t open/);

@@ -95,7 +95,7 @@ describe('from registration to revocation', () => {
     await press(of(maria), uiText('patient.reading.add'));
     await of(maria).getByText(uiText('patient.reading.added')).waitFor();
 
-    // She is on the page that was refused before, which reloads when she returns to it.
+    // The doctor is still on the page that was refused, which reloads when she returns to it.
     await navigateAndWait(of(alice), '/doctor/patients');
     await navigateAndWait(of(alice), `/doctor/patients/${mariaId}`);
     await activate(of(alice).getByRole('link', { name: uiText('record.search.action'), exact: true }));
@@ -107,7 +107,7 @@ describe('from registration to revocation', () => {
     );
   });
 
-  it('a doctor of another institution asks, and the one in charge approves through the wizard', async () => {
+  it('a doctor of another institution requests access, and the doctor in charge approves through the wizard', async () => {
     const asking = of(bob);
     await navigateAndWait(asking, '/doctor/requests/new');
     await typeInto(asking.getByLabel(uiText('doctor.request.patient')), mariaId);
@@ -122,7 +122,7 @@ describe('from registration to revocation', () => {
     await press(asking, uiText('doctor.request.action'));
     await asking.getByText(uiText('doctor.request.done')).waitFor();
 
-    // The request does not name the patient, but his list does, even after a reload.
+    // The request does not name the patient, but the requester's list does, even after a reload.
     await asking.goto('/doctor/requests');
     await asking.getByText('Maria Keller').waitFor();
 
@@ -138,7 +138,7 @@ describe('from registration to revocation', () => {
     await asked.getByText(uiText('doctor.delegate.done')).waitFor();
   });
 
-  it('the other institution opens it in one step, by re-encryption, and holds a receipt', async () => {
+  it('the requesting doctor opens the share in one step, by re-encryption, and gets a receipt', async () => {
     const reading = of(bob);
     await navigateAndWait(reading, '/doctor/requests');
     await activate(reading.getByRole('link', { name: uiText('doctor.requests.open') }));
@@ -151,7 +151,7 @@ describe('from registration to revocation', () => {
     expect(await reading.getByRole('button', { name: uiText('doctor.opened.receipt') }).count()).toBe(1);
   });
 
-  it('the patient sees who has seen it, with block and signers', async () => {
+  it('the patient sees who has read her record, with block and signers', async () => {
     await navigateAndWait(of(maria), '/patient/accesses');
     await tickCheckbox(of(maria).getByLabel(uiText('patient.accesses.seen')));
     const line = of(maria).getByRole('link', {
@@ -179,7 +179,7 @@ describe('from registration to revocation', () => {
       .first()
       .waitFor();
 
-    // His open page updates by itself, and removes what he had opened.
+    // Bob's open page updates automatically, and removes the records that he had opened.
     await of(bob).getByText(uiText('doctor.granted.over')).first().waitFor();
     await of(bob)
       .getByText(/148.*96/)

@@ -99,7 +99,7 @@ afterAll(async () => {
   await provider?.stop();
 });
 
-it('links the account on first use, and leads to a passkey', async () => {
+it('links the account on first use, and prompts for a passkey', async () => {
   await ward.goto('/');
   await see(ward, /Staff: sign in with/);
   await inspect(ward, 'start');
@@ -123,7 +123,7 @@ it('links the account on first use, and leads to a passkey', async () => {
   await press(ward, uiText('shell.sign-out'));
 });
 
-it('refuses her credentials without her own login, here and at another member’s node', async () => {
+it("refuses the doctor's credentials without her provider sign-in, here and at another member’s node", async () => {
   await click(ward, uiText('public.sign-in.passkey'));
   await see(ward, 'provider-required');
   await signInAtProvider('blind');
@@ -134,7 +134,7 @@ it('refuses her credentials without her own login, here and at another member’
   await expect(atEast.account.sessions()).rejects.toMatchObject({ api: { code: 'provider-elsewhere' } });
 });
 
-it('opens nothing with the provider alone, and the requested page with the passkey', async () => {
+it('opens nothing with the provider sign-in alone, and opens the requested page with the passkey', async () => {
   await ward.goto('/?next=/account');
   await signInAtProvider();
   await see(ward, uiText('openid.admitted.text'));
@@ -144,7 +144,7 @@ it('opens nothing with the provider alone, and the requested page with the passk
 });
 
 it(
-  'clears every tab of a user whom the provider disables, and keeps her out',
+  'clears every tab of a user whom the provider disables, and keeps her locked out',
   async () => {
     await ward.waitForFunction(() => localStorage.getItem('phr-session') !== null);
     const second = await ward.context().newPage();
@@ -165,7 +165,7 @@ it(
   RECHECK_MS + 2 * WAIT_MS,
 );
 
-it('tells the administrators', async () => {
+it('shows the administrators who is locked out', async () => {
   office = await openAdministratorPage(fixture, 'north', 0);
   await office.getByRole('link', { name: uiText('openid.refused.review') }).click();
   await office.getByRole('row', { name: /Berg.*Locked out/ }).waitFor();
@@ -187,7 +187,7 @@ it('lets a recent user in with her passkey while the provider is down, even afte
   await arriveAt('/doctor');
 });
 
-it('frees the account when an administrator unlinks it', async () => {
+it('releases the account from the provider when an administrator unlinks it', async () => {
   office = await openAdministratorPage(fixture, 'north', 1);
   await navigateAndWait(office, '/administrator/sign-in');
   await click(office, /^Unlink: /);

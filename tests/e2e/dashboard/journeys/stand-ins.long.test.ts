@@ -1,4 +1,7 @@
-/** A child has an urgent value while her doctor is away: what her guardian, the covering doctor and a stranger can do. */
+/**
+ * A child has an urgent value while her doctor is away. Tests what her guardian, the covering doctor and a
+ * stranger can do.
+ */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { HEART_RATE, measure } from '#client/clinical';
@@ -69,7 +72,7 @@ async function expectShown(text: string | RegExp): Promise<void> {
 const follow = (name: string | RegExp) =>
   activate(page.getByRole('main').getByRole('link', { name }).first());
 
-it('the doctor in charge publishes her number', async () => {
+it('the doctor in charge publishes her phone number', async () => {
   await signIn('alice', 'doctor');
   await navigateAndWait(page, '/account');
   await typeInto(page.getByLabel(uiText('phone.own.label')), PHONE);
@@ -100,7 +103,7 @@ it('a colleague who cannot open the value is told why and whom to call, on the e
   await expectShown('ext. 12');
 });
 
-it('the guardian sees the value, answers a request and finds that in the access history', async () => {
+it('the guardian sees the value, answers a request and finds her answer in the access history', async () => {
   await signIn('gwen', 'patient');
   await page.getByText(uiText('ward.tasks', WARD)).waitFor();
   await expectShown(uiText('ward.urgent.patient.unwell'));

@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('asks how to enrol her and about emergency access, with no answer chosen', async () => {
+it('asks how to enrol the patient and about emergency access, with no answer preselected', async () => {
   await navigateAndWait(hospital, '/doctor/enrol');
   await fillIdentity(hospital);
   await click(hospital, uiText('desk.enrol.action'));
@@ -71,7 +71,7 @@ it('asks how to enrol her and about emergency access, with no answer chosen', as
   expect(await gp.cards.stay(patient)).toEqual({ team: ward, isDormant: true });
 });
 
-it('finds her by name, and replaces her lost card once another institution has agreed', async () => {
+it('finds the patient by name, and replaces her lost card once another institution has agreed', async () => {
   await navigateAndWait(hospital, '/doctor/lost-card');
   await click(hospital, uiText('doctor.find.open'));
   await fillIdentity(hospital);
@@ -99,7 +99,7 @@ it('finds her by name, and replaces her lost card once another institution has a
   await nurse.carePeriods.end(patient, ward);
 });
 
-it('lets a practice open her record with the new card, and become her home team', async () => {
+it("lets a practice open the patient's record with the new card, and become her home team", async () => {
   surgery = await signIn('greta', 'doctor', 'north');
   await admit(surgery, card);
   await see(surgery, 'Latex');
@@ -111,7 +111,7 @@ it('lets a practice open her record with the new card, and become her home team'
   expect(await gp.cards.stay(patient)).toBeUndefined();
 });
 
-it('tells the practice of admissions and emergencies, and another member’s auditor of an unusual number', async () => {
+it('notifies the practice of admissions and emergencies, and another member’s auditor of an unusual count', async () => {
   await nurse.carePeriods.admit({ card, team: ward });
   const [countersigner] = fixture.nodes.administrators('east');
   for (let i = 0; i < 5; i += 1) {
@@ -140,7 +140,7 @@ it('tells the practice of admissions and emergencies, and another member’s aud
   await auditor.close();
 });
 
-it('records her card’s consent to a guardian at the hospital’s desk', async () => {
+it("records the patient's consent to a guardian by card at the hospital’s desk", async () => {
   const dad = await fixture.admit('dad', { role: 'patient', given: 'Olof', family: 'Vogel', at: 'east' });
   const [one, two] = fixture.nodes.administrators('east');
   await one.guardians.propose({

@@ -145,7 +145,7 @@ describe('an institution', () => {
     await colleague.close();
   });
 
-  it('asks a doctor about an administrator’s card, which is then on hold, and an administrator about a death', async () => {
+  it('has a doctor approve an administrator’s card, which is then on hold, and an administrator approve a death', async () => {
     const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
     const { patient } = await gp.cards.enrol({ profile, team: practice, emergency: false });
     const issued = await fixture.nodes.administrators('north')[1].cards.issue(patient);
@@ -199,7 +199,7 @@ describe('the patient’s side', () => {
     await inspect(page, 'own-teams');
   });
 
-  it('lets her bar a team, lift the bar and end its access', async () => {
+  it('lets the patient block a team, unblock it and end its access', async () => {
     await confirm(mariaPage, uiText('team.bar'), 'Ward 4');
     await see(mariaPage, uiText('access.team.barred'));
     await switchLanguage(mariaPage, 'ar');
@@ -213,7 +213,7 @@ describe('the patient’s side', () => {
     expect(await care()).toMatchObject({ barred: [], periods: [{ team: practice }] });
   });
 
-  it('hands her over to a new home team with a letter, but only with her card', async () => {
+  it('hands the patient over to a new home team with a letter, but only with her card', async () => {
     const gpPage = await signIn('greta', 'doctor');
     await navigateAndWait(gpPage, `/doctor/patients/${clientIdHex(maria)}?form=referral`);
     await gpPage.locator('#team').selectOption(toHex(ward));
@@ -236,7 +236,7 @@ describe('the patient’s side', () => {
     await gpPage.close();
   });
 
-  it('shows her guardian the card’s uses, and lets him manage her teams and card', async () => {
+  it("shows the patient's guardian the card’s uses, and lets him manage her teams and card", async () => {
     const [patient, guardian] = [maria.keys.id, (await admit('Olof', 'patient', 'north')).keys.id];
     const [first, second] = fixture.nodes.administrators('north');
     await first.guardians.propose({ patient, guardian, untilMs: Date.now() + 30 * 86_400_000 });
@@ -256,7 +256,7 @@ describe('the patient’s side', () => {
     await page.close();
   });
 
-  it('lists her team and card after she replaces her keys, and ends both there', async () => {
+  it("lists the patient's team and card after she replaces her keys, and lets her end both from that page", async () => {
     const ida = await admit('Ida', 'patient', 'north');
     const patient = ida.keys.id;
     await ida.carePeriods.open({ patient, team: ward });

@@ -13,7 +13,10 @@ import { activate, typeInto } from '../support/keyboard.ts';
 import { axeViolations } from '../support/page-checks.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** Night: the doctor in charge at north is signed out, and a colleague at east covers under a running share. */
+/**
+ * At night, the doctor in charge at north is signed out, and a colleague at east covers under an active
+ * share.
+ */
 
 const DAY_MS = 24 * 3_600_000;
 const WAIT = { timeout: WAIT_MS, interval: 100 };
@@ -87,7 +90,7 @@ afterAll(async () => {
 });
 
 describe('a pulse of 192 at night', () => {
-  it('is mailed to both doctors without a name or a value, once the patient has agreed', async () => {
+  it('is emailed to both doctors without a name or a value, once the patient has consented', async () => {
     patientPage = await time.window('north');
     await signInToHome(patientPage, 'maria', 'patient');
     await press(patientPage, uiText('urgent.emails.turn-on'));
@@ -101,7 +104,7 @@ describe('a pulse of 192 at night', () => {
     for (const { text } of smtp.inbox) expect(text).not.toMatch(/maria|keller|\b192\b|pulse|heart/i);
   });
 
-  it('tells the patient what to do, and who was mailed', async () => {
+  it('tells the patient what to do, and who was emailed', async () => {
     const advice = patientPage.getByRole('region', { name: uiText('urgent.patient.title') });
     await advice.getByText(/Email sent to .*Bob Whitfield/).waitFor();
     expect(await advice.innerText()).toMatch(/192/);
@@ -109,7 +112,7 @@ describe('a pulse of 192 at night', () => {
     expect(await axeViolations(patientPage)).toEqual([]);
   });
 
-  it('is opened and acknowledged by the colleague, and the patient sees that', async () => {
+  it('is opened and acknowledged by the colleague, and the patient sees the acknowledgement', async () => {
     coverPage = await time.window('east');
     await signInToHome(coverPage, 'bob', 'doctor');
     const line = urgentOn(coverPage).getByRole('link', { name: /192/ });
@@ -132,7 +135,7 @@ describe('a pulse of 192 at night', () => {
     await urgentOn(coverPage).getByRole('link', { name: /78/ }).waitFor();
   });
 
-  it('lets the doctor in charge set a tighter limit, which what the patient types then meets', async () => {
+  it("lets the doctor in charge set a tighter limit, which then applies to the patient's own readings", async () => {
     const page = await time.window('north');
     await signInToHome(page, 'alice', 'doctor');
     await urgentOn(page).getByRole('link', { name: /78/ }).waitFor();
@@ -157,12 +160,12 @@ describe('a pulse of 192 at night', () => {
     await page.context().close();
   });
 
-  it('lists the wearable when it has sent nothing for half a day, until a doctor acknowledges that', async () => {
+  it('lists a wearable that has been silent for half a day, until a doctor acknowledges it', async () => {
     await Promise.all([patientPage.context().close(), coverPage.context().close()]);
     const silenceMs = DAY_MS / 2 + 60_000;
     time.nodes.pass(silenceMs);
     const page = await time.window('north');
-    // The page's clock does not reach its worker.
+    // The page's mocked clock does not apply to its worker.
     page.on(
       'worker',
       (worker) =>

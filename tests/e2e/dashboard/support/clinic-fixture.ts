@@ -13,7 +13,10 @@ import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
 import { DESK, setLayoutWidth, switchLanguage, TINY_WINDOW } from './page-checks.ts';
 
-/** Enough to fill every list and plot. Each day is opened by the patient, doctor, guardian and researcher. */
+/**
+ * Enough days to fill every list and plot. Each day is opened by the patient, doctor, guardian and
+ * researcher.
+ */
 const WEARABLE_DAYS = 5;
 
 /** The scenario `clinic` on four real nodes, and a browser. */
@@ -77,8 +80,8 @@ export class ClinicFixture {
   }
 
   /**
-   * A person's window, opened only once, since a sign-in costs as much as five pages. Null is a visitor at
-   * north.
+   * A person's window, opened only once, since a sign-in costs as much as five pages. `null` is a signed-out
+   * visitor at north.
    */
   windowOf(name: string | null): Promise<Page> {
     const window = this.#windows.get(name) ?? this.#markedWindow(name);

@@ -44,7 +44,7 @@ async function startNetwork(
 
 /** Four node processes that serve the built dashboard, and a browser. */
 export class DashboardFixture {
-  /** Names this file's people in the shared network; undefined when the network is this file's own. */
+  /** The prefix for this file's people in the shared network; undefined when the file has its own network. */
   readonly group: string | undefined;
   readonly dataDir: string;
   readonly #backend: Backend;
@@ -75,8 +75,9 @@ export class DashboardFixture {
   }
 
   /**
-   * The network that the files of one run share, one file after the other. Each `group` has its own people, but for the
-   * administrators. An account name may repeat between groups as long as its passphrase differs.
+   * The network that the test files of one run share, one file at a time. Each `group` has its own people,
+   * except for the administrators. An account name may repeat between groups as long as its passphrase
+   * differs.
    */
   static async shared(group: string): Promise<DashboardFixture> {
     const dataDir = process.env['PHR_SHARED_NETWORK']!;
@@ -106,7 +107,7 @@ export class DashboardFixture {
     return storedBlocks(join(nodeFiles(this.dataDir, name).data, 'blocks')).size;
   }
 
-  /** A client with a name's seeded keys, outside any browser. */
+  /** A client with the seeded keys of this name, outside any browser. */
   async client(person: string | PersonKeys, at = 'north'): Promise<PhrClient> {
     const node = this.node(at);
     const nodeId = await this.nodeId(at);

@@ -40,7 +40,7 @@ function preferences({ hostname, port }: URL): string {
     'network.proxy.http_port': Number(port),
     'network.proxy.ssl': hostname,
     'network.proxy.ssl_port': Number(port),
-    // Neither a failed request nor a DNS lookup may go around the proxy.
+    // Neither a failed request nor a DNS lookup may bypass the proxy.
     'network.proxy.allow_bypass': false,
     'network.proxy.failover_direct': false,
     'network.connectivity-service.enabled': false,

@@ -101,7 +101,10 @@ async function finish(page: Page, { account }: JourneyApplicant): Promise<{ id: 
   return { id, code };
 }
 
-/** The steps of a replacement of keys, up to the page that confirms it. @returns the new recovery code */
+/**
+ * Runs the steps of a key replacement, up to the confirmation page.
+ * @returns the new recovery code
+ */
 export async function replaceKeysInBrowser(page: Page, account: string, passphrase: string): Promise<string> {
   await page.getByRole('heading', { level: 1, name: uiText('keys.code.title') }).waitFor();
   const code = (await page.locator('#recovery-code span').allTextContents()).join('-');

@@ -21,7 +21,7 @@ function keyTowards(control: Element): string | null | undefined {
 /** Moves the focus to a control with the keyboard, once it is visible and enabled. */
 async function tabTo(control: Locator): Promise<void> {
   await control.and(control.page().locator(':not(:disabled, [aria-disabled=true])')).waitFor();
-  // Look it up once, since finding it by role and name takes longer than a key press.
+  // Look the control up only once, since finding it by role and name takes longer than a key press.
   let element = await control.elementHandle();
   for (let stops = 0; stops < STOPS_MAX; stops++) {
     const key = await element?.evaluate(keyTowards);
@@ -72,7 +72,7 @@ export async function pressKeyOn(target: Locator, key = 'Enter'): Promise<void> 
 export const keyboardUser = (page: Page) => ({
   press: (name: string | RegExp) => pressKeyOn(page.getByRole('button', { name, exact: true })),
   follow: (name: string | RegExp) => pressKeyOn(page.getByRole('link', { name, exact: true })),
-  /** An entry of the main menu, and then one of its pages. */
+  /** Opens an entry of the main menu, and then one of its pages. */
   menu: async (section: string, name?: string): Promise<void> => {
     await pressKeyOn(page.locator('.menu').getByRole('link', { name: section }));
     if (name !== undefined) await pressKeyOn(page.locator('.section-menu').getByRole('link', { name }));

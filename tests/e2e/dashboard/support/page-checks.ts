@@ -40,8 +40,8 @@ export async function forcedColourViolations(page: Page): Promise<string[]> {
 const debuggers = new WeakMap<Page, CDPSession>();
 
 /**
- * Painting a page costs as much as checking it, so it is laid out in full but painted in a tiny window. The
- * mouse does not work there.
+ * Painting a page costs as much as checking it, so the page is laid out in full but painted in a tiny window.
+ * The mouse does not work in that window.
  */
 export const TINY_WINDOW = { width: 96, height: 45 };
 

@@ -32,7 +32,7 @@ export async function openPatientFixture(fixture: DashboardFixture): Promise<Pat
   const maria = await join(fixture, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
   const alice = await join(fixture, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
   const bob = await join(fixture, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });
-  // A node takes a name with the same passphrase only once.
+  // A node accepts each combination of name and passphrase only once.
   const name = fixture.group === undefined ? 'maria' : `maria-${fixture.group.replaceAll(' ', '-')}`;
   await maria.account.addPassphrase({ name, passphrase: PATIENT_PASSPHRASE });
   const admin = await fixture.client(fixture.node('north').administrators[0]!);

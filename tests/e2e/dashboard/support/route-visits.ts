@@ -22,23 +22,23 @@ export interface RouteParameters {
 }
 
 const PATIENT = 'ove-lindqvist';
-/** She has a request to answer, and a guardian has been proposed for her. */
+/** A patient who has a request to answer and a proposed guardian. */
 const ASKED = 'amal-haddad';
-/** She is a guardian, and has asked to move to north. */
+/** A patient who is a guardian, and has asked to move to north. */
 const GUARDIAN = 'grace-okafor';
 const WARD = 'carlos-ferreira';
 const DOCTOR = 'alice-berg';
-/** Something is shared with him. */
+/** A doctor who has received a share. */
 const DELEGATE = 'bob-whitfield';
 const ADMINISTRATOR = 'north-admin-1';
-/** Her institution has a care team. */
+/** An administrator whose institution has a care team. */
 const TEAM_ADMINISTRATOR = 'south-admin-1';
 const AUDITOR = 'ada-nilsen';
 const RESEARCHER = 'henrik-solberg';
 
 /** The timeline tab of a share of vital signs, which is the only place that lists its records. */
 const TIMELINE_TAB = 1;
-/** It follows the laboratory tab, which the share omits. */
+/** The patient's own timeline tab follows the laboratory tab, which the share omits. */
 const OWN_TIMELINE_TAB = 2;
 
 /** Everybody who visits a route. */
@@ -101,7 +101,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
     ],
     ...by(GUARDIAN, '/patient/profiles'),
-    // The ward has no request. Anybody else's is never shown in his profile.
+    // The ward has no request, and another person's request is never shown in the ward's profile.
     ['/patient/wards/:patient/requests/:id', { who: ASKED, path: found.request.replace('/patient', inCare) }],
     ['/patient/wards/:patient/accesses/:position', { who: GUARDIAN, path: `${inCare}/accesses/0` }],
     ['/patient/wards/:patient/records/:id', { who: GUARDIAN, path: found.wardRecord }],

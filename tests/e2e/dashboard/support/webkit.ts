@@ -34,7 +34,7 @@ export async function launchWebKit(proxy: URL): Promise<EngineWindow> {
   try {
     const [display] = await once(xvfb.stdout, 'data', { signal: AbortSignal.timeout(WAIT_MS) });
     const port = await findFreeBasePort(1, 29_500);
-    // LANG is left out: plots do not load under C.UTF-8, which is not a language.
+    // LANG is omitted: plots do not load under C.UTF-8, which is not a language.
     const env = { HOME: home, DISPLAY: `:${Number(display)}`, DBUS_SESSION_BUS_ADDRESS: 'disabled:' };
     children.push(spawn(programs.driver, [`--port=${port}`], { env, stdio: 'ignore' }));
     const session = await openSession(`http://127.0.0.1:${port}`, proxy);

@@ -146,7 +146,7 @@ export class XssFixture {
       await all.fixture.level();
       return all;
     } catch (error) {
-      // Nothing else would stop these processes.
+      // Close the fixture here, because nothing else would stop its processes.
       await all.fixture.close();
       throw error;
     }

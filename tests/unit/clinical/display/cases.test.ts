@@ -11,7 +11,7 @@ interface Case {
   view: 'banner' | 'list' | 'values' | 'curve' | 'emergency' | 'summary';
   says: string[];
   never: string[];
-  /** Only lines with this text count. */
+  /** Only lines that contain this text are checked. */
   about?: string;
   record: object[];
 }
@@ -49,7 +49,7 @@ describe('phr read', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it.each(CASES.map((one, i) => ({ ...one, i })))(
-    'in $view, shows $shows',
+    'the $view view shows $shows',
     ({ view, about, says: must, never, i }) => {
       const lines = (shown[i]?.[view] ?? []).filter((line) => about === undefined || says(line, about));
       const text = lines.join('\n');
@@ -64,7 +64,7 @@ describe('phr read', () => {
     },
   );
 
-  it('would detect missing and forbidden text', () => {
+  it('control: detects missing and forbidden text', () => {
     expect(says('Allergies: none known', 'known allergy|none')).toBe(true);
     expect(says('Weight 154.5 kg, abnormal', '154|normal|5 kg')).toBe(false);
   });

@@ -152,7 +152,7 @@ const GENERATORS: Readonly<Record<string, fc.Arbitrary<Json>>> = {
 const generated = (resourceType: string, members: fc.Arbitrary<Json>) =>
   members.map((one): Json => ({ resourceType, ...one }));
 
-describe('the line of a resource', () => {
+describe('the display line of a resource', () => {
   it.each(Object.entries(GENERATORS))(
     'keeps every dose, substance, instruction and modifier of a %s',
     (type, members) => {
@@ -160,7 +160,7 @@ describe('the line of a resource', () => {
     },
   );
 
-  it('keeps them for every sample', () => {
+  it('keeps every dose, substance, instruction and modifier of every sample', () => {
     const folder = new URL('../../../fixtures/reading/', import.meta.url);
     const cases = readdirSync(folder)
       .filter((name) => name.endsWith('.jsonl'))
@@ -178,7 +178,7 @@ describe('the line of a resource', () => {
     ).toEqual([]);
   });
 
-  it('would be caught without one of them', () => {
+  it('control: a line that omits one of these facts is detected', () => {
     const request = {
       resourceType: 'MedicationRequest',
       doNotPerform: true,
@@ -191,12 +191,12 @@ describe('the line of a resource', () => {
 });
 
 describe('toR4', () => {
-  it('returns R4 itself, so that identity and origin stay', () => {
+  it('returns an R4 resource unchanged, preserving its identity and origin', () => {
     for (const { resource } of readBundleEntries(SYNTHEA_BUNDLES[0].url))
       expect(toR4(resource)).toBe(resource);
   });
 
-  it('converts once, and never changes its input', () => {
+  it('is idempotent, and never mutates its input', () => {
     const any = fc.oneof(...Object.entries(GENERATORS).map(([type, members]) => generated(type, members)));
     fc.assert(
       fc.property(any, (resource) => {

@@ -28,7 +28,7 @@ const TEXTS =
   /^(text|patientInstruction|description|instruction|administrationInstruction|notes?|comments?|productName)$/;
 const COUNTS = /^(frequency|frequencyMax|period|periodMax|duration|count|offset)$/;
 
-/** What the line must say when a member has a value. */
+/** The text that the line must contain when a member has a given value. */
 const MODIFIERS: readonly (readonly [member: RegExp, value: RegExp, said: RegExp])[] = [
   [/^(doNotPerform)$/, /^true$/, /do not/],
   [/^(notDone|notGiven|wasNotGiven|notPerformed)$/, /^true$/, /not done/],
@@ -52,7 +52,7 @@ const hl7CodingOf = (value: unknown): unknown =>
     ? [value['coding']].flat().find((one) => isObject(one) && /hl7\.org/.test(String(one['system'])))
     : undefined;
 
-/** Letters and digits alone, without markup. */
+/** Reduces text to its letters and digits, without markup. */
 const letters = (text: string): string =>
   text
     .replaceAll(/<\/?[a-z]+\s*\/?>|&#?\w+;/g, '')
@@ -78,10 +78,10 @@ const numbersIn = (line: string): number[] =>
 
 /** The paths and values of the facts that the line lacks. */
 export function lostFacts(resource: Json, line: string): string[] {
-  // What was entered in error is deliberately reduced to its name.
+  // A resource entered in error is deliberately shown by its name only.
   if (line.startsWith('Entered in error')) return [];
   const [all, numbers] = [letters(line.includes('by mouth') ? `${line} oral route` : line), numbersIn(line)];
-  // A statement that there is nothing is put in standard words.
+  // A statement of absence, such as "no known allergies", is shown in standard wording.
   const isAbsence = /^no (known|information)/.test(line);
   const hasText = (text: unknown): boolean =>
     typeof text === 'string' && all.includes(letters(text.replace(SEMANTIC_TAG, '')));
@@ -102,7 +102,7 @@ export function lostFacts(resource: Json, line: string): string[] {
     if (DROPPED.some((dropped) => `.${path}`.endsWith(`.${dropped}`))) return [];
     if (isAbsence && /^(code|medicationCodeableConcept|vaccineCode)$/.test(member)) return [];
     if (!isObject(value)) {
-      // "Once a day" has no figure for its period.
+      // "Once a day" does not show its period as a number.
       if (COUNTS.test(member)) return Number(value) <= 1 || hasNumber(value) ? [] : lost;
       return TEXTS.test(member) && !hasText(value) ? lost : [];
     }

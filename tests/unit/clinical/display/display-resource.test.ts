@@ -133,7 +133,7 @@ describe('a displayed resource', () => {
   });
 
   it.each(SYNTHEA_BUNDLES)(
-    'has one plain line for every entry of $name, and can be posted to a page',
+    'has one plain line for every entry of $name, and can be sent with postMessage',
     ({ url }) => {
       const resources = readBundleEntries(url).map(({ resource }) => resource);
       const context = createRecordContext(resources, { nowMs: Date.parse(SAMPLE_NOW) });

@@ -40,7 +40,7 @@ const covering = (...ids: string[]) => ({
 });
 
 describe('series of readings', () => {
-  it('puts single readings and rows of samples of one sign in order of time, in its unit', () => {
+  it('orders the single readings and sampled data of a vital sign by time, in one unit', () => {
     const typed = measure(
       HEART_RATE,
       { value: 1.5, unit: 'Hz' },
@@ -57,7 +57,7 @@ describe('series of readings', () => {
     ]);
   });
 
-  it('has both parts of a blood pressure', () => {
+  it('includes both components of a blood pressure', () => {
     const pressure = measureBloodPressure({ value: 120 }, { value: 80 }, context);
     const series = seriesOf([record('01', pressure)]);
     expect(series.map(({ sign, readings }) => [sign.code, readings[0]!.value])).toEqual([
@@ -73,11 +73,11 @@ describe('series of readings', () => {
       record('03', row([60, 61, 62], covering('01'))),
     ];
     expect(seriesOf(records)[0]!.readings.map(({ value }) => value)).toEqual([60, 61, 62]);
-    // Control: without the cover, the segment appears twice.
+    // Control: without the daily record's coverage, the segment appears twice.
     expect(seriesOf([records[0]!, record('03', row([60, 61, 62]))])[0]!.readings).toHaveLength(4);
   });
 
-  it('lets nobody hide what another has written', () => {
+  it("does not let one writer's daily record hide another writer's readings", () => {
     const records = [record('01', row([60])), record('02', row([61], covering('01')), { writer: mallory })];
     expect(
       seriesOf(records)[0]!
@@ -119,7 +119,7 @@ describe('series of readings', () => {
       'a code that is not a vital sign',
       { ...row([60]), code: { coding: [{ system: 'http://loinc.org', code: '1-1' }] } },
     ],
-  ])('leaves out what has %s', (_, resource) => {
+  ])('omits a resource that has %s', (_, resource) => {
     expect(seriesOf([record('01', resource)])).toEqual([]);
   });
 });
@@ -179,7 +179,7 @@ describe('laboratory results', () => {
     ]);
   });
 
-  it('leave vital signs to their own curves, unless a laboratory measured them', () => {
+  it('leave vital signs to their own plots, unless a laboratory measured them', () => {
     const glucose = { code: { coding: [{ system: 'http://loinc.org', code: '15074-8' }] } };
     expect(of(measureLike('/min'), lab('2026-01-01', 5, { ...glucose, category: [] }))).toEqual([]);
     expect(of(lab('2026-01-01', 5, glucose))).toHaveLength(1);

@@ -163,9 +163,9 @@ const STANDINGS: Readonly<Record<string, Table>> = {
   'VisionPrescription.status': BILL,
 };
 
-describe('a status', () => {
+describe('status codes', () => {
   it.each(Object.entries(STANDINGS))(
-    "of %s is interpreted correctly for every code in HL7's definition",
+    'interprets every status code that HL7 defines for %s',
     (path, table) => {
       const [type = '', member = ''] = path.split('.');
       const codes = codesOf(type, member);

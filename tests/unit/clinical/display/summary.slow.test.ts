@@ -38,7 +38,7 @@ const emergency = (context: RecordContext): string =>
 const summary = (context: RecordContext): string =>
   patientSummaryLines(context, ENGLISH_DISPLAY_MESSAGES).join('\n');
 
-/** The record as a doctor sees it who has only its International Patient Summary. */
+/** The record as seen by a doctor who has only its International Patient Summary. */
 function throughIps(resources: readonly Resource[]): RecordContext {
   const url = (i: number): string => `urn:uuid:00000000-0000-4000-8000-${String(i).padStart(12, '0')}`;
   const bytes = encodeSummary({
@@ -59,7 +59,7 @@ function throughIps(resources: readonly Resource[]): RecordContext {
 const coded = (code: string, system = 'urn:test') => ({ coding: [{ system, code }] });
 const one = fc.constantFrom;
 const date = one(undefined, '2015-01-01', '2026-11-01', '2026-12-17', '2027-02-01');
-/** Few names and codes, so that entries collide. */
+/** Uses few names and codes, so that entries collide. */
 const concept = fc
   .tuple(one('Alpha', 'alpha', 'Beta', 'Gamma allergy', 'None known'), one(undefined, '1', '2'))
   .map(([text, code]) => ({ text, ...(code === undefined ? {} : coded(code)) }));
@@ -114,7 +114,7 @@ const anyEntry = fc.oneof(
   }),
 );
 
-/** Each drug has a dose of its own, so that the output shows which entries reached it. */
+/** Each drug has a distinct dose, so that the output shows which entries it includes. */
 const anyRecord = fc
   .array(fc.tuple(anyEntry, one('p', 'p', 'p', 'c'), fc.nat(9)), { maxLength: 12, size: 'max' })
   .map((drawn) =>
@@ -141,7 +141,7 @@ const countedIn = (text: string): number =>
     .reduce((sum, count) => sum + Number(/\d+/.exec(count)?.[0]), 0);
 
 describe('the summaries of any record', () => {
-  it('show the same entries and banner without their history, also after later entries that do not touch it', () => {
+  it('show the same entries and banner when the history is omitted, even after unrelated later entries', () => {
     const shown = (context: RecordContext): Set<Resource> =>
       new Set(
         buildKeyInformation(context).flatMap(({ items }) =>
@@ -219,7 +219,7 @@ describe('the summaries of a record whose entries share codes', () => {
   const SECTIONS = { allergy: '48765-2', directive: '42348-3' } as Record<string, string>;
   const anyFact = fc.record({
     kind: one(...KINDS),
-    // An entry of its own, a row of a section's text, or both.
+    // Where the item appears: as its own entry, as a row of a section's text, or both.
     place: one('entry', 'text', 'both'),
     code: one('-', 'freitext', '1'),
     started: one('2015-01-01', '2026-11-01'),
@@ -302,7 +302,7 @@ describe('a CDA document', () => {
       section('29762-2', 'Social history', 'Smoker'),
     );
 
-  it('is quoted by the codes of its sections, whatever their titles', async () => {
+  it('is quoted according to its section codes, regardless of the section titles', async () => {
     const context = contextOf(await letter());
     const allergies = 'Discharge letter, 13-Mar-2026, Cave: “Penicillin | Hives & wheeze”';
     expect(banner(context)).toContain(`Allergies: ${allergies}`);
@@ -313,19 +313,19 @@ describe('a CDA document', () => {
     }
   });
 
-  it('is still quoted when only the patient summary is at hand', async () => {
+  it('is still quoted when only the patient summary is available', async () => {
     const context = throughIps(await letter());
     expect(banner(context)).toContain('Penicillin | Hives & wheeze');
     expect(emergency(context)).toContain('Warfarin 3 mg');
   });
 
-  it('is counted as not read when its original is missing', async () => {
+  it('is counted as unread when its original is missing', async () => {
     const resources = (await letter()).filter(({ resourceType }) => resourceType !== 'Binary');
     for (const context of [contextOf(resources), throughIps(resources)])
       expect(banner(context)).toContain('contents of 1 document');
   });
 
-  it('keeps the title of each medication section, and calls none of them current', async () => {
+  it('keeps the title of each medication section, and labels none of them as current', async () => {
     const titles = ['On admission', 'On discharge', 'Inhalers', 'Injections'];
     const resources = await imported(...titles.map((title, i) => section('10160-0', title, `Drug ${i % 3}`)));
     for (const context of [contextOf(resources), throughIps(resources)]) {
@@ -335,7 +335,7 @@ describe('a CDA document', () => {
     }
   });
 
-  it('has its last allergen in the banner, and no warning about its other sections', async () => {
+  it('shows its last allergen in the banner, with no warning about its other sections', async () => {
     const rows = [...Array.from({ length: 200 }, (_, i) => `Pollen ${i}`), 'Penicillin'];
     const table = `<table>${rows.map((name) => `<tr><td>${name}</td><td>entered by a nurse</td></tr>`).join('')}</table>`;
     const resources = await imported(
@@ -348,7 +348,7 @@ describe('a CDA document', () => {
     }
   });
 
-  it('is not taken for an allergy where its entries are negated', async () => {
+  it('adds no allergy to the banner when its entries are negated', async () => {
     const negated = '<entry><act><observation negationInd="true"/></act></entry>';
     const resources = await imported(section('48765-2', 'Allergies', 'Inga kända allergier', negated));
     for (const context of [contextOf(resources), throughIps(resources)]) {
@@ -357,7 +357,7 @@ describe('a CDA document', () => {
     }
   });
 
-  it('names an allergen that only a coded entry has, unless that entry is negated', async () => {
+  it('names an allergen that appears only in a coded entry, unless that entry is negated', async () => {
     const entry = (name: string, isNegated: boolean): string =>
       `<entry><observation negationInd="${isNegated}"><playingEntity><code displayName="${name}"/></playingEntity></observation></entry>`;
     const entries = entry('Latex', false) + entry('Codeine', false) + entry('Peanut', true);
@@ -366,14 +366,14 @@ describe('a CDA document', () => {
     expect(text).not.toContain('Peanut');
   });
 
-  it('gives its "none" a date, which a patient summary keeps', async () => {
+  it('dates its "no known allergies" statement, and a patient summary keeps that date', async () => {
     const resources = await imported(section('48765-2', 'Allergies', 'No known allergies'));
     for (const context of [contextOf(resources), throughIps(resources)])
       expect(banner(context)).toContain('Allergies: none known (as of 13-Mar-2026)');
   });
 });
 
-it('names the hospitals that a joined line comes from', () => {
+it('names the source hospitals of a merged line', () => {
   const from = (host: string, text: string): Resource =>
     withOrigin(
       {

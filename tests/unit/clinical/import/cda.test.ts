@@ -48,7 +48,7 @@ const bodyOf = async (...each: readonly string[]): Promise<string> =>
   (await textOf(sections(...each))).split('\n\n').slice(1).join('\n\n');
 
 describe('a clinical document', () => {
-  it('is one record that holds its text, and its original, byte for byte', async () => {
+  it('is stored as one record with its text, plus its original byte for byte', async () => {
     const document = sections(sectionOf('Allergies', 'No known allergies'));
     const items = await itemsOf(document);
     const resources = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
@@ -72,7 +72,7 @@ describe('a clinical document', () => {
     expect(decoded(String(original?.['data']))).toMatch(/^<\?xml version="1.0" encoding="UTF-8"\?>.*gąbka/s);
   });
 
-  it("names its patient, and is shown as somebody else's in her mother's record", async () => {
+  it("identifies its patient, and is marked as another person's in the record of the patient's mother", async () => {
     const items = await itemsOf(sections(sectionOf('Allergies', 'Peanut')));
     const [letter] = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
     const count = new ImportOverviewBuilder('Patient/1');
@@ -111,7 +111,7 @@ describe('a clinical document', () => {
     expect(items.filter(({ kind }) => kind === 'record')).toHaveLength(2);
   });
 
-  it('keeps the texts of entries away from the results of a table', async () => {
+  it('does not mix the text of coded entries into a results table', async () => {
     const entry =
       '<entry><observation><text>4-6 %</text><referenceRange><observationRange><text>60-90 mmHg</text></observationRange></referenceRange></observation></entry>';
     const table = '<table><tbody><tr><td>Troponin</td><td>0.01 ng/mL</td></tr></tbody></table>';

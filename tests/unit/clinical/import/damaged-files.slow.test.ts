@@ -25,7 +25,7 @@ const rows = (count: number, from = 0): string =>
   }).join('');
 const table = (count: number, from = 0): Uint8Array => strToU8(HEADING + rows(count, from));
 
-/** What an import would store, and the error that ends it. */
+/** Returns the values that an import would store, and the error that ends it. */
 async function read(name: string, source: Parameters<typeof openRecords>[0]) {
   const records: string[] = [];
   try {
@@ -58,7 +58,7 @@ describe.each([
     }
   });
 
-  it('gives its true readings or none when a bit is flipped', async () => {
+  it('yields either the correct readings or none when a bit is flipped', async () => {
     const expected = await read(name, [whole]);
     let damaged = 0;
     // An odd step reaches every bit position of a byte.
@@ -72,13 +72,13 @@ describe.each([
     expect(damaged).toBeGreaterThan(0);
   });
 
-  it('gives no readings when its end is missing', async () => {
+  it('yields no readings when it is truncated', async () => {
     for (const missing of [10, 25, 40])
       expect(await read(name, [whole.subarray(0, -missing)])).toEqual({ records: [], code: 'file-damaged' });
   });
 });
 
-it('gives nothing of a large file whose only damage is at its end', async () => {
+it('yields nothing from a large file that is damaged only at its end', async () => {
   const content = table(10_000);
   const [gzip, zip] = [gzipSync(content, { level: 0 }), zipSync({ 'a.csv': content }, { level: 0 })];
   for (const [name, whole] of [
@@ -94,7 +94,7 @@ it('gives nothing of a large file whose only damage is at its end', async () => 
   }
 });
 
-it('reads a streamed archive whose data contains the signatures of a zip', async () => {
+it('reads a streamed archive whose data contains zip signatures', async () => {
   const parts: Uint8Array[] = [];
   const zip = new Zip((_, data) => void parts.push(data));
   for (const [name, content] of [
@@ -145,7 +145,7 @@ describe('a gzip file with padding', () => {
   });
 });
 
-describe('zip archives of other systems', () => {
+describe('zip archives from other systems', () => {
   async function partsOf(zip: Uint8Array) {
     const { items } = await openRecords([zip], { name: 'a.zip', subject: 'Patient/1' });
     return (await Array.fromAsync(items)).map(({ kind, part }) => [kind, part]);
@@ -157,7 +157,7 @@ describe('zip archives of other systems', () => {
     expect(await partsOf(zip)).toEqual([['record', 'März.csv']]);
   });
 
-  it('skips the folders and metadata of Windows, whose paths have backslashes', async () => {
+  it('skips folders and metadata in Windows archives, whose paths have backslashes', async () => {
     const empty = new Uint8Array(0);
     const zip = zipSync({
       'a\\b\\': empty,
@@ -168,7 +168,7 @@ describe('zip archives of other systems', () => {
     expect(await partsOf(zip)).toEqual([['record', 'a/c.csv']]);
   });
 
-  it('reads an archive that was set to split and fits into one part', async () => {
+  it('reads a split archive that fits into one part', async () => {
     expect(await partsOf(SPLIT_ZIP)).toEqual(Array(6).fill(['record', 'pulse.csv']));
   });
 });

@@ -70,8 +70,8 @@ const slot = (name: string, value: string): string =>
 const named = (text: string): string => `<rim:Name><rim:LocalizedString value="${text}"/></rim:Name>`;
 
 /**
- * What a patient brings: a portal's package, a disc, a table, a photo and a long letter, with the usual junk
- * files.
+ * A typical patient's folder: a portal's package, a disc, a table, a photo and a long letter, with the usual
+ * junk files.
  */
 export const FOLDER: Readonly<Record<string, Uint8Array>> = {
   '.DS_Store': strToU8('\0\0\0\u0001Bud1'),
@@ -92,7 +92,7 @@ export const FOLDER: Readonly<Record<string, Uint8Array>> = {
   'pulse.csv': strToU8('time,pulse\n2026-02-03T07:00:00Z,62\n'),
 };
 
-/** Title, day and whether the day is an estimate, of the documents in `FOLDER`. */
+/** The title, day and estimated-day flag of each document in `FOLDER`. */
 export const FOLDER_DOCUMENTS = [
   ['Discharge summary', '2022-06-14', false],
   ['IMG_20230817_101500.jpg', '2023-08-17', true],

@@ -23,8 +23,8 @@ async function overviewOf(files: Files) {
   };
 }
 
-describe('an archive as a whole', () => {
-  it('gives records, titled and dated documents, and a report of the rest', async () => {
+describe('importing a whole archive', () => {
+  it('yields records, titled and dated documents, and a report of everything else', async () => {
     expect(await overviewOf(FOLDER)).toMatchObject({
       records: 5,
       dated: FOLDER_DOCUMENTS,
@@ -36,7 +36,7 @@ describe('an archive as a whole', () => {
     });
   });
 
-  it('reports its documents as left out to a caller that does not store them', async () => {
+  it('reports documents as skipped if the caller does not store them', async () => {
     const { items, documents } = await openRecords([zipSync({ 'a.pdf': pdfFile(['x']) })], {
       ...OPTIONS,
       keepsDocuments: false,
@@ -47,7 +47,7 @@ describe('an archive as a whole', () => {
     ]);
   });
 
-  it('packs a disc whole, into the same bytes wherever it was copied', async () => {
+  it('packs a whole disc into the same bytes, wherever it was copied to', async () => {
     const disc = Object.entries(FOLDER).filter(([name]) => name.startsWith('disc/'));
     const packed = async (entries: typeof disc) => {
       const [document, ...others] = (await open(Object.fromEntries(entries))).documents;
@@ -60,7 +60,7 @@ describe('an archive as a whole', () => {
     expect(await packed(disc.toReversed().map(([name, data]) => [`copy/${name}`, data]))).toEqual(bytes);
   });
 
-  it('groups loose DICOM images by study, and keeps the report on a disc apart', async () => {
+  it("groups loose DICOM images by study, and stores a disc's report separately", async () => {
     const { documents } = await overviewOf({
       'a/1.dcm': dicomFile({ image: 1 }),
       'a/2.dcm': dicomFile({ image: 2 }),
@@ -77,7 +77,7 @@ describe('an archive as a whole', () => {
     ]);
   });
 
-  it('reads a text file that is a table, and keeps one that is a note', async () => {
+  it('parses a text file that is a table, and stores one that is a note as a document', async () => {
     const { kinds, documents } = await overviewOf({
       'meter.txt': FOLDER['pulse.csv']!,
       'note.txt': strToU8('Ask about the cuff, and the new tablets.\n'),
@@ -87,7 +87,7 @@ describe('an archive as a whole', () => {
     expect(documents.map(({ name }) => name)).toEqual(['note.txt', 'list.txt']);
   });
 
-  it('opens archives inside it, and names one that is damaged or nested too deep', async () => {
+  it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
     expect(
@@ -124,7 +124,7 @@ describe('the text of a PDF', () => {
     ['part', pdfFile(Array(201).fill('page'))],
     ['part', pdfFile(Array.from({ length: 11 }, (_, i) => fillerText(500, i * 500)))],
     ['unread', strToU8('%PDF-1.7\nnothing else')],
-  ])('says how much can be searched: %s', async (coverage, bytes) => {
+  ])('reports how much of it is searchable: %s', async (coverage, bytes) => {
     const { text } = (await read(bytes))!;
     expect(text.coverage).toBe(coverage);
     expect(text.words.length).toBeLessThanOrEqual(5000);
@@ -151,7 +151,7 @@ it('reads damaged PDFs, DICOM headers and XDM metadata without an error', async 
   );
 });
 
-it('reads any ranges of a stream that can be reopened', async () => {
+it('reads arbitrary ranges of a stream that can be reopened', async () => {
   const bytes = Buffer.alloc(3_000_000, 'a pattern of 23 letters');
   const place = fc.nat(bytes.length);
   await fc.assert(

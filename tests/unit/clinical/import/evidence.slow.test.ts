@@ -43,7 +43,7 @@ describe('a table', () => {
     for (const line of lines.slice(1)) expect(line).toContain(other);
   });
 
-  it('takes it from a caption, until the next one', async () => {
+  it('takes the specimen from a caption, until the next caption', async () => {
     const row = (value: number) => `2026-07-14,Potassium,${value},mmol/L`;
     const lines = await linesOf('Urine', 'Date,Test,Result,Unit', row(38), 'Chemistry', row(7.4));
     expect(lines.map((line) => line.includes('critical'))).toEqual([false, true]);
@@ -55,7 +55,7 @@ describe('a table', () => {
     expect(line).not.toContain('critical');
   });
 
-  it('guesses no code beside words that it does not understand, and the result is still screened', async () => {
+  it('does not guess a code next to unrecognised words, but still screens the result', async () => {
     const table =
       'Date,Test,Result,Unit,Method\n2026-07-14,Potassium,7.4,mmol/L,ISE\n2026-07-15,Potassium,4,mmol/L,';
     const [unread, plain] = await recordsOf('table.csv', table);
@@ -154,7 +154,7 @@ describe('a PDF with a printed heading', () => {
     ['a list', '/Subtype /Widget /FT /Ch /T (Allergies) /V (7) /Opt [[(7) (penicillin)] [(8) (latex)]]'],
     ['a ticked box', '/Subtype /Widget /FT /Btn /T (penicillin) /V /Yes'],
     ['a comment', '/Subtype /Text /Contents (penicillin)'],
-  ])('is found by what %s says', async (_, entries) => {
+  ])('is searchable by the text of %s', async (_, entries) => {
     const { words, coverage } = await textOf({
       page: '/Annots [6 0 R]',
       objects: [`<< /Type /Annot /Rect [50 700 300 720] ${entries} >>`],

@@ -118,9 +118,9 @@ describe('importBundle', () => {
     }
   });
 
-  it('keeps the examples of HL7 byte for byte, of whatever type', async () => {
+  it("keeps HL7's examples of every type byte for byte", async () => {
     expect(HL7_EXAMPLES.length).toBeGreaterThanOrEqual(20);
-    // For a bundle or a server's message, the contained resources are what is kept.
+    // For a bundle or a server's message, the import keeps the contained resources.
     const sources = HL7_EXAMPLES.map(({ url }) => readFileSync(url, 'utf8').trim()).filter(
       (source) => !/^\{\s*"resourceType"\s*:\s*"(?:Bundle|OperationOutcome)"/.test(source),
     );
@@ -237,12 +237,12 @@ describe('importCsv', () => {
     ]);
   });
 
-  it('reads serial dates if one of the two epochs would put them in the future', async () => {
+  it('reads serial dates when only one of the two epochs keeps them out of the future', async () => {
     const days = (year: number) =>
       importCsv([utf8('Date,Pulse\n46094,62\n')], { subject, nowMs: Date.UTC(year, 4) });
     const [item] = records(await all(days(2026)));
     expect(item?.resource['effectiveDateTime']).toBe('2026-03-13');
-    // At a later date, 13 March 2030 is possible too.
+    // In 2031, the other epoch's date of 13 March 2030 is plausible too.
     expect(await all(days(2031))).toMatchObject([{ kind: 'reject', code: 'date-number' }]);
   });
 

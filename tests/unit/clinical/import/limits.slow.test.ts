@@ -10,7 +10,7 @@ import { dicomFile, pdfFile } from './document-inputs.ts';
 const fixture = (name: string): Buffer =>
   readFileSync(new URL(`../../../fixtures/import/containers/${name}`, import.meta.url));
 
-/** The values that an import stores, and what it says about the rest. */
+/** Returns the values that an import stores, and its report on the rest. */
 async function outcome(name: string, content: Uint8Array | string) {
   const [values, said]: [unknown[], string[]] = [[], []];
   try {
@@ -90,7 +90,7 @@ describe('a file past a limit is refused, and the limit is named', () => {
     expect(await outcome(name, content)).toEqual({ values: [], said: expect.stringContaining(limit) });
   });
 
-  it('lets a large archive grow with its size, and counts the archives inside it', () => {
+  it('scales the limit with the size of the archive, and counts nested archives towards it', () => {
     const budget = new UnpackBudget(100e6);
     budget.spend(15e9);
     expect(() => budget.spend(15e9)).toThrow('too-large');
@@ -106,7 +106,7 @@ describe('a zip archive', () => {
     expect(await outcome('a.zip', zip)).toEqual({ values: [], said: expect.stringContaining('damaged') });
   });
 
-  it('is read when its data contains a mark of the format', async () => {
+  it('is read when its data contains a zip signature', async () => {
     expect((await outcome('a.zip', fixture('streamed.zip'))).values).toEqual([66, 71]);
     // The same bytes as the header of an encrypted file.
     const files = {
@@ -117,12 +117,12 @@ describe('a zip archive', () => {
   });
 });
 
-it('tells the owner of a PDF or a DICOM image how to keep it', async () => {
+it('tells the user how to store a PDF or a DICOM image', async () => {
   for (const content of [pdfFile(['x']), dicomFile()])
     expect((await outcome('a', content)).said).toContain('"phr upload"');
 });
 
-it('says what a workbook hides, merges or has not calculated', async () => {
+it("reports a workbook's hidden, merged and uncalculated content", async () => {
   const { sheets } = await openWorkbook(
     workbook(
       `<cols><col min="2" max="3" hidden="1"/></cols><sheetData>

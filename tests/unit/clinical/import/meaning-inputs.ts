@@ -1,4 +1,4 @@
-/** Tables in which a careless reader would store one thing as another, or at another time. */
+/** Tables that a careless parser would store as the wrong measurement or at the wrong time. */
 import { strToU8, zipSync } from 'fflate';
 import { csvText, type ImportTestCase } from './table-inputs.ts';
 import { workbook } from './workbook-inputs.ts';

@@ -1,4 +1,4 @@
-/** Every cell of a table is stored, gives the time, unit or name of something stored, or is reported. */
+/** Every cell of a table is stored, supplies the time, unit or name of a stored value, or is reported. */
 import Papa from 'papaparse';
 import { expect, it } from 'vitest';
 import { Options } from '#cli';
@@ -42,7 +42,7 @@ async function lostCells(
   const lost: string[] = [];
   for (const [i, row] of rows.entries())
     for (const [k, cell] of row.entries()) {
-      // Words and times may name or date a value, so it is enough that the value is stored.
+      // Text and time cells may only name or date a value, so it is enough that the value is stored.
       if (i === 0 || !/^[<>]?\d[\d.,/]*$/.test(cell) || /[./].*[./]/.test(cell)) continue;
       const isReported = whole.rejects.some(
         ({ line, code }) =>
@@ -69,7 +69,7 @@ it('accounts for every number in the sample tables', async () => {
     const { data, meta } = Papa.parse<string[]>(String(content).trimEnd(), {
       delimitersToGuess: [';', '\t', ','],
     });
-    // Samsung's numbers beside the values are the version of the table and the kind of device.
+    // Samsung's extra numeric columns are the table version and the device type.
     if (file.startsWith('com.samsung')) continue;
     const options = { ...parseImportOptions(new Options(said, '/')), name: file };
     expect(await lostCells(data, meta.delimiter, options), name).toEqual([]);
@@ -134,7 +134,7 @@ it('accounts for every cell of a generated table', async () => {
         for (const [k, cell] of row.entries()) {
           if (cell === '') continue;
           const heading = headings[k] ?? `${k + 1}`;
-          // A reason names the cell's column, or stands for its row or for the value that the cell describes.
+          // A cell counts as reported if a reason names its column, its row or the value that it describes.
           const isReported = whole.rejects.some(
             ({ line, code, about }) =>
               about?.column?.split(' + ').includes(heading) === true ||
@@ -174,12 +174,12 @@ it('keeps the name, value, unit, range and flag of a laboratory result as writte
   expect(records[3]?.resource['code']).toEqual({ text: 'Urine potassium' });
 });
 
-it('does not guess whether the mark in a laboratory value is a decimal one', async () => {
+it('does not guess whether the separator in a laboratory value is a decimal separator', async () => {
   const { records } = await read('Date,Test,Result,Unit\n2026-03-13,Platelets,"250,000",/uL\n');
   expect(records[0]?.resource['valueString']).toBe('250,000 /uL');
 });
 
-it('gives a reading the id that earlier releases gave it', async () => {
+it('gives a reading the same id as earlier releases did', async () => {
   const { records } = await read('Date,Parameter,Value (mmol/L)\n2026-03-13,Glucose,5.4\n');
   expect(records[0]?.resource['id']).toBe('r-1a6d88da83c5e6ad');
 });

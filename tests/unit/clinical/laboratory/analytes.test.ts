@@ -79,7 +79,7 @@ describe('the table of analytes', () => {
     expect(convertLabValue(1, from, to, analyteByName(name))).toBeUndefined();
   });
 
-  it('recognises a whole name only', () => {
+  it('matches whole names only', () => {
     for (const name of ['K', 'K+', 'POTASSIUM, SERUM', 'Potassium (K)', 'Serum potassium level'])
       expect(analyteByName(name)?.name, name).toBe('Potassium');
     expect(analyteByName('Cholesterol, Total')?.name).toBe('Total cholesterol');

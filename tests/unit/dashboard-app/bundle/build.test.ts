@@ -28,7 +28,7 @@ function treeWith(files: Record<string, string>): string {
 }
 
 describe('the build', () => {
-  it("is stale after a change to any of the app's inputs, and to nothing else", () => {
+  it("is stale after a change to any of the app's inputs, and only then", () => {
     const plain = inputsHash(treeWith({}));
     expect(inputsHash(treeWith({}))).toBe(plain);
     const changes = [
@@ -46,7 +46,7 @@ describe('the build', () => {
     );
   });
 
-  it('is not repeated while nothing has changed, whoever requests it', async () => {
+  it('is not repeated while nothing has changed, no matter who requests it', async () => {
     await ensureBuilt();
     expect(isBuildFresh()).toBe(true);
     const command = fileURLToPath(new URL('../../../../dashboard/build.ts', import.meta.url));
@@ -74,7 +74,7 @@ describe('the build', () => {
   });
 });
 
-it('refuses scripts that import each other, and none that only share one', () => {
+it('refuses scripts that import each other, but allows a shared import', () => {
   const chunksOf = (imports: Record<string, string[]>) =>
     Object.fromEntries(
       Object.entries(imports).map(([name, names]) => [

@@ -4,8 +4,9 @@ import type { Chunks } from '../../../../dashboard/build-chunks.ts';
 import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
 
 /**
- * The one load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker included.
- * It catches a heavy feature that is imported statically by mistake. docs/BENCHMARKS.md has the current figure.
+ * The load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker
+ * included. It catches a heavy feature that is imported statically by mistake. docs/BENCHMARKS.md has the
+ * current figure.
  */
 export const HOME_BYTES_MAX = 450_000;
 
@@ -55,7 +56,7 @@ export class BundleGraph {
     );
   }
 
-  /** Sources in all of these scripts. */
+  /** The source files bundled in these scripts. */
   sourcesIn(files: Iterable<string>): Set<string> {
     return new Set([...files].flatMap((name) => this.#chunks[name]?.modules ?? []));
   }
@@ -64,7 +65,7 @@ export class BundleGraph {
     return [...files].reduce((sum, name) => sum + this.#packedBytes(name), 0);
   }
 
-  /** Bytes of the page itself. */
+  /** The compressed size of the HTML page itself. */
   get pageBytes(): number {
     return brotliCompressSync(readFileSync(new URL('index.html', DIST))).length;
   }

@@ -26,7 +26,7 @@ describe('the first load', () => {
     expect(bytesFor([...HOME_SOURCES, PASSWORD_LIST])).toBeGreaterThan(HOME_BYTES_MAX);
   });
 
-  it('of the start page has no cryptography', () => {
+  it('includes no cryptography on the start page', () => {
     const sources = [...path.sourcesIn(path.filesFor(START_SOURCES))];
     expect(sources.filter((source) => source.includes('@noble/'))).toEqual([]);
   });

@@ -31,7 +31,7 @@ describe('two builds of the same sources', () => {
     const differing = [...one].filter(([path, bytes]) => other.get(path) !== bytes).map(([path]) => path);
     expect(differing).toEqual([]);
     expect(one.size).toBeGreaterThan(100);
-    // They contain nothing about this machine, such as the build's path or user.
+    // The builds contain nothing about this machine, such as the build path or user.
     const where = [...one].filter(([, bytes]) => Buffer.from(bytes, 'base64').includes(process.cwd()));
     expect(where.map(([path]) => path)).toEqual([]);
   });

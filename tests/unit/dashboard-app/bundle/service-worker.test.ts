@@ -62,7 +62,7 @@ describe('the service worker', () => {
     };
     const answer = await respondToFetch(asked(ASSET), ORIGIN, new Cache(), { ask, pause });
     expect([await answer?.text(), tries]).toEqual(['code', 30]);
-    // It gives up when the request is aborted or takes too long.
+    // The service worker gives up when the request is aborted or takes too long.
     const left = { ...asked(ASSET), signal: AbortSignal.abort() };
     await expect(respondToFetch(left, ORIGIN, new Cache(), away)).rejects.toThrow('no network');
     await expect(respondToFetch(asked(ASSET), ORIGIN, new Cache(), away)).rejects.toThrow('no network');

@@ -41,7 +41,7 @@ it.each([
   expect(await createPasskey(new Uint8Array(32), 'maria')).toEqual({ kind: 'done', prf: secret });
 });
 
-describe('an application that was not sent', () => {
+describe('an unsubmitted application', () => {
   const answers = { ...emptyRegistration, family: 'Keller', given: 'Maria', passphrase: 'seven storks' };
   const kept = new Map<string, string>();
   beforeEach(() => {
@@ -182,7 +182,7 @@ describe('the keys in the worker', () => {
     expect(() => state.signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
   });
 
-  it('leave a record of why the account is locked, and whose it was', () => {
+  it("are replaced on lock by the user's name and the reason for the lock", () => {
     const { state, views } = enter();
     state.lock('ended');
     expect(state.view).toEqual({ kind: 'locked', name: 'Maria', reason: 'ended' });
@@ -192,7 +192,7 @@ describe('the keys in the worker', () => {
     expect(views.map(({ kind }) => kind)).toEqual(['signed-in', 'locked', 'signed-out']);
   });
 
-  it('are locked when another person signs in in another tab, but not when the same person does', async () => {
+  it('are locked when another person signs in from another tab, but not when the same person does', async () => {
     const { state } = enter();
     const other = new BroadcastChannel('phr-session');
     other.postMessage('ab'.repeat(32));

@@ -37,7 +37,7 @@ function inEnglish(text: () => string): string {
   return english;
 }
 
-describe('no Latin letter is left in Arabic', () => {
+describe('Arabic text has no Latin letters', () => {
   it("in a vital sign's name, or in any spelling of its unit", () => {
     const texts = MEASURED.flatMap(({ code, unit, ucum }) => [
       formatPhrase({ word: `sign.${code}` } as Phrase),

@@ -10,7 +10,7 @@ import { referenceRangeText } from '../../../../dashboard/app/pages/record/measu
 import type { ResourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 
-describe('what a share covers', () => {
+describe("the description of a share's scope", () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
 
   it('names the months, and the earlier entries that are included', () => {
@@ -57,7 +57,7 @@ describe('the page of a result', () => {
   const usual = (...referenceRange: object[]): string =>
     referenceRangeText(JSON.stringify({ referenceRange }));
 
-  it('shows the reference range if the laboratory gave one for everybody', () => {
+  it('shows the reference range if the laboratory gave one that applies to everybody', () => {
     expect(usual({ low: quantity(0.5), high: quantity(1.1) })).toBe('0.5–1.1 mg/dL');
     expect(usual({ high: quantity(130) })).toBe('≤ 130 mg/dL');
     expect(usual({ text: 'negative' })).toBe('negative');

@@ -13,7 +13,7 @@ import { PAGE_FORMS } from '../../../e2e/dashboard/support/draft-forms.ts';
 describe('a draft', () => {
   const initial = { name: '', isOver: false, severity: 'mild', kinds: ['a'], when: null as string | null };
 
-  it('keeps texts, ticks, choices, lists and times, also when a default was cleared', () => {
+  it('keeps texts, checkboxes, choices, lists and times, even when a default was cleared', () => {
     const values = { name: 'true', isOver: true, severity: '', kinds: [], when: '2020-02-03T04:05' };
     expect(decodeDraft(encodeDraft(values, initial), initial)).toEqual(values);
   });
@@ -23,7 +23,7 @@ describe('a draft', () => {
     expect(decodeDraft(encodeDraft({ ...initial, name: 'x' }, initial), initial)).toEqual({ name: 'x' });
   });
 
-  it('of an earlier release comes back, without fields that the form does not have in that type', () => {
+  it('is restored from an earlier release, without fields whose type no longer matches the form', () => {
     expect(decodeDraft({ name: 'Warfarin', ' sent': 'id', gone: 'x', isOver: 'no' }, initial)).toEqual({
       name: 'Warfarin',
     });
@@ -39,7 +39,7 @@ describe('a draft', () => {
 describe('a time field', () => {
   const nowMs = Date.UTC(2026, 10, 22, 12, 34, 56);
 
-  it('means the given moment while it is untouched, and what was typed afterwards', () => {
+  it('means the current time while untouched, and the typed time afterwards', () => {
     expect(Date.parse(timeOrNow(null, nowMs))).toBe(nowMs);
     expect(Date.parse(timeOrNow('2026-11-22T10:30', nowMs))).toBe(new Date('2026-11-22T10:30').getTime());
     expect(dateOrToday(null, nowMs)).toBe(localNow(nowMs).slice(0, 10));
@@ -67,11 +67,11 @@ describe('every form', () => {
     /^administrator\/|^team\/settings/,
     // Searches and chosen files.
     /^record\/record-list|^patient\/import\//,
-    // The frame that the forms with a draft use.
+    // The shared wrapper of the forms that keep a draft.
     /^common\/draft-form/,
   ];
 
-  it('keeps a draft, unless it is listed as holding nothing to keep', () => {
+  it('keeps a draft, unless it is on the list of exceptions', () => {
     const forms = filesWith(/<(form|Form|FormWizard|TextArea)\b(?! chart=)/);
     expect(forms).toContain('entry/note-form.tsx');
     expect(
@@ -81,7 +81,7 @@ describe('every form', () => {
     ).toEqual([]);
   });
 
-  it('with a draft is filled, left and restored by the browser test', () => {
+  it('is covered by the browser test for drafts if it keeps one', () => {
     const registered = [...sourceOf('entry/chart-forms.ts').matchAll(/import\('([^']+)'\)/g)].map(
       ([, path = '']) => path.replace(/^\.\//, 'entry/').replace(/^\.\.\//, ''),
     );

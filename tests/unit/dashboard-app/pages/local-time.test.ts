@@ -16,7 +16,7 @@ describe('a time inside a record', () => {
       expect(formatPhrase({ word: 'since', facts: { start: { date } } })).toBe('since 25-Dec-2026 00:30');
   });
 
-  it('is on the same day in a summary as in the timeline', () => {
+  it('falls on the same day in a summary as in the timeline', () => {
     expect(WRITTEN).toMatch(/^2026-12-2[34]/);
     expect(localDay(WRITTEN)).toBe('2026-12-25');
     expect(formatPhrase(timePhrase({ start: WRITTEN, end: null, text: null }, 10))).toBe('25-Dec-2026');
@@ -48,7 +48,7 @@ describe('a recent time', () => {
   });
   const hoursAgo = (hours: number): string => recentTimeText(at.getTime() - hours * 3_600_000);
 
-  it('says today and yesterday by the calendar', () => {
+  it('uses calendar days for "today" and "yesterday"', () => {
     expect([0, 1, 25, -24].map(hoursAgo)).toEqual([
       'Today, 00:30',
       'Yesterday, 23:30',
@@ -57,7 +57,7 @@ describe('a recent time', () => {
     ]);
   });
 
-  it('is written in full on paper', () => {
+  it('is written in full when printed', () => {
     isPrinting.value = true;
     expect([hoursAgo(0), relativeTimeText(3_600_000)]).toEqual(['25-Dec-2026 00:30', '24-Dec-2026 23:30']);
   });

@@ -12,7 +12,7 @@ import { FakeServices } from '../../dashboard/fake-services.ts';
 
 const services = new FakeServices();
 
-describe('the condition in words', () => {
+describe('the network health text', () => {
   it.each([
     [
       4,
@@ -34,7 +34,7 @@ describe('the condition in words', () => {
       '1 of 4 institutions voting: stopped',
       'Changes can’t be saved until two more institutions are connected and voting.',
     ],
-  ])('with %i of 4', (reachable, headline, detail) => {
+  ])('describes a network with %i of 4 members', (reachable, headline, detail) => {
     expect(networkHealth(services.statusWith(reachable))).toMatchObject({ headline, detail });
   });
 
@@ -56,7 +56,7 @@ describe('the condition in words', () => {
     expect(detail).not.toMatch(/more institution|lost/);
   });
 
-  it('of a node that is catching up gives its height', () => {
+  it('shows the height of a node that is catching up', () => {
     const syncing = networkHealth(services.statusWith(4, { condition: 'syncing', height: 12 }));
     expect(syncing).toMatchObject({ tone: 'syncing', headline: 'This node is catching up' });
     expect(syncing.detail).toContain('block 12');
@@ -65,7 +65,7 @@ describe('the condition in words', () => {
     );
   });
 
-  it('of a new member says how much of the ledger it has', () => {
+  it('shows how much of the ledger a new member has', () => {
     const detailOf = (part: 'state' | 'blocks'): string =>
       networkHealth(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
         .detail;
@@ -73,7 +73,7 @@ describe('the condition in words', () => {
     expect(detailOf('blocks')).toContain('already voting');
   });
 
-  it('of a fork is an alarm, however many institutions are reachable', () => {
+  it('shows a fork as an alarm, however many institutions are reachable', () => {
     const fork = { height: 77, evidence: 'AA' };
     const alarm = networkHealth(services.statusWith(4, { fork }));
     expect(alarm).toMatchObject({
@@ -84,7 +84,7 @@ describe('the condition in words', () => {
     expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alert');
   });
 
-  it('of a silent node claims nothing that it cannot know', () => {
+  it('makes no claims about the network when the node does not respond', () => {
     expect(healthWhenDisconnected(services.statusWith(4))).toMatchObject({
       tone: 'waiting',
       headline: 'This node isn’t responding',
@@ -95,7 +95,7 @@ describe('the condition in words', () => {
     expect(healthWhenDisconnected(undefined).detail).not.toContain('working');
   });
 
-  it('of an institution gives its status', () => {
+  it('shows the status of an institution', () => {
     const one = { id: '', name: '', self: false, connected: true, height: 10 };
     expect(institutionStatus({ ...one, self: true, height: null }, 12)).toBe('at block 12');
     expect(institutionStatus(one, 10)).toBe('at block 10');
@@ -108,7 +108,7 @@ describe('the condition in words', () => {
 });
 
 describe('times and numbers', () => {
-  it('are written with the month in letters, 24 hours and the zone', () => {
+  it('are written with the month name, a 24-hour clock and the time zone', () => {
     const timeMs = Date.UTC(2026, 8, 3, 23, 5, 7);
     expect(timeText(timeMs, 'UTC')).toBe('03-Sep-2026 23:05:07 UTC');
     expect(timeText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35:07 GMT+5:30');

@@ -27,7 +27,7 @@ import {
 
 const nowMs = Date.UTC(2026, 10, 22, 12);
 
-describe('a reading that is typed in', () => {
+describe('a manually entered reading', () => {
   const fields = (part: object): string[] =>
     validateObservations({ ...EMPTY_OBSERVATIONS, ...part }).map(({ field }) => field);
 
@@ -79,7 +79,7 @@ describe('the share form', () => {
     },
   );
 
-  it('names no preset once the scope differs from it', () => {
+  it('shows no preset once the scope no longer matches one', () => {
     for (const change of [{ categories: ['allergy'] }, { includeNew: false }, { to: '2026-10' }])
       expect(matchingPreset({ ...defaultShare(nowMs), ...change }, nowMs)).toBeUndefined();
   });
@@ -122,13 +122,13 @@ describe('a plot', () => {
     expect(sharedSpan([{ timesMs: [5000], spanMs }, { timesMs: [2000, 9500] }])).toEqual([1000, 9500]);
   });
 
-  it('names the value that is nearest to the pointer, and none where nothing was measured', () => {
+  it('shows the value nearest to the pointer, and none where nothing was measured', () => {
     const nearest = (atMs: number) => nearestValue([10, 20, 30, 40], [1, Number.NaN, 3, Number.NaN], atMs);
     expect([0, 19, 21, Infinity].map(nearest)).toEqual([0, 0, 2, 2]);
     expect(nearestValue([10], [Number.NaN], 10)).toBeUndefined();
   });
 
-  it('marks each pressure by its own limits', () => {
+  it('marks systolic and diastolic values by their own limits', () => {
     const resource = measureBloodPressure(
       { value: 145 },
       { value: 125 },
@@ -177,7 +177,7 @@ describe('a plot', () => {
     expect(close.timesMs).toHaveLength(49);
   });
 
-  it('aligns both pressures of one time, and drops neither', () => {
+  it('aligns the systolic and diastolic values of a reading, and drops neither', () => {
     const reading = (timeMs: number, value: number): SeriesReading => ({
       timeMs,
       value,

@@ -38,7 +38,7 @@ const rows = mergePatients(
 );
 const idsIn = (filter: string): string[] => rows.filter((row) => isInFilter(row, filter)).map(({ id }) => id);
 
-it('each patient has one row, which leads to the widest view of her record', () => {
+it('each patient has one row, which links to the widest view of her record', () => {
   expect(rows.map((row) => [row.id, recordPath(row)])).toEqual([
     ['left', undefined],
     ['ward', '/doctor/patients/ward'],
@@ -49,7 +49,7 @@ it('each patient has one row, which leads to the widest view of her record', () 
   ]);
 });
 
-it('the filters narrow the list, and former patients are apart', () => {
+it('the filters narrow the list, and former patients are listed separately', () => {
   expect(['all', 'own', 'ward', 'shared', 'former'].map(idsIn)).toEqual([
     ['ward', 'opinion', 'own', 'found'],
     ['own'],
@@ -59,13 +59,13 @@ it('the filters narrow the list, and former patients are apart', () => {
   ]);
 });
 
-it('the search takes parts of a name or number', () => {
+it('the search matches part of a name or number', () => {
   const found = (query: string): string[] =>
     rows.filter((row) => matchesPatient(row, query)).map(({ id }) => id);
   expect([found('berg'), found('ndvi 204'), found('ndvi 999')]).toEqual([['left', 'ward'], ['own'], []]);
 });
 
-it('only a ward’s staff start on rows that open records', () => {
+it("the list starts on a ward only when all of the user's patients are on that ward", () => {
   const practice = { teams: [{ team: 'practice', untilMs: null }] };
   const startOf = (...all: object[]) =>
     onlyWard(

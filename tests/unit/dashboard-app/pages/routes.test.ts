@@ -19,7 +19,7 @@ describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as
         expect([role, 'signed-in'], path).toContain(matchRoute(path, ALL_ROUTES)?.route.role);
     });
 
-    it('marks an entry on every page, and "Home" only at home', () => {
+    it('highlights an entry on every page, and "Home" only on the home page', () => {
       for (const { path } of ALL_ROUTES.filter((route) => route.role === role && !isOfWard(route))) {
         const label = sectionOf(path, menu)?.label;
         expect(label, path).toBeDefined();
@@ -29,10 +29,10 @@ describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as
   },
 );
 
-describe('the frame of a guardian who acts for somebody', () => {
+describe('the navigation of a guardian who acts for a patient', () => {
   const menu = menuOf('patient', true, ':patient');
 
-  it('leads only to that person’s pages, and marks an entry on each of them', () => {
+  it('links only to that patient’s pages, and highlights an entry on each of them', () => {
     for (const { path } of menu.flatMap(({ pages }) => pages))
       expect(matchRoute(path, ALL_ROUTES)?.parameters, path).toEqual({ patient: ':patient' });
     for (const { path } of ALL_ROUTES.filter(isOfWard)) {
@@ -41,7 +41,7 @@ describe('the frame of a guardian who acts for somebody', () => {
     }
   });
 
-  it('has every page of her own menu', () => {
+  it("includes every page of the patient's own menu", () => {
     const own = menuOf('patient', true).flatMap(({ pages }) => pages.map(({ path }) => path));
     const theirs = menu.flatMap(({ pages }) => pages.map(({ path }) => path.replace(WARD_BASE, '/patient')));
     expect(own.filter((path) => !theirs.includes(path))).toEqual(['/account']);
@@ -55,14 +55,14 @@ describe('the frame of a guardian who acts for somebody', () => {
 });
 
 describe('the routes', () => {
-  it('are each found by their own path, and none hides another', () => {
+  it('each match their own path, and none shadows another', () => {
     for (const route of ALL_ROUTES) {
       const path = route.path.replaceAll(/:[a-z]+/gi, 'x1');
       expect(matchRoute(path, ALL_ROUTES)?.route.path, route.path).toBe(route.path);
     }
   });
 
-  it('of a role are under its name', () => {
+  it('are prefixed with the name of their role', () => {
     const roles = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'];
     for (const { path, role } of ALL_ROUTES) {
       if (roles.includes(role)) expect(path.split('/')[1]).toBe(role);
@@ -78,14 +78,14 @@ describe('the routes', () => {
   });
 });
 
-describe('old addresses', () => {
+describe('legacy URLs', () => {
   it('keep their parameters and their query', () => {
     const redirects = [{ path: '/a/:patient/:kind', to: '/b/:patient?form=:kind' }];
     expect(redirectTarget('/a/1/x%26y', '?record=2', redirects)).toBe('/b/1?form=x%26y&record=2');
     expect(redirectTarget('/a/1', '', redirects)).toBeUndefined();
   });
 
-  it('lead to a page in one step, and hide none', () => {
+  it('redirect to a page in one step, and shadow no route', () => {
     for (const { path } of REDIRECTS) {
       const [target] = redirectTarget(path.replaceAll(/:[a-z]+/gi, 'x1'), '', REDIRECTS).split(/[?#]/);
       expect(matchRoute(target, ALL_ROUTES), path).toBeDefined();

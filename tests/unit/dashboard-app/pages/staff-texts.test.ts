@@ -26,12 +26,13 @@ function commonFiles(): string[] {
   return [...files];
 }
 
-/** The staff texts that a file names, by their whole key or by its beginning. */
+/** The staff texts that a file refers to, by full key or by prefix. */
 function staffKeysIn(file: string): string[] {
   const source = readFileSync(file, 'utf8');
   const names = captures(source, /['"]([a-z-]+\.[\w.-]+)['"]/g);
   const prefixes = captures(source, /`([a-z-]+\.[\w.-]+)\$\{/g);
-  // A template such as `team.${action}` would match a whole catalogue, so only the file's own words count for it.
+  // A template such as `team.${action}` would match a whole catalogue, so it counts only the words that
+  // appear in the file.
   const words = captures(source, /([\w-]+)[':]/g);
   for (const area of captures(source, /`([a-z-]+\.)\$\{/g)) names.push(...words.map((word) => area + word));
   return Object.keys(staffTexts).filter(
@@ -49,7 +50,7 @@ it('only the staff routes show staff texts', () => {
   expect(staffKeysIn(join(APP, 'pages/doctor/home.tsx'))).not.toEqual([]);
 });
 
-it('the staff texts are there once they are loaded, and include no error text', async () => {
+it('the staff texts are available once loaded, and include no error text', async () => {
   const keys = Object.keys(staffTexts);
   expect(keys.filter((key) => hasTranslation(key) || /^(error|refusal)\./.test(key))).toEqual([]);
   await loadStaffTexts();

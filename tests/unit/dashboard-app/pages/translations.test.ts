@@ -29,7 +29,7 @@ const factsIn = (message: TranslationText): Set<string> => {
 const english: Catalogue = { ...englishPages, ...ENGLISH_DISPLAY_MESSAGES };
 const arabic: Catalogue = { ...arabicCatalogue, ...recordDisplayAr };
 
-/** The node supplies the English texts for these itself. */
+/** The node supplies the English texts for these keys. */
 const NODE_KEYS = new Set(
   API_ERROR_CODES.flatMap((code) => ['message', 'safe', 'action'].map((part) => `error.${code}.${part}`)),
 );
@@ -44,14 +44,14 @@ describe('the translations', () => {
     expect(Object.keys(arabic).filter((key) => !(key in english) && !isOfTheNode(key))).toEqual([]);
   });
 
-  it('of a ward’s access history never call the record the guardian’s', () => {
+  it('never say "your" in the access history that a guardian sees', () => {
     const keys = Object.keys(english).filter((key) => key.startsWith('patient.act.'));
     expect(
       keys.filter((key) => /\byour\b/i.test(JSON.stringify(english[`ward.${key}`] ?? english[key]))),
     ).toEqual([]);
   });
 
-  it('make no promise about readers that a care team would break', () => {
+  it('never promise that only the patient and her doctors can read a record', () => {
     const promise =
       /only (you|the patient),? (and )?(your|their) doctors|nobody else can\.|(don’t|do not) have a doctor/i;
     expect(promise.test('Only the patient and their doctors can read it')).toBe(true);
@@ -74,7 +74,7 @@ describe('the translations', () => {
     expect([...NODE_KEYS].filter((key) => arabic[key] === undefined)).toEqual([]);
   });
 
-  it('for patients and doctors avoid technical terms, except where a proof is requested', () => {
+  it('avoid technical terms for patients and doctors, except where a proof is requested', () => {
     const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
     const proofs =
       /^(record\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
@@ -83,7 +83,7 @@ describe('the translations', () => {
       .filter(([, message]) => machinery.test(JSON.stringify(message)))
       .map(([key]) => key);
     expect(found).toContain('design.proof.details');
-    // This one answers administrators who vote on members.
+    // The one exception is shown only to administrators who vote on members.
     expect(found.filter((key) => !proofs.test(key))).toEqual(['refusal.height-wrong']);
   });
 
@@ -126,7 +126,7 @@ describe('the translations', () => {
     expect(hasTranslation('error.no-keys.message')).toBe(true);
   });
 
-  it('in the pseudo-locale can be told apart from untranslated text', async () => {
+  it('are distinguishable from untranslated text in the pseudo-locale', async () => {
     await chooseLanguage('pseudo');
     const text = t('shell.footer.node', { name: 'North' });
     expect(text).toMatch(/^⟦.*⟧$/);
@@ -142,7 +142,7 @@ it('a name is found by its parts in any order, ignoring case, accents and apostr
 });
 
 describe('dates and numbers', () => {
-  it('have the month in letters, in both languages with the same digits', () => {
+  it('use month names, and the same digits in both languages', () => {
     const timeMs = Date.UTC(2026, 8, 3, 23, 5);
     expect(dateText(timeMs, 'UTC')).toBe('03-Sep-2026');
     expect(minuteText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35');

@@ -39,7 +39,7 @@ it.each([
   ['urgent.none', UrgentPanel],
   ['urgent.review.none', ReviewPanel],
   ['urgent.today.none', AppointmentsPanel],
-])('says %s only when every patient was checked', (key, panel) => {
+])('shows %s only when every patient was checked', (key, panel) => {
   worklist.value = { charts: [], isWhole: true };
   expect(contentOf(panel())).toContain(t(key));
   worklist.value = {
@@ -50,7 +50,7 @@ it.each([
   expect(contentOf(panel())).not.toContain(t(key));
 });
 
-it('gives values that share a record one button, which names them all', () => {
+it('shows one button for values that share a record, and names them all on it', () => {
   const alerts = [pulseAlert(191, 1), pulseAlert(192, 2), pulseAlert(193, 3), pulseAlert(25, 1, 2)];
   const chart = { ...NO_WORK, patient: '0a', grant: null, person: { name: 'Erna', born: '' }, alerts };
   worklist.value = { charts: [chart], isWhole: true };

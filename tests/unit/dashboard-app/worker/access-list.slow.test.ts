@@ -10,7 +10,10 @@ import { allowedPart, parseScript } from '../../../sim/lifetimes/script.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
-/** Each `check` of the patient's side compares the list with the model, and the end checks that everybody reads as the model says. */
+/**
+ * Each `check` by the patient compares the list with the model. The last step verifies that everybody's real
+ * access matches the model.
+ */
 const LIVES = {
   'doctors and shares under rules 3':
     'rules 3; register; assign pat alice; write pat allergy; share alice rosa; share pat bob; emergency-access pat deposit; ' +
@@ -24,7 +27,7 @@ const LIVES = {
     'reinstate alice; unassign office alice',
 };
 
-it.each(Object.entries(LIVES))('the list names exactly who can read: %s', async (_name, text) => {
+it.each(Object.entries(LIVES))('the list shows exactly who can read the record: %s', async (_name, text) => {
   const script = parseScript(text);
   expect(allowedPart(script)).toEqual(script);
   expect((await play(script)).failure).toBeUndefined();
@@ -40,7 +43,7 @@ async function pageOf(world: World, name: string) {
   };
 }
 
-describe('ending an access', () => {
+describe('ending access', () => {
   it('stops each kind of key holder from opening a device’s next reading', async () => {
     using world = await World.open();
     await world.assign('alice');
@@ -75,7 +78,7 @@ describe('ending an access', () => {
     expect(await page.list()).toMatchObject({ doctors: [], covers: [], guardians: [], teams: [] });
   });
 
-  it('is offered exactly where the ledger allows it, and otherwise says who can', async () => {
+  it('is offered exactly where the ledger allows it, and otherwise says who can end it', async () => {
     using world = await World.open();
     await world.enrol();
     await world.appoint('dad', 'gp');

@@ -119,7 +119,7 @@ describe("an administrator's calls", () => {
     expect(clinic.network.requests).toEqual([]);
   });
 
-  it('offer for an emergency what the ledger would allow, and nothing else', async () => {
+  it('offer exactly the emergency actions that the ledger would allow', async () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
     await maria.emergencies.optIn({ patient });
@@ -151,7 +151,7 @@ describe("an administrator's calls", () => {
 });
 
 describe("an auditor's calls", () => {
-  it('find every event, and those of one kind, person, institution or time', async () => {
+  it('find all events, and filter them by kind, person, institution or time', async () => {
     const auditor = contextOf(clinic.alice);
     const page = async (filter: Partial<EventFilter>) =>
       await auditorCalls['auditor.getEventPage'](auditor, {
@@ -198,7 +198,7 @@ describe("an auditor's calls", () => {
     expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
   });
 
-  it("export a patient's list given the prefix of her number that the events show", async () => {
+  it("export a patient's audit list by the account number prefix shown in the events", async () => {
     const proof = (patient: string) =>
       auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), { format: 'proof', patient });
     const maria = toHex(clinic.maria.keys.id);
@@ -207,7 +207,7 @@ describe("an auditor's calls", () => {
     expect(await failureCode(proof(maria.slice(0, 7)))).toBe('input-invalid');
   });
 
-  it('report how much was checked of a chain that is too long for a browser', async () => {
+  it('report how much of a chain was checked when it is too long for a browser', async () => {
     const verify = () => auditorCalls['auditor.replayAndReport'](contextOf(clinic.alice), undefined);
     const { isWhole, transactions } = await verify();
     expect(isWhole).toBe(true);
@@ -344,12 +344,12 @@ describe('the study of a request', () => {
   });
 
   it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
-    'is absent from "%s", which is kept whole',
+    'is not found in "%s", which is kept unchanged',
     (message) => expect(splitStudyMessage(message)).toEqual({ study: null, message }),
   );
 });
 
-it('a list of cards gives each account once in any format, and reports the lines without one', () => {
+it('a list of cards yields each account once in any format, and reports lines without an account', () => {
   const [a = '', b = '', c = '', d = ''] = ['a1', 'b2', 'c3', 'd4'].map((pair) => pair.repeat(32));
   const lines = [
     `https://north.example/doctor/requests/new?patient=${a}\r`,
@@ -364,7 +364,7 @@ it('a list of cards gives each account once in any format, and reports the lines
 });
 
 describe('reading activity', () => {
-  it('counts patients and records of each reader, and marks who reads far more than others', async () => {
+  it("counts each reader's patients and records, and flags those who read far more than others", async () => {
     const { network, alice, administrators } = await openClinic();
     const [office] = administrators;
     const patients = [];

@@ -29,7 +29,10 @@ const alertsOf = async (who: WorkerContext) => (await list(who)).alerts;
 
 afterEach(() => vi.useRealTimers());
 
-/** Maria with five records, her doctor Alice, Gwen whom the office may appoint, and Bob who has no part in it. */
+/**
+ * Sets up Maria with five records, her doctor Alice, Gwen as a possible guardian, and Bob, who is not
+ * involved.
+ */
 async function openScene(rules?: number) {
   const clinic = await openClinic(rules);
   const { network, maria, alice, bob } = clinic;
@@ -71,7 +74,7 @@ async function openScene(rules?: number) {
       await one.recoveries.start({ person: id, keys: keys.publicKeys, signature });
       return network.client(keysUnderId(keys, id));
     },
-    /** Who gets an urgent mail about the newest block. */
+    /** Returns the recipients of an urgent email about the newest block. */
     mailed: () =>
       notificationTargets(network.chain.at(-1)!.block, {
         nodeId: one.nodeId,
@@ -87,7 +90,7 @@ async function openScene(rules?: number) {
   };
 }
 
-/** Runs what the worker does by itself after a sign-in, until it has renewed the patient's keys. */
+/** Runs the worker's background tasks after a sign-in, until it has renewed the patient's keys. */
 async function signInAndWait(client: PhrClient, role: string, patient: Uint8Array): Promise<void> {
   const renewKeys = vi.spyOn(client.care, 'renewKeys');
   vi.spyOn(client.account, 'strengthenPassphrase').mockResolvedValue(undefined as never);
@@ -101,7 +104,7 @@ async function signInAndWait(client: PhrClient, role: string, patient: Uint8Arra
   await renewKeys.mock.results.at(-1)!.value;
 }
 
-it('signing in gives a guardian no keys; the patient’s acceptance does', async () => {
+it('a guardian gets keys when the patient accepts, not when she signs in', async () => {
   const scene = await openScene();
   const { network, maria, alice, gwen, her, id, person, guardian } = scene;
   await scene.appoint(gwen);
@@ -109,7 +112,7 @@ it('signing in gives a guardian no keys; the patient’s acceptance does', async
   expect(await alertsOf(her)).toMatchObject([
     { kind: 'guardianship', guardian, state: 'waiting', mayAccept: true, mayObject: true },
   ]);
-  // The guardianship of somebody with keys runs out, which makes the next sign-in start a generation.
+  // A guardianship that holds keys expires, so the next sign-in starts a new key generation.
   const brief = await registerAndApprove(network, 'brief', 'patient');
   await scene.appoint(brief, 7.5);
   await maria.guardians.accept(brief.keys.id);
@@ -127,14 +130,14 @@ it('signing in gives a guardian no keys; the patient’s acceptance does', async
   expect([await kinds(her), await kinds(scene.doctor)]).toEqual([[], []]);
 });
 
-it('offers only what the earlier rules allow', async () => {
+it('offers only the actions that earlier rules allow', async () => {
   const scene = await openScene(3);
   await scene.appoint(scene.gwen);
   for (const who of [scene.her, scene.doctor])
     expect(await alertsOf(who)).toMatchObject([{ state: 'active', mayAccept: true, mayObject: false }]);
 });
 
-it('tells the patient, her doctor and her guardian of a recovery, and each can stop it', async () => {
+it('alerts the patient, her doctor and her guardian to a recovery, and each can stop it', async () => {
   const scene = await openScene();
   const { gwen, her, doctor, person, guardian } = scene;
   await scene.appoint(gwen);
@@ -152,7 +155,7 @@ it('tells the patient, her doctor and her guardian of a recovery, and each can s
   }
 });
 
-it('lets a suspended patient hold a recovery, and gives the new keys nothing until her doctor chooses to', async () => {
+it('lets a suspended patient put a recovery on hold, and the new keys get no access until her doctor approves', async () => {
   const scene = await openScene();
   const { network, one, two, her, doctor, id, person } = scene;
   await one.people.suspend(id);
@@ -191,7 +194,7 @@ it('lets a suspended patient hold a recovery, and gives the new keys nothing unt
   expect(await doctorCalls['doctor.listPatients'](doctor)).toMatchObject([{ isSealedOut: false }]);
 });
 
-it('shows a requested erasure to a dismissed doctor, who cancels it; an unopposed one is completed', async () => {
+it('lets a dismissed doctor see and cancel a requested erasure, and completes an unopposed one', async () => {
   const scene = await openScene();
   const { gwen, one, doctor, id, person, guardian } = scene;
   const his = benchWorkerContext(gwen, 'patient');
@@ -232,7 +235,7 @@ it('offers to complete an erasure only after thirty days for a patient without a
   expect(await erasuresAfter(2)).toMatchObject([{ mayComplete: true }]);
 });
 
-it('shows a duplicate’s home doctors that the surviving patient has asked to erase it', async () => {
+it('shows a duplicate’s home doctors that the surviving patient has asked to erase the duplicate', async () => {
   using world = await World.open(4);
   await world.write('pat', 'allergy', 'zqlatex');
   await world.assign('gp');
@@ -247,7 +250,7 @@ it('shows a duplicate’s home doctors that the surviving patient has asked to e
   expect(await alertsOf(partner)).toEqual([]);
 });
 
-it('tells home doctors at once of erasure requests and suspensions', async () => {
+it('alerts home doctors immediately to erasure requests and suspensions', async () => {
   const { network, join, gp, partner, practice } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const paula = await join('paula', 'patient', 0);

@@ -78,7 +78,7 @@ it("a doctor's second visit reopens no keyring, and only she can open the browse
   const [[slot, kept]] = [...rows] as [[string, SealedRow]];
   const { seed } = first.vault.keyrings[0]!.seeds[0]!;
   expect(toHex(kept.box)).not.toContain(toHex(seed));
-  // It is useless under another account, or in another box's slot.
+  // A cache entry cannot be opened under another account, or in another box's slot.
   rows.set(slot, { ...kept, box: kept.box.with(40, (kept.box[40] ?? 0) ^ 1) });
   expect((await visit()).slice(1)).toEqual([3, 1]);
   await dropKeyrings(bob.keys);
@@ -86,7 +86,8 @@ it("a doctor's second visit reopens no keyring, and only she can open the browse
   await dropKeyrings(alice.keys);
   expect(rows.size).toBe(0);
 
-  // Views computed from a record are cached too; the patient's audit list shows when it was opened for that.
+  // Views computed from a record are cached too; the patient's audit list shows when the record was opened to
+  // compute them.
   const read = vi.fn(([one]: readonly OpenedRecord[]) => Promise.resolve(one!.resource.slice(0, 9)));
   const look = async (): Promise<Uint8Array> => {
     const [client] = await visit();
@@ -102,7 +103,7 @@ it("a doctor's second visit reopens no keyring, and only she can open the browse
   await dropKeyrings(alice.keys);
   expect(rows.size).toBe(0);
 
-  // Keys that a lock has wiped encrypt nothing.
+  // Keys that were wiped by a lock cannot encrypt anything.
   const keys = network.person('alice');
   const keeper = browserKeyringCache(keys);
   wipe(keys.root);
@@ -158,7 +159,7 @@ it("a doctor's home shows pending tasks first, and her cached list on the next v
     [1, false],
   ];
   await until(async () => expect(await visit()).toEqual(whole));
-  // A new device gets it from the node, which cannot read it.
+  // A new device gets the cached view from the node, which cannot read it.
   rows.clear();
   await until(async () => expect(await visit()).toEqual(whole));
   // A damaged view is treated as missing.
@@ -180,7 +181,7 @@ it("a patient's key information appears at once if nothing has changed, and is r
     const record = { resource, category: 'allergy', month: 'all', keywords };
     await browser(network, keys).records.upload({ patient: keys.id, records: [record] });
   };
-  /** Every result that the page gets, and whether the log was read for it. */
+  /** Returns every result that the page receives, and whether the log was read to produce it. */
   const visit = async (): Promise<[said: string[], isRead: boolean]> => {
     const client = browser(network, keys);
     const views: KeyInformationView[] = [];
@@ -226,7 +227,7 @@ it("a doctor's home reads only records that have changed or are no longer new", 
     return [line?.person.name, line?.fresh, looks];
   };
   expect(await visit()).toEqual(['KELLER', 4, expect.any(Number)]);
-  // Her own reading of the name appears in the patient's audit list.
+  // The doctor's read of the name appears in the patient's audit list.
   await until(async () => expect(await visit()).toEqual(['KELLER', 4, 0]));
 
   await maria.records.upload({ patient, records: wearableReadings(2, network.timeMs, 2) });

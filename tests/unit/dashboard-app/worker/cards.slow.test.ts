@@ -14,7 +14,7 @@ import {
 } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
-it('offers a new card to her doctor alone, whose pages activate it without being asked', async () => {
+it("offers a replacement card only to the patient's doctor, whose dashboard activates it automatically", async () => {
   const { network, gp, desk, patient } = await openRegion();
   const [administrator] = administratorsAt(network, 0);
   const [doctor, office] = [
@@ -57,7 +57,7 @@ it('shows that a guardian lacks consent until another institution has given it',
   expect(await rows()).toMatchObject([{ needsConsent: false }]);
 });
 
-it('asks a claimant for her card although her stay is over', async () => {
+it('asks a patient who claims her account for her card, even after her stay has ended', async () => {
   const { network, dayNurse, ward } = await openRegion();
   const { patient, card } = await dayNurse.cards.enrol({
     profile: ERNA,
@@ -76,7 +76,7 @@ it('asks a claimant for her card although her stay is over', async () => {
   expect(await patientCalls['desk.getClaimStep'](fakeWorkerContext(erna))).toBe('show-card');
 });
 
-it('lets a home team at another institution confirm by card', async () => {
+it("lets a home team at another institution confirm with the patient's card", async () => {
   const { gp, desk, dayNurse, ward, practice } = await openRegion();
   const { patient, card } = await dayNurse.cards.enrol({
     profile: ERNA,

@@ -16,7 +16,7 @@ const urgentPulse = () =>
 const listedPatients = async (page) =>
   (await getWorklist(page)).charts.filter(({ alerts }) => alerts.length > 0).map(({ patient }) => patient);
 
-it('an open page follows a team’s enrolments and its own dismissal, and names unlock nobody', async () => {
+it("an open page tracks a team’s enrolments and the user's removal, and listing names unlocks no record", async () => {
   const { network, join, consultant, nightNurse, ward } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const page = fakeWorkerContext(network.client(nightNurse.keys), 'staff');
@@ -38,7 +38,7 @@ it('an open page follows a team’s enrolments and its own dismissal, and names 
   expect(await listedPatients(page)).toEqual([toHex(patient)]);
 });
 
-it('an open page drops an admission that runs out, although no transaction says so', async () => {
+it('an open page drops an admission that expires, although no transaction records the expiry', async () => {
   const { network, join, nightNurse, ward } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const owner = await join('olga', 'patient', 0);
@@ -51,7 +51,7 @@ it('an open page drops an admission that runs out, although no transaction says 
 });
 
 it.each([4, 5])(
-  'under version %i an open page follows cover, a value and its acknowledgement',
+  'under rules version %i, an open page tracks cover, an urgent value and its acknowledgement',
   async (rules) => {
     const { network, maria, alice, bob, administrators } = await openClinic(rules);
     vi.setSystemTime(network.timeMs);
@@ -69,7 +69,7 @@ it.each([4, 5])(
   },
 );
 
-it('the key check covers a few patients at each sign-in, and reaches all of them in turn', async () => {
+it('the key check covers a few patients at each sign-in, and eventually reaches all of them', async () => {
   const { network, alice, administrators } = await openClinic();
   vi.setSystemTime(network.timeMs);
   for (let i = 0; i < 7; i += 1) {

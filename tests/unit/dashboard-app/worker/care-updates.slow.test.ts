@@ -9,7 +9,7 @@ import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { NOVEMBER, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { until } from '../../../until.ts';
 
-it("a request to her doctor is in the patient's list, but not among her tasks", async () => {
+it("a request sent to the patient's doctor appears in the patient's list, but not among her tasks", async () => {
   const { maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
   await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
@@ -17,7 +17,7 @@ it("a request to her doctor is in the patient's list, but not among her tasks", 
   const { rows } = await patientCalls['patient.listPatientRequests'](her, { limit: 10 });
   expect(rows).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
   expect((await patientCalls['patient.getPatientHome'](her)).requests).toBe(0);
-  // Her doctor sees it while answering.
+  // The patient's doctor sees the request while answering it.
   const asked = await patientCalls['patient.getPatientRequest'](benchWorkerContext(alice, 'doctor'), {
     id: rows[0]!.id,
   });
@@ -66,7 +66,7 @@ it('a cached page is the same on the next device, including plots and open range
   expect(await loadCachedView(next, 'page')).toStrictEqual(page);
 });
 
-it('a one-megabyte view is stored in pages, which are valid only together and are blanked when it shrinks', async () => {
+it('a one-megabyte view is stored in pages, which are valid only together and are cleared when the view shrinks', async () => {
   const { maria, next, atNode } = await twoDevices();
   const rows = Array.from({ length: 16_000 }, (_, i) => toHex(sha256(utf8(`${i}`))));
   saveCachedView(maria, 'list', rows);

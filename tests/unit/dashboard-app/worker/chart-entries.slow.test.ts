@@ -193,7 +193,7 @@ it.each([
   ['بنسلين 500', 'بنسلين', true],
   ['Metformin 500 mg oral tablet', 'Codeine 500 mg oral tablet', false],
   ['Amoxicillin', 'Penicillin', false],
-])('%s against an allergy to %s matches: %s', (medicine, allergen, isMatch) => {
+])('the medicine %s matches an allergy to %s: %s', (medicine, allergen, isMatch) => {
   expect(matchesAllergen(medicine, allergen)).toBe(isMatch);
 });
 

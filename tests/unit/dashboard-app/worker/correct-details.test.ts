@@ -10,7 +10,7 @@ import { fakeWorkerContext } from './helpers.ts';
 
 const correct = administratorCalls['administrator.correctDetails'];
 
-it('a correction reaches the office, the patient and then her doctor, and opens no record', async () => {
+it('a correction reaches the administrators, the patient and then her doctor, and opens no record', async () => {
   const { network, alice, administrators } = await openClinic();
   const [first, second] = administrators.map((one) => fakeWorkerContext(one, 'administrator'));
   const ove = network.client(network.person('ove'));
@@ -42,7 +42,7 @@ it('a correction reaches the office, the patient and then her doctor, and opens 
   expect(await chartName()).toBe('LINDQVIST, Ove');
 });
 
-it('a founding administrator names herself, for everybody to see', async () => {
+it('a founding administrator can set her own name, which everybody can see', async () => {
   const { maria, administrators } = await openClinic();
   const [context, id] = [
     fakeWorkerContext(administrators[0]!, 'administrator'),

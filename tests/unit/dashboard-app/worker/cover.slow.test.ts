@@ -25,7 +25,7 @@ async function openPractice() {
   return { ...region, olga, terms, page: fakeWorkerContext(gp, 'doctor') };
 }
 
-it('cover reaches her own and her practice’s patients, brings their urgent values, and ends at once', async () => {
+it("cover includes the doctor's own and practice patients and their urgent values, and can be ended immediately", async () => {
   const { page, terms, consultant, partner, patient } = await openPractice();
   const colleague = fakeWorkerContext(consultant, 'doctor');
   expect(await getCoverOverview(page)).toEqual({ patients: 2, arrangements: [] });
@@ -44,7 +44,7 @@ it('cover reaches her own and her practice’s patients, brings their urgent val
   expect(await listPatients(colleague)).toEqual([]);
 });
 
-it('a patient whose keys were not passed on is named, also on another device, and resuming repairs only her', async () => {
+it('reports a patient whose keys were not passed on, also on another device, and resuming retries only that patient', async () => {
   const { network, page, terms, gp, consultant, patient } = await openPractice();
   const cover = gp.guardians.cover.bind(gp.guardians);
   const spy = vi.spyOn(gp.guardians, 'cover').mockImplementation(async (init, options) => {
@@ -67,7 +67,7 @@ it('a patient whose keys were not passed on is named, also on another device, an
   expect((await consultant.searchResources({ patient, type: 'Patient' })).resources).toHaveLength(1);
 });
 
-it('a partner needs no cover for the practice’s patients, and covers nobody once suspended', async () => {
+it('a partner needs no cover for the practice’s patients, and cannot cover anyone once suspended', async () => {
   const { network, page, terms, partner, gp, patient } = await openPractice();
   const result = await arrangeCover(page, { ...terms, doctor: toHex(partner.keys.id) });
   expect(result).toMatchObject({ isActive: true, covered: 1, inTeam: 1, leftOut: [] });
@@ -76,7 +76,7 @@ it('a partner needs no cover for the practice’s patients, and covers nobody on
   expect(await getCoverOverview(page)).toMatchObject({ arrangements: [{ isActive: false }] });
 });
 
-it('under version 4 her own patients are covered, and her practice’s are named as left out', async () => {
+it("under rules version 4, cover includes the doctor's own patients and reports the practice’s patients as excluded", async () => {
   const { network, alice, bob, maria } = await openClinic(4);
   vi.setSystemTime(network.timeMs);
   await createNetworkKey(network);

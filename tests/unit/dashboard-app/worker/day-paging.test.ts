@@ -3,7 +3,8 @@ import type { RecordListRow } from '../../../../dashboard/app/worker/record/reco
 import { dropPartialDay, takeWholeDays } from '../../../../dashboard/app/worker/record/day-paging.ts';
 
 /**
- * In `5w 4`, the first row is from the fifth by the device `w`, and the second from the fourth by a person.
+ * In `5w 4`, the first row is a reading by the device `w` on the 5th, and the second is an entry by a person
+ * on the 4th.
  */
 const linesOf = (text: string): RecordListRow[] =>
   text.split(' ').map(
@@ -21,7 +22,7 @@ it.each([
   ['5 5 4 4', '5 5'],
   ['5 4 4 4w 3', '5 4 4 4w'],
   ['5 4 4 4w 4 4w 3w', '5 4 4w 4w'],
-])("a list of two rows ends at the end of a day, never within a device's readings: %s", (all, shown) => {
+])("a page of two rows is cut at a day boundary, never within a device's readings: %s", (all, shown) => {
   expect(textOf(takeWholeDays(linesOf(all), 2))).toBe(shown);
 });
 
@@ -31,7 +32,7 @@ it.each([
   ['5w 5w 4w', [], '5w 5w 4w'],
   ['5w 5w 4', ['w'], '5w 5w 4'],
 ])(
-  'a day for which a device may have more readings is held back, unless it is the only one: %s of %j',
+  'a day that may have more device readings is held back, unless it is the only day: %s of %j',
   (all, devices, shown) => {
     expect(textOf(dropPartialDay(linesOf(all), new Set(devices)))).toBe(shown);
   },

@@ -25,7 +25,10 @@ async function openClinic() {
 
 type Clinic = Awaited<ReturnType<typeof openClinic>>;
 
-/** `decider` gives her consent, and writes her readings: the patient herself, or whoever stands in for her. */
+/**
+ * `decider` gives the patient's consent and writes her readings: either the patient herself or her
+ * representative.
+ */
 async function withAccount({ join }: Clinic, name: string) {
   const decider = await join(name, 'patient', 0);
   return { patient: decider.keys.id, decider, card: (await decider.cards.issue(decider.keys.id)).card };
@@ -62,7 +65,10 @@ async function atHome({ gp, practice }: Clinic, { patient, decider }: Patient): 
   if (decider !== gp) await decider.carePeriods.setHomeTeam({ patient, team: practice });
 }
 
-/** How each kind of care begins, and who is then responsible. The last of them acknowledges first. */
+/**
+ * How each kind of care begins, and which clinicians are then responsible. The last clinician listed
+ * acknowledges first.
+ */
 const CARE: Record<string, [begin: (clinic: Clinic, one: Patient) => Promise<unknown>, ...(keyof Clinic)[]]> =
   {
     'in charge': [
@@ -116,7 +122,7 @@ const CASES = [
 ] as const;
 
 it.each(CASES)(
-  'an urgent value stays until that value is acknowledged: %s, with %s',
+  'an urgent value stays on the worklist until it is acknowledged: %s, with %s',
   async (care, _, register) => {
     const clinic = await openClinic();
     const { network } = clinic;
@@ -179,7 +185,7 @@ it.each(CASES)(
     for (const one of patients) one.open.push(await writePulse(one, 192));
     await expectListed();
     await acknowledgeNewest(openPages.at(-1));
-    // The older value must be found without the memory of an earlier scan too.
+    // The older value must also be found without the saved result of an earlier scan.
     savedViews.clear();
     await expectListed();
     await acknowledgeNewest(openPages[0]);

@@ -67,7 +67,7 @@ it('a guardian shares the patient’s record, not her own, and stops the share',
   expect(await failureCode(open(1))).toBe('grant-revoked');
 });
 
-it('a guardian declines a request that went to the patient, and the sender reads why', async () => {
+it('a guardian declines a request sent to the patient, and the sender sees the reason', async () => {
   const { bob, maria, network } = clinic;
   const { request } = await bob.sharing.requestAccess({
     patient: maria.keys.id,
@@ -86,7 +86,7 @@ it('a guardian declines a request that went to the patient, and the sender reads
   expect(await bob.sharing.refusal((await bob.sharing.sent())[0]!)).toBe('Ask me instead');
 });
 
-it('a request to a guardian is listed with the ward, not as her own, and she grants it', async () => {
+it('a request to a guardian is listed under the ward, not under the guardian, and she can grant it', async () => {
   const [hers, his] = [contextOf(gwen), contextOf(clinic.bob, 'doctor')];
   const [first] = await doctorCalls['doctor.listRequestRecipients'](his, { patient });
   expect(first).toMatchObject({ kind: 'guardian', id: idOf(gwen) });
@@ -113,7 +113,7 @@ it('a request to a guardian is listed with the ward, not as her own, and she gra
   expect(rows.find((row) => row.id === id)).toMatchObject({ status: 'granted', asked: null });
 });
 
-it('a guardian reads and saves the ward’s access history, in which only her own acts are hers', async () => {
+it('a guardian reads and saves the ward’s access history, which attributes only her own actions to her', async () => {
   const hers = contextOf(gwen);
   const { rows } = await patientCalls['patient.getAuditLog'](hers, { patient, limit: 99 });
   expect(new Set(rows.filter(({ isOwn }) => isOwn).map(({ actor }) => actor))).toEqual(new Set([idOf(gwen)]));
@@ -159,7 +159,7 @@ it('a guardian’s message counts as unread for the doctor, and is never shown a
   expect(await messagingCalls['contact.listContacts'](contextOf(gwen))).toEqual([]);
 });
 
-it('a guardian asks to erase one record, and nothing is erased yet', async () => {
+it("a guardian's request to erase one record erases nothing yet", async () => {
   const { maria } = clinic;
   const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
   const whose = {
@@ -173,7 +173,7 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
   ).toBe('window-open');
 });
 
-it('a guardian turns emergency access on, hears of its use, reads why, ends it and turns it off', async () => {
+it('a guardian enables emergency access, is alerted to its use, reads the reason, ends it and disables it', async () => {
   const hers = contextOf(gwen);
   const settings = () => patientCalls['patient.getEmergencySettings'](hers, { patient });
   await patientCalls['patient.enableEmergencyAccess'](hers, { patient });
@@ -190,7 +190,7 @@ it('a guardian turns emergency access on, hears of its use, reads why, ends it a
   expect((await settings()).setting.kind).toBe('off');
 });
 
-it('somebody who is not the guardian gets none of these pages', async () => {
+it('only the guardian can use the guardian pages', async () => {
   const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
   const input = { patient, limit: 9 };
   for (const call of [

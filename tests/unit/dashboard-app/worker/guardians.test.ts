@@ -62,8 +62,8 @@ beforeAll(async () => {
   [patient, guardian] = [toHex(owner.keys.id), toHex(acting.keys.id)];
 });
 
-describe('a guardian on the pages', () => {
-  it('is proposed by one administrator, refused by the patient, and proposed again', async () => {
+describe('guardians in the dashboard', () => {
+  it('a guardian is proposed by one administrator, refused by the patient, and proposed again', async () => {
     await propose();
     expect((await office()).rows).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
     expect((await office(second)).rows).toMatchObject([{ isProposedByMe: false }]);
@@ -79,7 +79,7 @@ describe('a guardian on the pages', () => {
     expect(await failureCode(open())).toBe('no-access');
   });
 
-  it('opens nothing until he has the keys, and then opens the record with an entry in her audit list', async () => {
+  it("a guardian opens nothing without keys, and with them opens the record with an entry in the patient's audit list", async () => {
     await act(second, 'confirm');
     const waiting = {
       state: 'waiting',
@@ -103,17 +103,17 @@ describe('a guardian on the pages', () => {
     expect(seen.some(({ actor, kind }) => toHex(actor) === guardian && kind === 'access.report')).toBe(true);
   });
 
-  it('opens nothing on the pages after it ends, and nothing written after a key renewal', async () => {
+  it('a former guardian opens nothing in the dashboard, and nothing written after a key renewal', async () => {
     await patientCalls['patient.resignAsGuardian'](of(gwen), { patient });
     expect(await failureCode(open())).toBe('no-access');
     expect(await failureCode(newest())).toBe('no-access');
-    // He still has the keys that he was given, and the page says so until they are renewed.
+    // The former guardian still has the keys that he was given, and the page says so until they are renewed.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
     await patientCalls['patient.renewKeys'](of(maria));
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
   });
 
-  it('expires by itself, and an unknown person cannot be proposed', async () => {
+  it('a guardianship expires automatically, and an unknown person cannot be proposed', async () => {
     await propose();
     await act(second, 'confirm');
     // The keys from the earlier guardianship do not count.

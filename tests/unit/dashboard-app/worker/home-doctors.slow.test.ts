@@ -1,4 +1,4 @@
-/** What the pages let a home team's doctor, a ward's doctor and a guardian do. */
+/** Tests what the dashboard lets a home team's doctor, a ward's doctor and a guardian do. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { encodeDeviceAnswer, readEnrolmentCode } from '#client/sdk';
@@ -23,7 +23,7 @@ const CALLS = {
   ...teamCalls,
 };
 
-/** The pages of a person, or with a number those of an administrator of the first institution. */
+/** The worker calls of a named person or, given a number, of that administrator of the first institution. */
 async function pagesOf(world: World, who: string | number) {
   const context =
     typeof who === 'number'
@@ -44,7 +44,7 @@ const shareWith = (world: World, delegate: string) => ({
   message: '',
 });
 
-it('a practice’s patient and her doctor exchange messages, which stay when he leaves', async () => {
+it('a practice’s patient and her doctor exchange messages, which remain after the doctor leaves', async () => {
   using world = await World.open();
   const [pat, gp] = [await pagesOf(world, 'pat'), await pagesOf(world, 'gp')];
   const [patient, doctor] = [toHex(world.patient), await hexOf(world, 'gp')];
@@ -93,14 +93,14 @@ it('a home doctor answers a request to a patient who has only a card, and stops 
   expect(await gp('doctor.listDelegations')).toMatchObject([{ id: grant, state: 'revoked' }]);
 });
 
-it('under version 4 nobody is offered a patient who could never answer', async () => {
+it('under rules version 4, a patient who could never answer is not offered as a request recipient', async () => {
   using world = await World.open(4);
   const patient = toHex((await world.enrol()).patient);
   const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient });
   expect(asked.map(({ kind }) => kind)).toEqual(['doctor', 'doctor']);
 });
 
-it('a ward’s doctor shares and its nurse does not, and the home doctor bars the ward', async () => {
+it('a ward’s doctor can share but its nurse cannot, and the home doctor can block the ward', async () => {
   using world = await World.open();
   const patient = toHex((await world.enrol()).patient);
   await world.admit('nurse', 'ward');
@@ -158,7 +158,7 @@ it('a home doctor connects and disconnects a wearable, and reads the reason for 
   ]);
 });
 
-it('a doctor whom an administrator removed sees the takeover of his patient, and holds it', async () => {
+it("a doctor removed by an administrator still sees a recovery of his patient's account, and can put it on hold", async () => {
   using world = await World.open();
   const person = toHex((await world.enrol()).patient);
   await world.hire('gp', 'practice', 'desk', 'locum');
@@ -173,7 +173,7 @@ it('a doctor whom an administrator removed sees the takeover of his patient, and
   expect(await outcomeOf(takeover)).toBe('recovery-disputed');
 });
 
-it('a guardian is reminded, two administrators renew, and the doctor approves', async () => {
+it('a guardianship is renewed by two administrators after a reminder, and the doctor approves', async () => {
   using world = await World.open();
   await world.enrol();
   await world.appoint('dad', 'gp', 100);
@@ -201,16 +201,21 @@ it('a guardian is reminded, two administrators renew, and the doctor approves', 
 it.each([
   [5, false],
   [4, true],
-])('under version %i the administrator is told whether a suspension stops care', async (rules, stops) => {
-  using world = await World.open(rules);
-  await world.assign('alice');
-  await world.suspend('pat');
-  const id = toHex(world.patient);
-  expect(await (await pagesOf(world, 0))('administrator.getPerson', { id })).toMatchObject({
-    suspensionStopsCare: stops,
-    mayCorrect: !stops,
-  });
-  expect(await outcomeOf(world.write('alice', 'allergy', 'zqegg'))).toBe(stops ? 'person-not-active' : 'ok');
-  const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient: id });
-  expect(asked).toMatchObject([{ kind: 'doctor' }]);
-});
+])(
+  'under rules version %i, the administrator is told whether a suspension stops care',
+  async (rules, stops) => {
+    using world = await World.open(rules);
+    await world.assign('alice');
+    await world.suspend('pat');
+    const id = toHex(world.patient);
+    expect(await (await pagesOf(world, 0))('administrator.getPerson', { id })).toMatchObject({
+      suspensionStopsCare: stops,
+      mayCorrect: !stops,
+    });
+    expect(await outcomeOf(world.write('alice', 'allergy', 'zqegg'))).toBe(
+      stops ? 'person-not-active' : 'ok',
+    );
+    const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient: id });
+    expect(asked).toMatchObject([{ kind: 'doctor' }]);
+  },
+);

@@ -23,7 +23,7 @@ beforeAll(async () => {
   wait(region.network, DAY_MS - (region.network.timeMs % DAY_MS));
 });
 
-it('finishes a check later, and leaves a possible duplicate to the administrator', async () => {
+it('completes an identity check later, and refers a possible duplicate to the administrator', async () => {
   const { desk, dayNurse, network, patient, practice } = region;
   const office = contextOf(administratorsAt(network, 0)[0]!, 'administrator');
   const twin = toHex((await desk.cards.enrol({ profile: ERNA, team: practice, emergency: false })).patient);
@@ -39,7 +39,7 @@ it('finishes a check later, and leaves a possible duplicate to the administrator
   expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
 });
 
-it('reports the limit, refunds an enrolment’s check, and keeps an audited allowance for emergencies', async () => {
+it('reports the daily search limit, refunds an enrolment’s check, and keeps an audited allowance for emergencies', async () => {
   const { gp, network, patient, practice } = region;
   const doctor = contextOf(gp);
   for (let i = 1; i < IDENTITY_SEARCHES_PER_DAY; i++) await gp.identities.find(identityOf(ERNA));
@@ -51,7 +51,7 @@ it('reports the limit, refunds an enrolment’s check, and keeps an audited allo
 
   await gp.cards.enrol({ profile: NILS, team: practice, emergency: false, identifiers });
   expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit: null });
-  // He is her own patient now, and found in spite of the limit.
+  // Nils is now the doctor's own patient, so he is found despite the limit.
   expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit });
   expect(await findPatient(doctor, { ...NILS, given: 'Nil' })).toMatchObject({ found: [], limit });
 
@@ -64,7 +64,7 @@ it('reports the limit, refunds an enrolment’s check, and keeps an audited allo
   expect(await failureCode(gp.identities.emergencySearches())).toBe('forbidden');
 });
 
-it('repeats a search without its purpose for an earlier node, and is then sent no new field', async () => {
+it('retries a search without `purpose` on an older node, and then receives no new field', async () => {
   const { gp, network, partner } = region;
   const wire = network.fetchOf(0);
   const earlierNode: typeof fetch = async (input, init) =>

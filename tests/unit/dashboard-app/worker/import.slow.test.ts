@@ -19,7 +19,7 @@ const contextOf = (client: PhrClient) =>
     progress: () => undefined,
   }) as unknown as WorkerContext;
 
-it('the page stores the records before a break, says where it is, and imports the rest from the complete file', async () => {
+it('the page stores the records of a truncated file, reports where it ends, and imports the rest from the complete file', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const condition = (id: number) => ({
@@ -42,7 +42,7 @@ it('the page stores the records before a break, says where it is, and imports th
   expect(rest).toMatchObject({ stored: 5, alreadyPresent: 35, isDone: true });
   expect(rest.failure).toBeUndefined();
 
-  // Once undone, it is in no list, but the others still are.
+  // The records of an undone import appear in no list, but the other records still do.
   const rows = async () =>
     (await recordCalls['record.buildRecordList'](context, { patient: '', count: 60 })).rows.length;
   expect(await rows()).toBe(40);
@@ -62,7 +62,7 @@ it('the page stores the records before a break, says where it is, and imports th
   expect(await struck()).toBe(0);
 });
 
-it('a document that was imported with its file beside it shows the file', async () => {
+it('a document that was imported together with its file shows the file', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const binary = { resourceType: 'Binary', id: 'b1', contentType: 'text/plain', data: btoa('Discharged.') };
@@ -85,7 +85,7 @@ it('a document that was imported with its file beside it shows the file', async 
   expect(attachments.map(({ bytes }) => new TextDecoder().decode(bytes))).toEqual(['Discharged.']);
 });
 
-it('the page says which records are about somebody else before it stores anything', async () => {
+it('the page reports which records are about someone else before storing anything', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
@@ -114,7 +114,7 @@ it("the page's example table is imported completely", async () => {
   expect(overview.kinds[0]?.first).toBe('2026-03-14T07:30:00-04:00');
 });
 
-it('an unread column is named, and not counted as readings that were lost', async () => {
+it('an unparsed column is reported, and not counted as lost readings', async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File(['Date,Pulse,Mood\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
   const report = await patientCalls['patient.importFile'](context, { file, answers: { zone: 'UTC' } });
@@ -122,7 +122,7 @@ it('an unread column is named, and not counted as readings that were lost', asyn
   expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
 });
 
-it("another person's file does not change the name and allergy that her doctor sees, and can be undone after leaving the page", async () => {
+it("importing another person's file does not change the name and allergy that the doctor sees, and can be undone later", async () => {
   const { maria: client, alice } = await openClinic();
   const context = contextOf(client);
   const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
@@ -170,7 +170,7 @@ it("another person's file does not change the name and allergy that her doctor s
   expect((await patientCalls['patient.importFile'](context, input)).stored).toBe(2);
 });
 
-it('the page imports a folder with a pause, finds the text of its PDFs, and undoes it', async () => {
+it('the page imports a folder despite a pause, indexes the text of its PDFs, and undoes the import', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const files = Object.entries(FOLDER).map(([path, bytes]) => ({
@@ -207,7 +207,7 @@ it('the page imports a folder with a pause, finds the text of its PDFs, and undo
   expect(await found('gout')).toBe(1);
 });
 
-it('the page imports in full anchors, and counts each record once after a pause between two of them', async () => {
+it('the page fills each anchor transaction, and counts each record once after a pause between two anchors', async () => {
   const { maria: client, network } = await openClinic();
   const entry = Array.from({ length: 300 }, (_, i) => ({
     resource: { resourceType: 'Condition', id: `c${i}`, code: { text: `Illness ${i}` } },
@@ -229,7 +229,7 @@ it('the page imports in full anchors, and counts each record once after a pause 
   network.requests.length = 0;
   const report = await patientCalls['patient.importFile'](contextOf(client), { file, resume });
   expect(report).toMatchObject({ stored: 300, alreadyPresent: 0 });
-  // The journal is read once, and written for each of the two batches, as the last import, and at the end.
+  // The journal is read once. It is written for each of the two batches, as the last import, and at the end.
   const forJournal = network.requests.filter(({ path }) => path.startsWith('/views')).length;
   expect(forJournal).toBe(5);
   expect(network.requests.length - forJournal).toBeLessThanOrEqual(34);

@@ -95,8 +95,8 @@ beforeAll(async () => {
   maria = fakeWorkerContext(clinic.maria);
 });
 
-describe('allergies above a record', () => {
-  it('are shown as none only if somebody stated that, and never if one exists, however old', async () => {
+describe('allergies in the patient banner', () => {
+  it('are shown as "none" only if someone recorded that, and never if an allergy of any age exists', async () => {
     expect(await allergies()).toBe('Allergies: no information in these records');
     await write(clinic.maria, NONE_KNOWN);
     expect(await allergies()).toMatch(/^Allergies: none known \(/);
@@ -122,7 +122,7 @@ describe('an emergency summary', () => {
     });
   });
 
-  it('is rewritten when the doctor views what somebody wrote with another program', async () => {
+  it('is rewritten when the doctor views a record that was written by another program', async () => {
     const records = [uploadRecordFixture(allergyFixture('Latex', { recordedDate: '2026-12-01' }))];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
@@ -132,7 +132,7 @@ describe('an emergency summary', () => {
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
   });
 
-  it('is written once when two pages find that there is none', async () => {
+  it('is written only once when two pages both find it missing', async () => {
     const client = await registerAndApprove(clinic.network, 'sara', 'patient');
     const patient = client.keys.id;
     await client.emergencies.optIn({ patient });
@@ -146,7 +146,7 @@ describe('an emergency summary', () => {
     expect(hits).toHaveLength(1);
   });
 
-  it('gets what a doctor enters after a new generation, and warns while an open emergency prevents that', async () => {
+  it("includes a doctor's entries after a new key generation, and warns while an open emergency prevents the update", async () => {
     const { alice, bob, network } = clinic;
     const patient = clinic.maria.keys.id;
     const vouching = network.client(network.administrators[1]![0], { node: 1 });
@@ -211,8 +211,8 @@ describe('an emergency summary', () => {
   });
 });
 
-describe('what the doctor in charge sees above the record', () => {
-  it('includes the allergy from 1961 although an old record says that there is none, and a new one at once', async () => {
+describe('the banner of the doctor in charge', () => {
+  it('shows an allergy from 1961 despite an old "no allergies" record, and shows a new allergy immediately', async () => {
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
     const seen = async () =>
@@ -223,7 +223,7 @@ describe('what the doctor in charge sees above the record', () => {
   });
 });
 
-describe('a key information entry made by hand', () => {
+describe('a manual key information entry', () => {
   const entry = {
     kind: 'allergy',
     name: 'Kiwi',
@@ -239,7 +239,7 @@ describe('a key information entry made by hand', () => {
       'allergies'
     ]?.join('; ');
 
-  it('is written by the patient, corrected by her doctor, marked as an error, and closed to others', async () => {
+  it('is written by the patient, corrected by her doctor, marked as an error, and inaccessible to others', async () => {
     const patient = toHex(clinic.maria.keys.id);
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const { id } = await entryCalls['entry.saveEntry'](maria, { patient: '', record: '', entry });
@@ -285,7 +285,7 @@ describe('a key information entry made by hand', () => {
 });
 
 describe('a share that is too large for one grant', () => {
-  it('appears as one share to issuer and recipient, names the patient, and ends as one', async () => {
+  it('appears as one share to issuer and recipient, names the patient, and is revoked as a whole', async () => {
     const patient = toHex(clinic.maria.keys.id);
     vi.useFakeTimers({ toFake: ['Date'], now: clinic.network.timeMs });
     try {
@@ -316,7 +316,8 @@ describe('a share that is too large for one grant', () => {
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
       expect(banner.gap).toBe('unshared');
-      // It is read like an ordinary chart (list, search and record page), with nothing that is not shared.
+      // The share is read like an ordinary chart (list, search and record page), and shows only what is
+      // shared.
       const list = async (...keywords: string[]) =>
         (await recordCalls['record.buildRecordList'](bob, { ...shared, keywords, count: 60 })).rows;
       const [latex] = await list('late');
@@ -337,7 +338,7 @@ describe('a share that is too large for one grant', () => {
       expect(await patientCalls['patient.listGrants'](maria)).toMatchObject([{ id: grant, categories }]);
       await patientCalls['patient.revokeShare'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
-      // Even records that he had opened are closed.
+      // Even records that Bob had already opened are now inaccessible.
       await expect(recordCalls['record.recordView'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
         true,
@@ -407,8 +408,8 @@ describe('imported CDA documents', () => {
   });
 });
 
-describe('what is opened for the key information', () => {
-  it('includes everything current, in every display test case', () => {
+describe('the records opened for the key information', () => {
+  it('include everything current, in every display test case', () => {
     const wanted = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
     const cases = readFileSync(new URL('../../../fixtures/reading/cases.jsonl', import.meta.url), 'utf8');
     const records = cases
@@ -428,7 +429,7 @@ describe('what is opened for the key information', () => {
     expect(held.length).toBeGreaterThan(80);
   });
 
-  it('does not include every smoking status, of which there is one per visit', () => {
+  it('exclude repeated smoking statuses, which are recorded at every visit', () => {
     const smoking = {
       resourceType: 'Observation',
       code: { text: 'Tobacco smoking status' },
@@ -443,7 +444,7 @@ describe('what is opened for the key information', () => {
 });
 
 describe('a month with hundreds of results', () => {
-  it('is listed up to the end of a day, and says how much is left', async () => {
+  it('is listed up to a day boundary, with the number of remaining results', async () => {
     const network = clinic.network;
     const nina = await registerAndApprove(network, 'nina', 'patient');
     const results = Array.from({ length: 230 }, (_, i) => ({

@@ -18,8 +18,8 @@ const result = (code: object, days: number, more: object) => ({
   ...more,
 });
 
-describe('laboratory results on the pages', () => {
-  it('list an urgent culture first, and follow one test across codes and units but not into urine', async () => {
+describe('laboratory results in the dashboard', () => {
+  it('list an urgent culture first, and trend one test across codes and units without mixing in urine results', async () => {
     const patient = await registerAndApprove((await openClinic()).network, 'irma', 'patient');
     const quantity = (value: number, unit: string) => ({ valueQuantity: { value, unit } });
     const resources = [

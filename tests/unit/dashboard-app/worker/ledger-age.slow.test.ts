@@ -15,7 +15,7 @@ const BLOCKS = 2_000;
 const FIRST = { limit: 50 };
 const EVERYTHING = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 
-/** A page, its user and institution, and its limit of requests to a node. */
+/** A page, its user and institution, and the maximum number of node requests it may make. */
 interface Page {
   readonly who: string;
   readonly home: number;
@@ -142,7 +142,7 @@ beforeAll(async () => {
   while (network.height < BLOCKS) network.commit([]);
 });
 
-it.each(Object.entries(PAGES))('%s: as quick on an old ledger as on a young one', async (_, page) => {
+it.each(Object.entries(PAGES))('%s: is as fast on an old ledger as on a new one', async (_, page) => {
   const { requests, kilobytes } = await costOf(page);
   expect(requests).toBeLessThanOrEqual(page.requestsMax);
   expect(kilobytes).toBeLessThanOrEqual(page.kilobytesMax);

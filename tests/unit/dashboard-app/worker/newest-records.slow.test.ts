@@ -54,7 +54,7 @@ describe('the list of a long record on a new device', () => {
     vi.useRealTimers();
   });
 
-  /** A device that gets the oldest anchors only when `seen` allows it. */
+  /** A device that receives the oldest anchors only after `seen` resolves. */
   const newDevice = (of: PhrClient, role = 'patient') => {
     const { network } = clinic;
     network.tampering = { logBytesMax: 1 };
@@ -78,7 +78,7 @@ describe('the list of a long record on a new device', () => {
     return { context, seen, isLong, parts, answers: () => asked };
   };
 
-  it("shows its newest rows while the patient's own page is still reading, and then completes by itself", async () => {
+  it('shows the patient the newest rows while the rest is loading, and then completes automatically', async () => {
     const { context, seen, isLong, parts } = newDevice(clinic.maria);
     const whole = recordCalls['record.buildRecordList'](context, { patient: '', count: COUNT });
     await isLong.promise;
@@ -95,7 +95,7 @@ describe('the list of a long record on a new device', () => {
     expect(parts[0]?.coming).toBeGreaterThan(0);
   });
 
-  it('does the same for the doctor in charge, whose reads are on the ledger, and for nobody else', async () => {
+  it('shows the newest rows first to the doctor in charge, audits the reads, and refuses strangers', async () => {
     const { maria, alice, bob } = clinic;
     const patient = toHex(maria.keys.id);
     const { context, seen, isLong } = newDevice(alice, 'doctor');
@@ -113,7 +113,7 @@ describe('the list of a long record on a new device', () => {
     });
   });
 
-  it("shows what a delegate's search finds in the newest part first, and then completes by itself", async () => {
+  it('shows a delegate the newest search results first, and then completes automatically', async () => {
     const { network, maria, bob } = clinic;
     const { grant } = await maria.sharing.grant({
       patient: maria.keys.id,
@@ -135,7 +135,7 @@ describe('the list of a long record on a new device', () => {
     expect(all.rows).toEqual(expect.arrayContaining(first));
   });
 
-  it('opens the shared allergies for a delegate before the rest is read, and nothing twice', async () => {
+  it('opens the shared allergies for a delegate before the rest is read, and opens nothing twice', async () => {
     const { network, maria, bob } = clinic;
     await addAllergy(clinic, 'Latex');
     const { grant } = await maria.sharing.grant({
@@ -158,7 +158,7 @@ describe('the list of a long record on a new device', () => {
     expect([banner.allergies.length, opened()]).toEqual([2, [1, 1]]);
   });
 
-  it('is not read to find her name once her client has stored her identity', async () => {
+  it("is not read to find the patient's name once her client has stored her identity", async () => {
     const { network, maria, alice, administrators } = clinic;
     const names = async () => {
       const { context, seen, answers } = newDevice(alice, 'doctor');

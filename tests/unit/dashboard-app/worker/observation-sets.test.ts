@@ -20,7 +20,7 @@ const numbersOf = (resources: readonly object[]) =>
     values.map(({ numbers }) => numbers.map((one) => one?.value).join('/')),
   );
 
-it('groups readings by their time, newest first and in the order of the tiles', () => {
+it('groups readings by time, newest first and in the order of the tiles', () => {
   const resources = [
     reading(OXYGEN, 84, NIGHT),
     reading(PULSE, 70, MORNING),
@@ -30,7 +30,7 @@ it('groups readings by their time, newest first and in the order of the tiles', 
   expect(setsOf(resources)[1]?.values[1]).toMatchObject({ code: OXYGEN, record: '0' });
 });
 
-it('keeps both values of a sign that was entered twice for one time', () => {
+it('keeps both values of a vital sign that was entered twice for the same time', () => {
   const resources = [reading(OXYGEN, 96, NIGHT), reading(PULSE, 70, NIGHT), reading(OXYGEN, 84, NIGHT)];
   expect(numbersOf(resources)).toEqual([['84'], ['70', '96']]);
 });

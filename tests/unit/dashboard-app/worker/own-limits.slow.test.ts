@@ -12,7 +12,10 @@ const BORN = '2026-06-01';
 let clinic: Clinic;
 let ids: string[];
 
-/** An infant whose pulse is urgent only by her own limit, her oxygen only by the default, and her breathing only for an adult. */
+/**
+ * An infant whose pulse is urgent only by her own limit, whose oxygen is urgent only by the default limit,
+ * and whose breathing would be urgent only for an adult.
+ */
 beforeAll(async () => {
   vi.setSystemTime(NETWORK_START_MS);
   clinic = await openClinic();
@@ -52,7 +55,7 @@ async function shareWithBob(months: string[]): Promise<string> {
 }
 
 it.each(['maria', 'alice', 'bob'] as const)(
-  'marks values by her limits and age on the first page that %s opens',
+  "flags values by the patient's limits and age on the first page that %s opens",
   async (who) => {
     const fresh = () =>
       fakeWorkerContext(clinic.network.client(clinic[who].keys), who === 'maria' ? 'patient' : 'doctor');
@@ -81,7 +84,7 @@ it.each(['maria', 'alice', 'bob'] as const)(
   },
 );
 
-it('warns a colleague whose share leaves the limits out', async () => {
+it('warns a colleague whose share does not include the limits', async () => {
   const chart = { patient: '', grant: await shareWithBob([NOVEMBER]) };
   expect(await alertCalls['alerts.areLimitsMissing'](fakeWorkerContext(clinic.bob, 'doctor'), chart)).toBe(
     true,

@@ -45,7 +45,7 @@ beforeEach(async () => {
 const viewOf = () => patientCalls['patient.getInstitution'](her);
 const ask = () => patientCalls['patient.requestMove'](her, { home: south2(), profile: PROFILE });
 
-it('the office is told about a patient who was approved without identity tags', async () => {
+it('the administrators are told about a patient who was approved without identity tags', async () => {
   const unfindable = async (id: string) =>
     (await administratorCalls['administrator.getPerson'](north, { id })).isUnfindable;
   expect(await unfindable(toHex(pia.keys.id))).toBe(true);
@@ -65,7 +65,7 @@ it('the office is told about a patient who was approved without identity tags', 
   expect(await unfindable(id)).toBe(false);
 });
 
-it('tells an administrator of a new network why the check for other registrations cannot run', async () => {
+it('tells an administrator of a new network why the duplicate registration check cannot run', async () => {
   const fresh = new FakeNetwork(backend);
   const ole = fresh.client(fresh.person('ole'));
   await ole.people.register({ role: 'patient', home: fresh.nodes[0]!.id, profile: PROFILE });
@@ -78,8 +78,8 @@ it('tells an administrator of a new network why the check for other registration
   expect(shown.action).toMatch(/open their home page/);
 });
 
-describe("a patient's move on the pages", () => {
-  it('starts with her current institution and details, and offers only the other members', async () => {
+describe("a patient's move in the dashboard", () => {
+  it("starts with the patient's current institution and details, and offers only the other members", async () => {
     const view = await viewOf();
     expect(view).toMatchObject({ home: { name: 'institution 0', isMember: true }, pendingMove: null });
     expect(view.profile).toEqual({ ...PROFILE, number: '', message: '' });
@@ -114,7 +114,7 @@ describe("a patient's move on the pages", () => {
     expect(await failureCode(patientCalls['patient.cancelMove'](her))).toBe('move-unknown');
   });
 
-  it("ends with her in the new institution's list, where her identity can then be found", async () => {
+  it("adds the patient to the new institution's list, where her identity can then be found", async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);
@@ -135,7 +135,7 @@ describe("a patient's move on the pages", () => {
     expect(matches).toEqual([{ id, institution: 'institution 2' }]);
   });
 
-  it('is blocked while her institution has suspended her, and nobody is offered the option to accept her', async () => {
+  it('is blocked while the patient is suspended, and nobody is offered the option to accept her', async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);

@@ -30,7 +30,7 @@ const potassium = (value: number, more: object = {}) => ({
   ...more,
 });
 
-/** How each of these records is shown among the others. */
+/** Returns how each record is displayed in the context of the others. */
 function shown(...records: OpenedRecord[]) {
   const ground = buildDisplayContext(records, undefined);
   return records.map((one) =>
@@ -39,7 +39,7 @@ function shown(...records: OpenedRecord[]) {
 }
 
 describe('a record in a list', () => {
-  it('counts in its newer version, and is struck through in the older one, whoever sent them', () => {
+  it('shows the newer version and strikes through the older one, whoever sent them', () => {
     const [before, after] = shown(
       record(potassium(8.9, { meta: { versionId: '1' } })),
       record(potassium(4.1, { meta: { versionId: '2' }, status: 'corrected' })),
@@ -50,7 +50,7 @@ describe('a record in a list', () => {
     expect(said(after!.value)).toBe('4.1 mmol/L');
   });
 
-  it("names a result's laboratory, and nobody for the patient's own measurements", () => {
+  it("names a result's laboratory, but no source for the patient's own measurements", () => {
     const by = (...performer: object[]) => said(shown(record(potassium(4, { performer })))[0]!.by);
     expect(by({ reference: 'Patient/1', display: 'Eva Maier' }, { display: 'Central Laboratory' })).toBe(
       'Central Laboratory',
@@ -59,7 +59,7 @@ describe('a record in a list', () => {
     expect(by()).toBe('');
   });
 
-  it('is struck through in all versions if entered in error, and if the ledger says that it was replaced', () => {
+  it('is struck through in all versions if entered in error, or if the ledger marks it as replaced', () => {
     const [first, withdrawn, replaced] = shown(
       record(potassium(8.9)),
       record(potassium(8.9, { status: 'entered-in-error' })),
@@ -70,7 +70,7 @@ describe('a record in a list', () => {
       'Entered in error',
       'Older version',
     ]);
-    // Its content stays readable.
+    // The content of the withdrawn record stays readable.
     expect(said(withdrawn!.head)).toBe('Potassium');
   });
 
@@ -121,7 +121,7 @@ describe('the displayed content of a record', () => {
   });
 
   it.each(['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml', '', 'application/javascript'])(
-    'includes no file of the type %j',
+    'includes no file of type %j',
     (type) => expect(decodeAttachment(type, btoa('x'), '')).toBeNull(),
   );
 

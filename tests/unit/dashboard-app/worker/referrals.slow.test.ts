@@ -55,7 +55,7 @@ it.each(['full', 'summary', 'home'])(
         isIncomplete: false,
       },
     ]);
-    // The roster lacks a referred patient, so this is how the search learns her name.
+    // A referred patient is not on the roster, so the search gets her name from the referral.
     expect(await listPatients(night)).toMatchObject([{ person: { name: 'BERG, Erna' } }]);
     await expect(acceptReferral(doctor, ids)).rejects.toMatchObject({ code: 'no-access' });
 
@@ -69,7 +69,7 @@ it.each(['full', 'summary', 'home'])(
   },
 );
 
-it('a task outlasts an admission by card, and a second referral is a new task', async () => {
+it('a referral task survives an admission by card, and a second referral creates a new task', async () => {
   const { network, ids, day, night, send, dayNurse, card, ward, gp, patient } = await openPages();
   await send('full', 'First');
   wait(network, DAY_MS);
@@ -84,14 +84,14 @@ it('a task outlasts an admission by card, and a second referral is a new task', 
   expect(await listReferrals(night)).toMatchObject([{ letter: 'Second' }]);
   await acceptReferral(day, ids);
 
-  // A program refers without a record, and does not inherit the last letter.
+  // A referral that a program makes without a record does not inherit the previous letter.
   wait(network, DAY_MS);
   await gp.carePeriods.open({ patient, team: ward });
   expect(await countOpenReferrals(night)).toBe(1);
   expect(await listReferrals(night)).toMatchObject([{ letter: '', isUrgent: false, sentMs: null }]);
 });
 
-it('an admission by card is no task, and unlocks nobody', async () => {
+it('an admission by card creates no task, and requests no keys', async () => {
   const { network, night, dayNurse, nightNurse, card, ward, patient } = await openPages();
   await dayNurse.carePeriods.admit({ card, team: ward });
   expect(await countOpenReferrals(night)).toBe(0);

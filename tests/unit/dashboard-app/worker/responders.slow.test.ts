@@ -16,7 +16,7 @@ const { 'alerts.getWorklist': worklist, 'alerts.acknowledge': acknowledge } = al
 
 afterEach(() => vi.useRealTimers());
 
-/** Maria, whose doctor is Alice, has alert e-mails on and a pulse of 192. `pages` are Bob's. */
+/** Sets up Maria, whose doctor is Alice, with alert emails on and a pulse of 192. `pages` belong to Bob. */
 async function openScene() {
   const clinic = await openClinic();
   const { network, maria, bob } = clinic;
@@ -40,7 +40,7 @@ async function openScene() {
   };
 }
 
-it('a doctor who is named as cover finds, opens and acknowledges an urgent value', async () => {
+it('a covering doctor finds, opens and acknowledges an urgent value', async () => {
   const { network, maria, alice, bob, id, cover, patient, record, pages } = await openScene();
   expect(await worklist(pages)).toMatchObject({ charts: [], hidden: [] });
   await alice.guardians.cover(cover);
@@ -64,7 +64,7 @@ it('a doctor who is named as cover finds, opens and acknowledges an urgent value
 });
 
 it.each(['is ended', 'runs out', 'loses the doctor who named it'])(
-  'cover that %s opens nothing',
+  'cover that %s gives no access',
   async (how) => {
     const { network, alice, bob, administrators, id, cover, patient, record, pages } = await openScene();
     await alice.guardians.cover(cover);
@@ -80,7 +80,7 @@ it.each([
   ['no-keys', undefined],
   ['not-shared', 'allergy'],
   ['not-shared', 'laboratory'],
-])('a doctor who is mailed and cannot open the value is told why: %s %s', async (reason, category) => {
+])('a doctor who gets the email but cannot open the value is told why: %s %s', async (reason, category) => {
   const { maria, alice, bob, id, cover, patient, record, pages } = await openScene();
   const terms = { patient: id, delegate: bob.keys.id, expiresAtMs: cover.untilMs, includeNew: true };
   await (category === undefined
@@ -92,7 +92,7 @@ it.each([
   expect((await worklist(pages)).hidden).toEqual([]);
 });
 
-it('a doctor gets the numbers that the patient’s doctors and his own administrators have published', async () => {
+it('a doctor sees the phone numbers published by the patient’s doctors and by his own administrators', async () => {
   const { network, maria, alice, patient, pages } = await openScene();
   const numbers = async () =>
     (await phoneCalls['phone.listDoctorPhones'](pages, { patient })).map(({ phone }) => phone);

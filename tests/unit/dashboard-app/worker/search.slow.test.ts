@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 
 describe('a search for a word', () => {
-  it('finds by a prefix, despite a typo, by a flag and by a day, and opens nothing extra for an exact match', async () => {
+  it('matches a prefix, a typo, a flag and a day, and opens nothing extra for an exact match', async () => {
     const { network } = clinic;
     const patient = await registerAndApprove(network, 'rosa', 'patient');
     const result = (text: string, day: string, flag: string) => ({
@@ -60,7 +60,7 @@ describe('a search for a word', () => {
     await expect(found('12/11/2026')).rejects.toMatchObject({ facts: { what: 'no keyword' } });
   });
 
-  it('reads a day without a year as its last occurrence, and knows everyday names of measures', () => {
+  it('treats a day without a year as its most recent occurrence, and recognises everyday names of measures', () => {
     const typed = ['20 Dec', '26-Dec', '27 december', '2 tablets', 'may'];
     expect(typed.map((query) => completeQueryYear(query, new Date(2026, 11, 26, 9)))).toEqual([
       '20 Dec 2026',
@@ -75,7 +75,7 @@ describe('a search for a word', () => {
     ]);
   });
 
-  it('says when the institution was queried, since it sees what matches', async () => {
+  it('discloses when the institution was queried, since it can see which records match', async () => {
     const { network } = clinic;
     // Use only one category, since queries go through each of its months.
     const patient = await registerAndApprove(network, 'quinn', 'patient');

@@ -24,25 +24,28 @@ const OPINION = [`laboratory ${NOVEMBER}`, 'laboratory 2026-12'];
 it.each<[PresetName, string[]]>([
   ['opinion', OPINION],
   ['everything', [...OPINION, 'laboratory 1998-04', `survey ${NOVEMBER}`]],
-])('the preset %s shares what it says, and what is written next month', async (preset, expected) => {
-  const { network, maria, bob } = await openClinic();
-  const nowMs = network.timeMs;
-  vi.setSystemTime(nowMs);
-  const patient = maria.keys.id;
-  const records = ['laboratory', 'survey', 'other'].map((category) => record(category, NOVEMBER));
-  await maria.records.upload({ patient, records: [...records, record('laboratory', '1998-04')] });
-  const values = { ...defaultShare(nowMs), ...presetScope(preset, nowMs), delegate: toHex(bob.keys.id) };
-  const her = benchWorkerContext(maria, 'patient');
-  await patientCalls['patient.share'](her, toShareInput(values, undefined, nowMs));
-  await maria.records.upload({ patient, records: [record('laboratory', '2026-12')] });
+])(
+  'the preset %s shares what it describes, including records written next month',
+  async (preset, expected) => {
+    const { network, maria, bob } = await openClinic();
+    const nowMs = network.timeMs;
+    vi.setSystemTime(nowMs);
+    const patient = maria.keys.id;
+    const records = ['laboratory', 'survey', 'other'].map((category) => record(category, NOVEMBER));
+    await maria.records.upload({ patient, records: [...records, record('laboratory', '1998-04')] });
+    const values = { ...defaultShare(nowMs), ...presetScope(preset, nowMs), delegate: toHex(bob.keys.id) };
+    const her = benchWorkerContext(maria, 'patient');
+    await patientCalls['patient.share'](her, toShareInput(values, undefined, nowMs));
+    await maria.records.upload({ patient, records: [record('laboratory', '2026-12')] });
 
-  const [grant] = await bob.sharing.received();
-  const { hits } = await bob.sharing.search({ grant: grant!.id, keywords: 'type:basic' });
-  const found = hits.map(({ compartment }) => `${compartment.category} ${compartment.period}`);
-  expect(found.toSorted()).toEqual(expected.toSorted());
-  expect(await (await patientCalls['patient.downloadAll'](her)).file.text()).toContain(toHex(grant!.id));
-  const [listed] = await patientCalls['patient.listGrants'](her);
-  expect(listed?.scope.find(({ categories }) => categories.includes('laboratory'))?.months[0]).toBe(
-    preset === 'everything' ? '1998-04' : '2026-06',
-  );
-});
+    const [grant] = await bob.sharing.received();
+    const { hits } = await bob.sharing.search({ grant: grant!.id, keywords: 'type:basic' });
+    const found = hits.map(({ compartment }) => `${compartment.category} ${compartment.period}`);
+    expect(found.toSorted()).toEqual(expected.toSorted());
+    expect(await (await patientCalls['patient.downloadAll'](her)).file.text()).toContain(toHex(grant!.id));
+    const [listed] = await patientCalls['patient.listGrants'](her);
+    expect(listed?.scope.find(({ categories }) => categories.includes('laboratory'))?.months[0]).toBe(
+      preset === 'everything' ? '1998-04' : '2026-06',
+    );
+  },
+);

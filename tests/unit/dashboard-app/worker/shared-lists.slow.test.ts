@@ -19,7 +19,7 @@ it.each([
   [['2022-03'], true],
   [['2022-03', NOVEMBER], false],
 ])(
-  'tells a colleague and a researcher whether the months %j miss a current medicine',
+  'tells a colleague and a researcher whether the months %j omit a current medicine',
   async (months, isPartial) => {
     const { network, maria, bob } = await openClinic();
     const rita = await registerAndApprove(network, 'rita', 'researcher');
@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('a study gets a medicine that began years ago, and both sides are warned of a category that the months leave empty', async () => {
+it('a study gets a medicine started years ago, and both sides are warned when the months leave a category empty', async () => {
   const { network, maria } = await openClinic();
   const rita = await registerAndApprove(network, 'rita', 'researcher');
   vi.setSystemTime(network.timeMs);

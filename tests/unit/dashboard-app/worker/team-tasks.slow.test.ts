@@ -1,4 +1,4 @@
-/** What reaches the worklist, the lock screen and the mail of a team, besides urgent values. */
+/** Tests what reaches a team's worklist, lock screen and email, apart from urgent values. */
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { HEART_RATE, measure } from '#client/clinical';
@@ -59,7 +59,7 @@ it.each(['partner', 'nurse', 'bob'])('%s sees the results to review, and marks o
   expect(JSON.stringify(rest.results)).toContain('177');
 });
 
-it('a booking reaches the team on its day, also after later records and a long absence, until it is cancelled', async () => {
+it('a booking appears for the team on its day until it is cancelled, even after later records and a long absence', async () => {
   using world = await World.open();
   const patient = toHex((await world.enrol()).patient);
   await world.hire('gp', 'practice', 'desk');
@@ -90,7 +90,7 @@ it('a booking reaches the team on its day, also after later records and a long a
   const [{ id: record }] = await gp('contact.listUpcomingAppointments', { patient });
   await gp('entry.cancelAppointment', { patient, record });
   expect(await booked(partner)).toEqual([]);
-  // A newcomer has not seen the earlier bookings, and is told so.
+  // A new team member has not seen the earlier bookings, and is told so.
   await world.hire('gp', 'practice', 'locum');
   expect((await (await pagesOf(world, 'locum'))('alerts.getWorklist')).appointmentsSinceMs).toBeGreaterThan(
     world.now - 8 * DAY_MS,
@@ -125,7 +125,7 @@ it('a request to a patient with only a card, and her guardian’s message, reach
   expect(await chief('doctor.listOpenRequests')).toEqual([]);
 });
 
-it('the node tells locked pages of updates, and of an urgent value only those whom it would mail', async () => {
+it('the node notifies locked pages of updates, and of an urgent value only if it would email that user', async () => {
   using world = await World.open();
   const { patient } = await world.enrol();
   await world.admit('nurse', 'ward');

@@ -29,7 +29,7 @@ beforeAll(async () => {
   [gp, consultant] = [region.gp, region.consultant].map((client) => fakeWorkerContext(client, 'doctor'));
 });
 
-it('shows a change of leads beside the present ones, and never proposes an approved act again', async () => {
+it('shows proposed leads next to the current ones, and never proposes an approved action again', async () => {
   const { settings, candidates } = await call(north, 'getTeamSettings', { team: toHex(region.practice) });
   const [lead, partner] = [region.gp, region.partner].map(({ keys }) => toHex(keys.id));
   expect(candidates.map(({ id }) => id).toSorted()).toEqual([lead, partner].toSorted());
@@ -44,7 +44,7 @@ it('shows a change of leads beside the present ones, and never proposes an appro
   expect(await queue(north)).toEqual([]);
 });
 
-it('asks the team’s institution for the first extension, and another for the second', async () => {
+it('asks the team’s institution to approve the first extension, and another institution to approve the second', async () => {
   const { patient, ward, card } = region;
   await region.dayNurse.carePeriods.admit({ card, team: ward });
   await region.consultant.carePeriods.extend(patient, ward);
@@ -66,7 +66,7 @@ it('lets only a doctor of the home team activate a replacement card', async () =
   expect(await region.dayNurse.cards.patientOf(card)).toEqual(region.patient);
 });
 
-it('tells a duplicate, a reopening and a death apart', async () => {
+it('distinguishes between a duplicate, a reopening and a death', async () => {
   const { patient } = await region.desk.cards.enrol({
     profile: ERNA,
     team: region.practice,
@@ -104,7 +104,7 @@ it('reports each use of a card until it is acknowledged, even after the care has
 });
 
 it.each(['choice', 'card'])(
-  'names a patient with an empty record to the team that gets access by her %s',
+  'shows the name of a patient with an empty record to a team that gets access through her %s',
   async (way) => {
     const { network, ward } = region;
     const [office] = administratorsAt(network, 0);

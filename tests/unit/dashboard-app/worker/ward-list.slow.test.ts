@@ -46,7 +46,7 @@ const reportsSince = (count) =>
     .slice(count)
     .filter(({ kind }) => kind === 'access.report');
 
-it('a ward list has the allergies of each chart’s banner, with one request each for keys, logs and audit lines', async () => {
+it('a ward list shows each chart’s banner allergies, with one request each for keys, logs and audit lines', async () => {
   const [context, before] = [onNewDevice(), committedTransactions(network).length];
   network.requests.length = 0;
   const rows = await rowsOf(context);
@@ -64,14 +64,14 @@ it('a ward list has the allergies of each chart’s banner, with one request eac
   expect(await rowsOf()).toEqual(rows);
 });
 
-it('a ward list marks the one record that is damaged', async () => {
+it('a ward list marks only the damaged record', async () => {
   const [{ header, patient }] = written;
   network.tampering = { block: (bytes, cid) => (cid === String(header) ? bytes.toReversed() : bytes) };
   const gaps = (await rowsOf()).filter(({ banner }) => banner.gap !== null);
   expect(gaps).toMatchObject([{ id: toHex(patient), banner: { gap: 'unread' } }]);
 });
 
-it('a ward list shows nothing whose audit line a node only claims to have committed', async () => {
+it('a ward list shows no content if the node only claims to have committed the audit line', async () => {
   const context = onNewDevice();
   await Promise.all(written.map(({ patient }) => context.signedIn().client.care.fetchKeys(patient)));
   network.tampering = { swallows: true };
@@ -92,7 +92,7 @@ it('one refused audit line in a batch does not block the others', async () => {
   );
 });
 
-it('a ward’s row has the observations that were taken last, although an earlier set was entered after them', async () => {
+it('a ward list row shows the most recently taken observations, even if an earlier set was entered later', async () => {
   const [{ patient }] = written;
   const [page, patients] = [onNewDevice(), written.map((one) => toHex(one.patient))];
   expect(Object.values(await getLatestObservations(page, { patients }))).toEqual(patients.map(() => 'none'));
@@ -119,7 +119,7 @@ it('a ward’s row has the observations that were taken last, although an earlie
 });
 
 it.each(['MedicationRequest', 'MedicationOrder', 'VisionPrescription'])(
-  'a %s that a nurse writes is never read as a doctor’s prescription',
+  'a %s written by a nurse is never shown as a doctor’s prescription',
   async (resourceType) => {
     const [{ patient }] = written;
     const order = {

@@ -62,7 +62,7 @@ async function newPatient(route) {
     writePulse,
     setConsent: (isOn) => owner.alerts.setNotices(id, isOn),
     acknowledge: (...records) => acknowledge(openPage, { patient, records }),
-    /** Checks a page that stays open, the same clinician's new device, and a colleague's. */
+    /** Checks an open page, a new device of the same clinician, and a colleague's device. */
     async expectListed(...records) {
       for (const device of [openPage, newDevice(clinician), newDevice(colleague)]) {
         const chart = (await worklist(device)).charts.find((one) => one.patient === patient);
@@ -72,7 +72,7 @@ async function newPatient(route) {
   };
 }
 
-it('names a patient whose keys the doctor lacks as not checked, and leaves a summary locked', async () => {
+it('marks a patient as not checked if the doctor lacks her keys, and does not unlock a summary-only record', async () => {
   const covered = await newPatient(async (owner, patient) => {
     await putInCharge(owner, partner);
     const untilMs = network.timeMs + DAY_MS;
@@ -88,7 +88,7 @@ it('names a patient whose keys the doctor lacks as not checked, and leaves a sum
   expect(keyHolders(network, summarised.id)).toEqual([]);
 });
 
-it('keeps a value whose notice was pushed out of the ledger’s full list', async () => {
+it('keeps a value whose notice was evicted from the ledger’s full list', async () => {
   const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   const fast = [];
@@ -98,7 +98,7 @@ it('keeps a value whose notice was pushed out of the ledger’s full list', asyn
   await patient.expectListed(slow);
 });
 
-it('unlocks a team’s patient who had nothing to show only after a new record arrives', async () => {
+it('unlocks a team’s patient with nothing to show only after a new record arrives', async () => {
   const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   await patient.expectListed();
@@ -115,7 +115,7 @@ function pass(days) {
   vi.setSystemTime(network.timeMs);
 }
 
-it('finds a value that is weeks old without a saved list, until the team has acknowledged it', async () => {
+it('finds a weeks-old value without a saved list, until the team has acknowledged it', async () => {
   const doctors = [await join('rural doctor', 'doctor', 0), await join('her partner', 'doctor', 0)];
   const team = await createTeam(network, 'Rural practice', 0, doctors);
   const teamCheckMs = () => STATE.teamCheck.read((key) => network.state.get(key), team)?.throughMs;
@@ -123,7 +123,7 @@ it('finds a value that is weeks old without a saved list, until the team has ack
     await owner.carePeriods.setHomeTeam({ patient: id, team });
     return doctors;
   });
-  // The first check goes back only seven days, so it unlocks nobody.
+  // The first check goes back only seven days, so it unlocks no record.
   pass(8);
   await patient.expectListed();
   expect(keyHolders(network, patient.id)).toEqual([]);
@@ -145,7 +145,7 @@ it('finds a value that is weeks old without a saved list, until the team has ack
   expect(keyHolders(network, patient.id)).toHaveLength(unlocked);
 });
 
-it('after a block for somebody else, a doctor’s page makes one small state request', async () => {
+it('a doctor’s page makes one small state request after a block about someone else', async () => {
   await newPatient(atHomeTeam);
   const page = newDevice(gp);
   const calls = [

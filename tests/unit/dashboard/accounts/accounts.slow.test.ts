@@ -60,7 +60,7 @@ describe('a change of credentials', () => {
     await clientOf(carol).account.addRecoveryCode();
   });
 
-  it('is refused to a session of a browser without a signature, however its token is sent', async () => {
+  it('is refused for a browser session without a signature, however the token is sent', async () => {
     const before = await lookups();
     const { headers } = await trySignIn(served.ask, served.services, signer, { origin: served.origin });
     const token = /=([^;]+)/.exec(headers['set-cookie']![0]!)![1]!;
@@ -70,7 +70,7 @@ describe('a change of credentials', () => {
     expect(await lookups()).toEqual(before);
   });
 
-  it('by a program of an earlier release makes it sign in again', async () => {
+  it('makes a program of an earlier release sign in again', async () => {
     const init = { baseUrl: served.origin, genesis: network.genesisBytes, nodeId: toHex(nodeId), backend };
     const { api, session } = new Connection({ ...init, keys: carol });
     await session.signIn();
@@ -97,7 +97,7 @@ describe('a change of credentials', () => {
     expect(await lookups()).toContain(kept);
   });
 
-  it('reaches a node of an earlier release, which rejects the signature field', async () => {
+  it('works with a node of an earlier release, which rejects the signature field', async () => {
     const { account } = clientOf(carol, (input, init) => {
       const body = typeof init?.body === 'string' ? init.body.replace('"proof"', '"unknown"') : null;
       return fetch(input, { ...init, body });
@@ -132,7 +132,7 @@ describe('an account at its node', () => {
     ]);
   });
 
-  it('opens with nothing else, and responds the same whether or not the name exists', async () => {
+  it('opens with no other credential, and responds identically whether or not the name exists', async () => {
     await clientOf(maria).account.addPassphrase(MINE);
     const wrong = [
       { kind: 'passphrase', name: 'maria', passphrase: 'a long passphrase of mine.' },
@@ -187,7 +187,7 @@ describe('an account at its node', () => {
     expect((await account.wraps()).filter(({ kind }) => kind === 'passphrase')).toHaveLength(1);
   });
 
-  it('shows and removes nothing of anybody else', async () => {
+  it("cannot list or remove another person's credentials", async () => {
     await clientOf(maria).account.addPasskey({ prf: sha256(utf8('tablet')), label: 'Tablet' });
     const mine = (await clientOf(maria).account.wraps()).find(({ label }) => label === 'Tablet')!;
     const other = clientOf(bob).account;
@@ -202,7 +202,7 @@ describe('an account at its node', () => {
     await expect(unlockAccount(place(), opens('tablet'))).rejects.toMatchObject({ code: 'open-failed' });
   });
 
-  it('counts unlock attempts against the address', async () => {
+  it("counts unlock attempts against the client's address", async () => {
     const strict = await startTestDashboard({ limits: { signInRate: { perSecond: 0.001, burst: 2 } } });
     try {
       const attempt = () =>
@@ -268,7 +268,7 @@ describe('the sessions of an account', () => {
     for (const each of [view, bystander, late]) each.close();
   });
 
-  it("pass their event streams to the session of a new sign-in, unless it is somebody else's", async () => {
+  it('hand their event streams over to a new session of the same person only', async () => {
     const personOf = ({ id, sign }: PersonKeys) => ({ id, ...sign });
     const first = await served.signIn(personOf(maria));
     const view = await openView(first);

@@ -26,7 +26,7 @@ const maria = network.person('maria');
 const MINE = { name: 'maria', passphrase: 'seven storks over the mill' };
 const clock = { now: () => network.timeMs };
 
-describe('a passphrase that is hardened by other institutions', () => {
+describe('a passphrase hardened by other institutions', () => {
   const services = new HardeningServices(network);
   const sent: { path: string; body: string }[] = [];
   let served: TestDashboard;
@@ -81,7 +81,7 @@ describe('a passphrase that is hardened by other institutions', () => {
   }
   const isSent = (text: string): boolean => sent.some(({ body }) => body.includes(text));
 
-  it('opens the account if any of them is reachable, and not if none is', async () => {
+  it('opens the account if at least one other institution is reachable', async () => {
     await client().account.addPassphrase(MINE);
     for (const away of [[], [1, 2], [1, 3], [2, 3]]) {
       services.away = away;
@@ -99,7 +99,8 @@ describe('a passphrase that is hardened by other institutions', () => {
   it('cannot be guessed offline from everything that the node has ever received', async () => {
     const { lookup, key } = await secretsFromPassphrase({ ...MINE, chainId, nodeId });
     const all = sent.map(({ body }) => body).join();
-    // Even for the right guess, its id was never sent and its key opens nothing that was sent.
+    // Even with the right guess, the derived id was never sent, and the derived key opens nothing that was
+    // sent.
     expect(all).not.toContain(toHex(lookup));
     const boxes = [...all.matchAll(/"box":"([^"]+)"/g)].map(([, box = '']) => Buffer.from(box, 'base64url'));
     expect(boxes.length).toBeGreaterThan(2);
@@ -120,7 +121,7 @@ describe('a passphrase that is hardened by other institutions', () => {
     expect(openedBy(door)).toBeGreaterThan(0);
   });
 
-  it('opens on a known device without the others, until the passphrase is removed', async () => {
+  it('opens the account on a known device without the other institutions, until the passphrase is removed', async () => {
     const unlock = {
       kind: 'passphrase',
       name: 'night shift',
@@ -136,14 +137,15 @@ describe('a passphrase that is hardened by other institutions', () => {
     await expect(open({ passphrase: 'five owls in the old barn' })).rejects.toMatchObject({
       reason: 'known-device',
     });
-    // The device could not tell the wrong guess from the right one, and the node saw neither's own lookup.
+    // The device could not distinguish the wrong guess from the right one, and the node saw the plain lookup
+    // id of neither.
     expect(sent.filter(({ path }) => path === '/unlock')).toHaveLength(2);
     expect(isSent(toHex((await secretsFromPassphrase({ ...unlock, chainId, nodeId })).lookup))).toBe(false);
     await client().account.removeWrap(lookup);
     await expect(open()).rejects.toMatchObject({ reason: 'known-device' });
   });
 
-  it('is not given to a node that evaluates by itself in the name of others', async () => {
+  it('is not revealed to a node that impersonates the other institutions', async () => {
     services.impostor = 0;
     sent.length = 0;
     expect(await opens()).toBe('unreachable');
@@ -175,7 +177,7 @@ describe('a passphrase that is hardened by other institutions', () => {
       () =>
         Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
     ],
-  ])('is neither used nor stored without them when the node says that %s', async (_, lie) => {
+  ])('is neither used nor stored unhardened when the node claims that %s', async (_, lie) => {
     lies = { '/unlock/evaluations': lie };
     sent.length = 0;
     expect(await opens()).toBe('unreachable');
@@ -183,7 +185,7 @@ describe('a passphrase that is hardened by other institutions', () => {
     expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
   });
 
-  it('is not given to a node that claims the id of another member, to pass for a second institution', async () => {
+  it("is not revealed to a node that claims another member's id to pose as a second institution", async () => {
     const unlock = { kind: 'passphrase', ...MINE } as const;
     const signIn = () =>
       connect({ node: served.origin, genesis: network.genesisBytes, backend, fetch: wire, unlock });
@@ -213,7 +215,7 @@ describe('a passphrase that is hardened by other institutions', () => {
     }
   });
 
-  it('of the first release opens at once without being named to the node, and is then replaced', async () => {
+  it('from the first release opens the account without revealing its lookup id, and is then replaced', async () => {
     const old = { kind: 'passphrase', name: 'maria', passphrase: 'nine geese under the bridge' } as const;
     const { lookup, box } = await storeFormer(old.passphrase);
     const keys = await unlockAccount(place(), old);
@@ -228,7 +230,7 @@ describe('a passphrase that is hardened by other institutions', () => {
     expect(isSent(lookup)).toBe(false);
   });
 
-  it('of the first release is not called wrong, nor named, while the node has not upgraded it', async () => {
+  it('from the first release is neither reported as wrong nor revealed before the node has upgraded it', async () => {
     const passphrase = 'five herons in the reeds';
     const { lookup } = await storeFormer(passphrase);
     const honest = services.hardenings.bind(services);
@@ -242,7 +244,7 @@ describe('a passphrase that is hardened by other institutions', () => {
     });
     upgrades.mockRestore();
     expect(isSent(lookup)).toBe(false);
-    // The node tries again without anybody signing in.
+    // The node retries without anyone signing in.
     const before = services.evaluations;
     served.clock.advance(60_000);
     await expect.poll(() => services.evaluations).toBe(before + 1);

@@ -62,7 +62,7 @@ describe('the store of wrapped roots', () => {
     expect(again.find(idOf('nobody'))).toEqual(unknown);
   });
 
-  it('returns a decoy box for an unknown id, which is stable for that id and differs between ids', () => {
+  it('returns a decoy box for an unknown id, stable for that id and different between ids', () => {
     const store = open();
     const real = wrapAccount(secretsFromPasskey(idOf('key')), { root: idOf('r'), person: idOf('p') });
     const decoy = store.find(idOf('nobody')).box;
@@ -75,7 +75,7 @@ describe('the store of wrapped roots', () => {
     expect(toHex(open().find(idOf('nobody')).box)).not.toBe(toHex(decoy));
   });
 
-  it('gives an id to only one person, and lets her replace its box', () => {
+  it('assigns an id to only one person, who can replace its box', () => {
     const store = open();
     expect(store.put(idOf('maria'), wrapOf('one'), 1)).toBe('kept');
     expect(store.put(idOf('bob'), wrapOf('one'), 2)).toBe('taken');
@@ -84,7 +84,7 @@ describe('the store of wrapped roots', () => {
     expect(store.list(idOf('bob'))).toEqual([]);
   });
 
-  it('removes nothing of another person', () => {
+  it("does not remove another person's wraps", () => {
     const store = open();
     store.put(idOf('maria'), wrapOf('one'), 1);
     store.remove(idOf('bob'), idOf('one'));
@@ -93,7 +93,7 @@ describe('the store of wrapped roots', () => {
     expect(store.list(idOf('maria'))).toEqual([]);
   });
 
-  it('limits the number for each person, without affecting others', () => {
+  it('limits the number of wraps per person, without affecting others', () => {
     const store = open();
     for (let i = 0; i < WRAPS_PER_PERSON_MAX; i += 1) {
       expect(store.put(idOf('maria'), wrapOf(`wrap ${i}`), i)).toBe('kept');
@@ -134,7 +134,7 @@ describe('the limits of the store', () => {
   const mostHardened = (name: string) =>
     Array.from({ length: HARDENED_WRAPS_MAX }, (_, i) => ({ lookup: idOf(`${name} ${i}`), box: largestBox }));
 
-  it('lets no backup page grow beyond what can be restored', () => {
+  it('never lets a backup page grow beyond what can be restored', () => {
     const store = open();
     const legacy = { ...wrapOf('legacy'), lookup: onPage(7, 'legacy') };
     store.put(idOf('maria'), legacy, 1);

@@ -10,7 +10,7 @@ it.each([
   ['unavailable', RULES_MEDIA_TYPE, 5],
   ['unavailable', RELEASE_0_3_0, 4],
   ['no-quorum', RELEASE_0_3_0, 5],
-])('without a directory, answers %s to %s under rules %i', async (code, accept, inForce) => {
+])('without a directory, responds with %s to %s under rules version %i', async (code, accept, inForce) => {
   const services = new FakeServices();
   const status = { ...services.status(), rules: { inForce, known: 5, next: null, coming: null } };
   vi.spyOn(services, 'status').mockReturnValue(status);

@@ -8,26 +8,26 @@ import { API_ERROR_CODES, ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from 
 import { CLIENT_ERROR_CODES } from '../../../../node/api/client-error.ts';
 import { describeFailure, HttpError, toErrorResponse } from '../../../../dashboard/api/errors.ts';
 
-describe('the guide', () => {
+describe('the error guide', () => {
   it.each([
     ['Ledger', REFUSAL_CODES],
     ['Client', CLIENT_ERROR_CODES],
     ['Dashboard', DASHBOARD_ERROR_CODES],
     ['Records', RECORDS_ERROR_CODES],
-  ] as [string, readonly string[]][])('%s: explains every code, and no other', (name, codes) => {
+  ] as [string, readonly string[]][])('%s: documents exactly the codes that exist', (name, codes) => {
     const texts = ERROR_GROUPS.find((room) => room.name === name)?.texts ?? {};
     expect(Object.keys(texts).toSorted()).toEqual(codes.toSorted());
   });
 });
 
-describe('the response for an error', () => {
-  it.each(API_ERROR_CODES)('%s has a readable text and an error status', (code) => {
+describe('an error response', () => {
+  it.each(API_ERROR_CODES)('has a readable text and an error status for %s', (code) => {
     const text = ERROR_TEXTS[code];
     expect(text.status).toBeGreaterThanOrEqual(400);
     for (const part of [text.message, text.safe, text.action]) expect(part).toMatch(/^[A-Z“`].*\.$/);
   });
 
-  it.each(SERVICE_ERROR_CODES)('from a service with %s carries its code, text and facts', (code) => {
+  it.each(SERVICE_ERROR_CODES)('carries the code, text and facts of the service error %s', (code) => {
     const answer = toErrorResponse(new ServiceError(code, { reachable: 2 }));
     expect(errorSchema.parse(answer.body).error).toMatchObject({ code, facts: { reachable: 2 } });
     expect(answer.status).toBe(ERROR_TEXTS[code].status);
@@ -44,7 +44,7 @@ describe('the response for an error', () => {
   });
 
   it.each([new Error('secret'), 'secret', { code: 'not-found', message: 'secret' }, undefined])(
-    'that is unexpected is internal, and reveals nothing (%#)',
+    'is an internal error that reveals nothing when the error is unexpected (%#)',
     (thrown) => {
       const answer = toErrorResponse(thrown);
       expect(answer.status).toBe(500);

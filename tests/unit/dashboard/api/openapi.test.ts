@@ -30,7 +30,7 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
 );
 
 describe('the OpenAPI document', () => {
-  it('has every route of ROUTES and no other', () => {
+  it('lists exactly the routes in ROUTES', () => {
     const listed = operations.map(({ path, method }) => `${method.toUpperCase()} ${path}`);
     expect(listed.toSorted()).toEqual(
       ROUTES.map(({ method, path }) => `${method} ${path.replace(/:([a-z]+)/, '{$1}')}`).toSorted(),
@@ -50,7 +50,7 @@ describe('the OpenAPI document', () => {
     expect([...held].filter((name) => !references.has(name))).toEqual(['blockEventSchema']);
   });
 
-  it('is strict where the checks are strict', () => {
+  it('is strict wherever request validation is strict', () => {
     for (const [name, schema] of Object.entries(document.components.schemas)) {
       expect(schema.type, name).toBe('object');
       expect(schema.additionalProperties, name).toBe(false);
@@ -73,7 +73,7 @@ describe('the OpenAPI document', () => {
     }
   });
 
-  it('is what a node serves', async () => {
+  it('matches the document that a node serves', async () => {
     const served = await startTestDashboard();
     try {
       const reply = await served.ask({ path: '/api/v1/openapi.json' });

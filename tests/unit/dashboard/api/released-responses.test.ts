@@ -4,7 +4,10 @@ import { errorSchema, ROUTES, type NodeStatus } from '#client/sdk';
 import { responseSchemaOf } from '../../../../dashboard/api/schemas.ts';
 import { startTestDashboard } from '../harness.ts';
 
-/** The fields that clients of release 0.1.0 accept in each answer. They reject an answer with any other, so never add to it. */
+/**
+ * The fields that clients of release 0.1.0 accept in each response. Those clients reject any other field, so
+ * never add to this list.
+ */
 const FIRST_RELEASE: Readonly<Record<string, string>> = {
   'GET /status':
     'node name version chainId network devnet height hash stateRoot timeMs round phase condition quorum reachable validators.id validators.name validators.self validators.connected validators.height mempool startedAtMs fork.height fork.evidence',
@@ -47,7 +50,7 @@ function fieldsOf({ properties, items, anyOf }: JsonSchema, path: readonly strin
   return Object.entries(properties).flatMap(([name, schema]) => fieldsOf(schema, [...path, name]));
 }
 
-// The server checks every answer against its route's schema, so the schema bounds what it can send.
+// The server validates every response against its route's schema, so the schema bounds what it can send.
 it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0', (key, fields) => {
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
   // `isFormer` is sent only for sign-in methods, which that release never asks for: hardening.test.ts checks

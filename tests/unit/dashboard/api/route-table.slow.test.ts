@@ -66,7 +66,7 @@ describe.each(ROUTES.map((route) => ({ route, title: titleOf(route) })))('$title
     '127.0.0.1:1',
     '127.0.0.1.evil.example:PORT',
     'localhost:PORT@evil.example',
-  ])('answers 421 to the host %j and touches nothing', async (name) => {
+  ])('responds with 421 to the host %j, with no side effects', async (name) => {
     const host = name.replace('PORT', String(served.port));
     const reply = await served.ask({
       ...sampleOf(route),
@@ -79,7 +79,7 @@ describe.each(ROUTES.map((route) => ({ route, title: titleOf(route) })))('$title
     expectBaseline(reply);
   });
 
-  it('answers 421 to a foreign host that asks for an upgrade', async () => {
+  it('responds with 421 to an upgrade request for a foreign host', async () => {
     const headers = { host: 'evil.example', connection: 'Upgrade', upgrade: 'websocket' };
     const reply = await served.ask({
       ...sampleOf(route),
@@ -139,13 +139,15 @@ const MATRIX: Record<
     suspended: 401,
     revoked: 401,
   },
-  // The session is from before the suspension, which ends it.
+  // The session was opened before the suspension, which ends it.
   'any-session': { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   session: { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   active: { stranger: 401, pending: 403, active: 'in', refused: 401, suspended: 401, revoked: 401 },
 };
 
-/** POST /session has its own tests: its sample carries a made-up challenge, which answers 401 to everybody. */
+/**
+ * POST /session has its own tests: its sample carries a made-up challenge, so it returns 401 for everybody.
+ */
 const MATRIX_ROUTES = FINITE_ROUTES.filter((route) => titleOf(route) !== 'POST /session');
 
 describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), access: route.access })))(
@@ -287,7 +289,7 @@ describe('transactions', () => {
 describe('errors', () => {
   beforeAll(openSession);
 
-  it('name what happened, what is safe and what to do', async () => {
+  it('say what happened, what is safe and what to do', async () => {
     const reply = await served.ask({ path: '/api/v1/state', method: 'POST', json: { keys: [hexOf('key')] } });
     const { error } = errorSchema.parse(reply.json());
     expect(error).toMatchObject({ ...textOf('unauthorized'), code: 'unauthorized' });
@@ -317,7 +319,7 @@ describe('errors', () => {
     expect(headers['x-content-type-options']).toBe('nosniff');
   });
 
-  it('answer unknown paths of the API with a code and unknown pages with a page', async () => {
+  it('return an error code for unknown API paths, and a page for unknown pages', async () => {
     const api = await served.ask({ path: '/api/v1/nothing' });
     expect([api.status, codeOf(api)]).toEqual([404, 'not-found']);
     const page = await served.ask({ path: '/nothing' });

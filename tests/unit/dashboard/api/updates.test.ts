@@ -25,7 +25,7 @@ afterEach(() => served.dashboard.stop());
 const ask = async (): Promise<unknown> =>
   (await served.ask({ method: 'POST', path: '/api/v1/updates', json: { token, sinceMs: 0 } })).json();
 
-it('a locked page’s token gets a count without a session, and nothing from before the sign-in', async () => {
+it('a locked page’s token gets an update count without a session, excluding events from before the sign-in', async () => {
   expect(await ask()).toEqual({ updates: { patients: 2, hasUrgent: false } });
   expect(services.updatesSinceMs).toBe(served.clock.now() - 60_000);
 });

@@ -24,7 +24,7 @@ function counted(item, length) {
 }
 
 describe('a request', () => {
-  it('has no object that accepts unknown keys and no list without a bound', () => {
+  it('has no schema that accepts unknown keys or an unbounded list', () => {
     const types = new Set();
     const visit = (jsonSchema) => {
       if (typeof jsonSchema !== 'object') return;
@@ -62,8 +62,8 @@ describe('a request', () => {
   });
 });
 
-describe('an answer', () => {
-  it('loses unknown fields at any depth, and facts of an unknown type', () => {
+describe('a response', () => {
+  it('is stripped of unknown fields at any depth, and of facts of an unknown type', () => {
     const error = { code: 'a', message: 'b', safe: 'c', action: 'd' };
     const later = { error: { ...error, more: 1, facts: { plain: 1, nested: {} } }, more: 1 };
     expect(api.parseAnswer(api.errorSchema, later, 'error')).toEqual({

@@ -38,7 +38,7 @@ describe('authorize', () => {
     }
   });
 
-  it('lets accounts that are refused or revoked do no more than strangers', () => {
+  it('gives refused and revoked accounts no more access than strangers', () => {
     const transactions = [undefined, { sender: idOf('maria'), kind: 'record.anchor' }];
     for (const state of ['refused', 'revoked'] as const) {
       for (const access of ACCESSES) {
@@ -50,7 +50,7 @@ describe('authorize', () => {
     }
   });
 
-  it('lets a suspended account read the ledger and object, and nothing else', () => {
+  it('lets a suspended account only read the ledger and raise objections', () => {
     const suspended = accountIn('suspended');
     const maySend = (kind: string, sender = 'maria'): boolean =>
       authorize(suspended, { access: 'register-or-session', transaction: { sender: idOf(sender), kind } })

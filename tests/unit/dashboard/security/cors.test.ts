@@ -103,7 +103,7 @@ describe('the SDK’s error for a request that the browser blocked', () => {
       .json({ method: 'GET', path: '/status' }, statusSchema, {})
       .catch(({ message }) => message);
 
-  it('names the setting and the origin, only on a page of another origin', async () => {
+  it('names the setting and the origin, but only on a cross-origin page', async () => {
     expect(await messageFor('https://node.example')).toBe('unreachable');
     vi.stubGlobal('location', { origin: APP });
     expect(await messageFor('https://node.example')).toContain(`api.allowedOrigins does not list ${APP}`);

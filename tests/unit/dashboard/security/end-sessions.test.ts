@@ -38,7 +38,7 @@ async function signedIn(name: string): Promise<PhrClient> {
 }
 
 describe("ending a person's sessions", () => {
-  it('can be done by an administrator of her institution, and ends all of them', async () => {
+  it("is allowed for an administrator of the person's institution, and ends all sessions", async () => {
     const [phone, desk, ingrid] = await Promise.all(['maria', 'maria', 'ingrid'].map(signedIn));
     expect(await phone!.account.sessions()).toHaveLength(2);
     await ingrid!.account.endSessionsOf(people['maria']!.id);

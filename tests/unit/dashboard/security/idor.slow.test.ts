@@ -16,7 +16,8 @@ import { holdSampleBlock, sampleOf, titleOf } from '../route-samples.ts';
 const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'device'] as const;
 const STATES = ['active', 'pending'] as const;
 /**
- * Whose resource a request names: a person's at another institution, at the same one, or the caller's own.
+ * The owner of the resource that a request names: a person at another institution, one at the same
+ * institution, or the caller.
  */
 const OWNERS = ['elsewhere', 'neighbour', 'own'] as const;
 type Role = (typeof ROLES)[number];
@@ -37,9 +38,12 @@ interface Row {
   readonly ask: (named: Belongings, asker: Belongings) => TestRequest | Promise<TestRequest>;
   /** The status for an active caller, by owner. A pending caller gets 403 on routes for active accounts. */
   readonly status: (owner: Owner, role: Role) => number;
-  /** Whether it may change the named person's resources. It never changes anybody else's. */
+  /** Whether the request may change the named person's resources. It never changes anybody else's. */
   readonly changes?: (owner: Owner, role: Role) => boolean;
-  /** The service authorises by caller, and is given the caller whatever the request says. */
+  /**
+   * The service does the authorisation itself, and always receives the real caller, whatever the request
+   * says.
+   */
   readonly isByAsker?: true;
 }
 
@@ -56,17 +60,18 @@ const forOwn =
   (own: number, other: number) =>
   (owner: Owner): number =>
     owner === 'own' ? own : other;
-/** A route that names no one's resource: it returns the caller's own data, or data that every member has. */
+/** A route that names nobody's resource: it returns the caller's own data, or data that every member has. */
 const nobodys = (title: string, status = 200): Row => ({
   ask: () => sampleOf(ROUTES.find((route) => titleOf(route) === title)!),
   status: () => status,
 });
-/** The person herself, and the administrators of her institution. */
+/** Only the person herself and the administrators of her institution may end her sessions. */
 const mayEndSessions = (owner: Owner, role: Role): boolean =>
   owner === 'own' || (owner === 'neighbour' && role === 'administrator');
 
 /**
- * A hand-written table of every route, the resources that it can name, and its response to somebody else's.
+ * A hand-written table of every route, the resources that it can name, and its response to a request for
+ * someone else's.
  */
 const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /status': nobodys('GET /status'),
@@ -101,7 +106,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'DELETE /sessions': nobodys('DELETE /sessions', 204),
   'DELETE /sessions/:session': {
     ask: ({ session }) => to('DELETE', `/sessions/${session}`),
-    // The same response for another person's and for a missing one, so that existence is not revealed.
+    // Another person's resource and a missing one get the same response, so that existence is not revealed.
     status: () => 204,
     changes: isOwn,
   },
@@ -121,7 +126,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     status: () => 204,
     changes: isOwn,
   },
-  // The owner comes from the session, so another person's cannot be named.
+  // The owner comes from the session, so a request cannot name another person's view.
   'GET /views/:view': nobodys('GET /views/:view'),
   'POST /views': nobodys('POST /views', 204),
   'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },

@@ -1,4 +1,7 @@
-/** The relying party against a provider with its own defaults, and against imitations of Entra ID and AD FS. */
+/**
+ * Tests the relying party against a provider with its default settings, and against mocks of Entra ID and AD
+ * FS.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -55,18 +58,18 @@ describe('oidc-provider with its default policy and forms', () => {
     return { party, signIn };
   }
 
-  it.each([[['login']], [[]]])('gives a refresh token that works, with the prompts %j', async (prompts) => {
+  it.each([[['login']], [[]]])('issues a working refresh token with the prompts %j', async (prompts) => {
     const session = await (await startStockProvider()).signIn(prompts);
     await session.recheck();
     expect([session.subject, typeof session.refreshToken]).toEqual(['berg', 'string']);
   });
 
-  it('gives none if the operator turns consent off', async () => {
+  it('issues no refresh token if the operator turns consent off', async () => {
     const { signIn } = await startStockProvider({ consent: false });
     expect((await signIn(['login'])).refreshToken).toBeUndefined();
   });
 
-  it('tells phr doctor of a wrong redirect URI or prompt', async () => {
+  it('lets phr doctor report a wrong redirect URI or prompt', async () => {
     const { party } = await startStockProvider();
     expect(await party.tryAuthorization(CALLBACK, { prompts: ['login'] })).toBeUndefined();
     expect(await party.tryAuthorization(`${CALLBACK}/other`, {})).toBe('HTTP 400');
@@ -74,7 +77,7 @@ describe('oidc-provider with its default policy and forms', () => {
   });
 });
 
-/** A provider whose answers a test can change. */
+/** A mock provider whose responses a test can change. */
 async function imitate(metadata = {}, settings = {}) {
   const [{ server, issuer }, { privateKey, publicKey }] = await Promise.all([
     listen(),
@@ -146,7 +149,7 @@ it.each([
 });
 
 describe('UserInfo', () => {
-  it.each([401, 403, 500])('may answer %i when the ID token is enough', async (userInfoStatus) => {
+  it.each([401, 403, 500])('may respond with %i when the ID token is sufficient', async (userInfoStatus) => {
     const { state, signIn } = await imitate({}, { neededClaim: 'groups' });
     Object.assign(state, { userInfoStatus, claims: { groups: ['theatre'] } });
     const session = await signIn();
@@ -155,7 +158,7 @@ describe('UserInfo', () => {
   });
 
   it.each([{}, { 'www-authenticate': 'Bearer error="invalid_token"' }])(
-    'that alone has the groups is an outage when it fails, and gives none when it refuses with %j',
+    'as the only source of groups, counts as an outage when it fails, and yields no groups when it refuses with %j',
     async (challenge) => {
       const { state, signIn } = await imitate({}, { neededClaim: 'groups' });
       const session = await signIn();
@@ -170,7 +173,7 @@ describe('UserInfo', () => {
 });
 
 describe('Entra ID', () => {
-  it('is not asked about a user in a loop, and its throttling does not count as a disabled user', async () => {
+  it('is not polled for a user in a loop, and throttling does not count as a disabled user', async () => {
     const { state, signIn } = await imitate(ENTRA_ID);
     const [first, second] = [await signIn(), await signIn()];
     for (let i = 0; i < 5; i++) await first.recheck();
@@ -181,7 +184,7 @@ describe('Entra ID', () => {
     await expect(second.recheck()).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('is recognised when it leaves out the groups of a user who has too many', () => {
+  it('is detected when it omits the groups of a user who has too many', () => {
     const tooMany = (claims) => hasTooManyGroups({ groups_claim: 'groups' }, claims);
     const all = [
       { _claim_names: { groups: 'src1' } },

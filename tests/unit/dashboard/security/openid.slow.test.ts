@@ -113,7 +113,7 @@ afterEach(async () => {
 });
 
 describe('a linked account', () => {
-  it.each(SILENT_EDITS)("is not admitted on the provider's earlier session (%s)", async (edit) => {
+  it.each(SILENT_EDITS)('is not signed in by an existing session at the provider (%s)', async (edit) => {
     await linked();
     const [browser, atProvider] = [new Browser(), new CookieJar()];
     const begin = async () => (await browser.get('/openid/authorization')).json<{ url: string }>().url;
@@ -132,7 +132,7 @@ describe('a linked account', () => {
     expect(await browser.signIn()).toBe('ok');
   });
 
-  it('gets neither a wrapped root nor a session without its own login', async () => {
+  it('gets neither a wrapped root nor a session without its own sign-in at the provider', async () => {
     const token = await node.signIn(alice);
     for (const kind of WRAP_KINDS) {
       const doors = kind === 'passphrase' ? [{ lookup: hexOf('hardened'), box: 'AAAA' }] : [];
@@ -172,7 +172,7 @@ describe('a linked account', () => {
     expect(await browser.signIn()).toBe('ok');
   });
 
-  it('needs the provider again after a sign-out, and after 12 hours', async () => {
+  it('must sign in at the provider again after a sign-out, and after 12 hours', async () => {
     const [left, stayed] = [await linked(), await admitted()];
     await left.ask({ method: 'DELETE', path: '/api/v1/openid' });
     expect([await left.signIn(), await stayed.signIn()]).toEqual(['provider-required', 'ok']);
@@ -195,7 +195,7 @@ describe('a disabled user', () => {
     expect(JSON.stringify(node.logger.lines)).not.toMatch(/alice|Berg|test secret/);
   });
 
-  it('is noticed without a session, and stays out through a restart and an outage', async () => {
+  it('is detected without a session, and stays locked out through a restart and an outage', async () => {
     await (await linked()).ask({ method: 'DELETE', path: '/api/v1/session' });
     provider.disable('alice');
     node.clock.advance(IDLE_RECHECK_MS);
@@ -213,7 +213,7 @@ describe('a disabled user', () => {
     expect(outcomeOf(await refusals(admin))).toBe('forbidden');
   });
 
-  it('can still object, and do nothing else', async () => {
+  it('can still raise an objection, but do nothing else', async () => {
     const browser = await linked();
     provider.disable('alice');
     node.clock.advance(ANSWER_REUSE_MS);
@@ -225,12 +225,12 @@ describe('a disabled user', () => {
   });
 });
 
-describe('an outage', () => {
+describe('a provider outage', () => {
   it.each([
     ['no answer', undefined],
     ['an error page', async () => new Response('Bad gateway', { status: 502 })],
     ['an expired client secret', async () => Response.json({ error: 'invalid_client' }, { status: 401 })],
-  ])('with %s keeps sessions, and lets recent users in', async (_, answer) => {
+  ])('keeps sessions, and lets recent users sign in: %s', async (_, answer) => {
     const browser = await linked();
     cutProvider(answer);
     node.clock.advance(RECHECK_MS);
@@ -240,7 +240,7 @@ describe('an outage', () => {
     expect((await browser.status()).provider?.isDown).toBe(true);
   });
 
-  it('lets nobody in beyond outageHours, also across a restart', async () => {
+  it('lets nobody sign in after outageHours, even across a restart', async () => {
     await linked();
     cutProvider();
     await start();
@@ -250,7 +250,7 @@ describe('an outage', () => {
     expect(await new Browser().signIn()).toBe('provider-unavailable');
   });
 
-  it('ends with a check of the sessions that it let in', async () => {
+  it('ends with a recheck of the sessions that were opened during it', async () => {
     await linked();
     cutProvider();
     const browser = new Browser();
@@ -275,7 +275,7 @@ it('accepts a callback only once, in time, and in the browser that started the s
   expect(await other.post('/openid/callback', late)).toBe('provider-sign-in-failed');
 });
 
-it('applies `required` to unlinked staff on the pages, and not to patients, administrators or programs', async () => {
+it('applies `required` to unlinked staff in the dashboard, but not to patients, administrators or programs', async () => {
   expect(await new Browser().signIn()).toBe('ok');
   await start({ required: true });
   expect(await new Browser().signIn()).toBe('provider-required');

@@ -9,7 +9,10 @@ const HOSPITAL = '198.51.100.7';
 const VISITOR = '203.0.113.9';
 const hex = (n: number): string => (n % 0x1_00_00).toString(16);
 
-/** Makes three attempts a second for an hour, more than the other institutions would answer. @returns how many passed */
+/**
+ * Makes three attempts a second for an hour, more than the other institutions would answer.
+ * @returns the number of attempts that were admitted
+ */
 function flood(clock: ManualClock, attempt: (i: number) => boolean): number {
   let admitted = 0;
   for (let i = 0; i < 3 * 3600; i++) {
@@ -26,7 +29,7 @@ function open(trusted: string[] = []) {
   return { clock, budget, admits };
 }
 
-describe('sign-ins by passphrase', () => {
+describe('the passphrase sign-in budget', () => {
   it.each<[string, (i: number) => string, number]>([
     ['one address', () => '192.0.2.1', 180],
     ['an IPv4 /24', (i) => `::ffff:192.0.2.${i % 256}`, 420],
@@ -34,7 +37,7 @@ describe('sign-ins by passphrase', () => {
     ['an IPv6 /48', (i) => `2001:db8:0:${hex(i)}::1`, 420],
     ['an IPv6 /32', (i) => `2001:db8:${hex(i)}::1`, 800],
     ['forwarded values that are not addresses', (i) => `192.0.2.1:${i}`, 420],
-  ])('cannot be used up by a stranger with %s', (_, addressOf, most) => {
+  ])('cannot be exhausted by a stranger with %s', (_, addressOf, most) => {
     const { clock, admits } = open();
     const admitted = flood(clock, (i) => admits(addressOf(i)));
     expect(admitted).toBeGreaterThan(most - 5);
@@ -42,7 +45,7 @@ describe('sign-ins by passphrase', () => {
     expect([admits(addressOf(1)), admits(VISITOR), admits('3fff::1')]).toEqual([false, true, true]);
   });
 
-  it('stay open to known browsers and trusted networks when strangers come from everywhere', () => {
+  it('stays available to known browsers and trusted networks during a distributed flood', () => {
     const { clock, admits } = open(['198.51.100.0/24', '3fff:1::/32']);
     flood(clock, (i) => admits(`2001:${hex(i)}::1`));
     expect(admits(VISITOR)).toBe(false);
@@ -53,7 +56,7 @@ describe('sign-ins by passphrase', () => {
     expect(admits(VISITOR)).toBe(true);
   });
 
-  it('suffice for a shift change behind one address, if it is trusted or the browsers are known', () => {
+  it('is enough for a shift change behind one address, if the address is trusted or the browsers are known', () => {
     const shift = (trusted: string[], isKnown: boolean): number => {
       const { admits } = open(trusted);
       const staff = Array.from({ length: 700 }, (_, i) => (isKnown ? `nurse ${i}` : undefined));
@@ -62,13 +65,13 @@ describe('sign-ins by passphrase', () => {
     expect([shift([HOSPITAL], false), shift([], true), shift([], false)]).toEqual([700, 700, 60]);
   });
 
-  it('of known browsers cannot be used up by one account, nor from a trusted network', () => {
+  it('for known browsers cannot be exhausted by one account, or from a trusted network', () => {
     const { clock, admits } = open([HOSPITAL]);
     flood(clock, () => admits(HOSPITAL, 'mallory'));
     expect([admits(HOSPITAL, 'mallory'), admits(HOSPITAL, 'maria')]).toEqual([false, true]);
   });
 
-  it('never add up to more than another institution answers in an hour', () => {
+  it("never exceeds another institution's hourly limit", () => {
     const most = Object.values(PASSPHRASE_POOLS).map(({ perSecond, burst }) => burst + perSecond * 3600);
     expect(Math.round(most.reduce((a, b) => a + b))).toBeLessThanOrEqual(HARDENINGS_PER_HOUR);
     const { clock, budget } = open();
@@ -77,7 +80,7 @@ describe('sign-ins by passphrase', () => {
 });
 
 describe('the cookie of a known browser', () => {
-  it('counts only unchanged, at its own node, for 90 days, and does not name the account', () => {
+  it('is valid only unmodified, at its own node and for 90 days, and does not name the account', () => {
     const clock = new ManualClock();
     const browsers = new KnownBrowsers(idOf('key'), clock);
     const [cookie = ''] = browsers.cookieFor(idOf('maria')).split(';');
@@ -91,7 +94,7 @@ describe('the cookie of a known browser', () => {
     expect(tagIn(cookie)).toBeUndefined();
   });
 
-  it('is given to approved accounts only, and gets them past a stranger at the same address', async () => {
+  it('is issued only to approved accounts, and exempts them from the limit of a stranger at the same address', async () => {
     const served = await startTestDashboard({ options: { behindProxy: true, trustedNetworks: [HOSPITAL] } });
     onTestFinished(() => served.dashboard.stop());
     const cookieOf = async (name: string, state: 'active' | 'pending'): Promise<string | undefined> => {

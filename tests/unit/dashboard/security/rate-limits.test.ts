@@ -46,7 +46,7 @@ describe('a token bucket', () => {
   });
 });
 
-describe('the key of an address', () => {
+describe('the rate limit key of an address', () => {
   it.each([
     ['127.0.0.1', '127.0.0.1'],
     ['::ffff:10.1.2.3', '10.1.2.3'],
@@ -57,7 +57,7 @@ describe('the key of an address', () => {
     ['fe80::1%eth0', 'fe80:0:0:0::/64'],
     ['nonsense', 'nonsense'],
     [undefined, 'unknown'],
-  ])('of %j is %j', (address, key) => {
+  ])('maps %j to %j', (address, key) => {
     expect(addressKey(address)).toBe(key);
   });
 });
@@ -118,7 +118,7 @@ describe('a dashboard under load', () => {
     }
   });
 
-  it('behind a proxy counts the address that the proxy saw, not what a client claims', async () => {
+  it('counts the address that the proxy saw, not the one that a client claims', async () => {
     const served = await startTestDashboard({
       limits: { addressRate: { perSecond: 1, burst: 2 } },
       options: { behindProxy: true },
@@ -137,7 +137,7 @@ describe('a dashboard under load', () => {
     }
   });
 
-  it('without a proxy ignores X-Forwarded-For', async () => {
+  it('ignores X-Forwarded-For when there is no proxy', async () => {
     const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 2 } } });
     try {
       const ask = async (forwarded: string): Promise<number> =>

@@ -24,7 +24,7 @@ afterEach(async () => {
   for (const served of running.splice(0)) await served.dashboard.stop();
 });
 
-/** A made-up challenge answers 401 to everybody; signing in has its own tests. */
+/** A made-up challenge gets 401 for everybody; signing in has its own tests. */
 const ASKED = FINITE_ROUTES.filter((route) => titleOf(route) !== 'POST /session');
 /** The routes that need a session. */
 const SHUT = ASKED.filter(({ access }) => access !== 'public');
@@ -48,15 +48,15 @@ async function statuses(
 const each = (routes: typeof ASKED, status: number): string[] =>
   routes.map((route) => `${titleOf(route)} ${status}`);
 
-describe('the session column, over every route', () => {
-  it('denies access once the session has been idle for too long', async () => {
+describe('session checks on every route', () => {
+  it('deny access once the session has been idle for too long', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     served.clock.advance(SESSION_IDLE_MS);
     expect(await statuses(served, SHUT, () => ({ token }))).toEqual(each(SHUT, 401));
   });
 
-  it('denies access once the session is too old, however much it was used', async () => {
+  it('deny access once the session is too old, however much it was used', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const step = SESSION_IDLE_MS - 1;
@@ -80,7 +80,7 @@ describe('the session column, over every route', () => {
     ['as Basic', (token) => ({ headers: { authorization: `Basic ${token}` } })],
     ['in lower case', (token) => ({ token: token.toLowerCase() })],
     ['with a letter more', (token) => ({ token: `${token}A` })],
-  ])('denies access to a token %s', async (where, more) => {
+  ])('deny access to a token %s', async (where, more) => {
     const served = await serve();
     const token = await served.signIn(maria);
     const asked = await statuses(served, SHUT, (route) => ({
@@ -92,7 +92,7 @@ describe('the session column, over every route', () => {
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it("accepts a cookie in an unsafe request only from the node's own page", async () => {
+  it("accept a cookie in an unsafe request only from the node's own page", async () => {
     const changing = SHUT.filter(({ method }) => method !== 'GET');
     const served = await serve();
     const token = await served.signIn(maria);
@@ -102,8 +102,8 @@ describe('the session column, over every route', () => {
   });
 });
 
-describe('the rate column, over every route', () => {
-  it('limits an account on every route, and nobody else', async () => {
+describe('rate limits on every route', () => {
+  it('limit an account on every route without affecting other accounts', async () => {
     const served = await serve({ limits: { accountRate: { perSecond: 0.000_1, burst: 2 } } });
     const token = await served.signIn(maria);
     for (let i = 0; i < 2; i++) await served.ask({ path: '/api/v1/status', token });
@@ -113,7 +113,7 @@ describe('the rate column, over every route', () => {
     expect((await served.ask({ path: '/api/v1/status' })).status).toBe(200);
   });
 
-  it('limits an address on every route and page, but no signed-in user', async () => {
+  it('limit an address on every route and page, but not its signed-in users', async () => {
     const served = await serve({ limits: { addressRate: { perSecond: 0.000_1, burst: 3 } } });
     const token = await served.signIn(maria);
     await served.ask({ path: '/' });
@@ -123,7 +123,7 @@ describe('the rate column, over every route', () => {
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it('limits sign-in and unlock attempts before any of them is processed', async () => {
+  it('limit sign-in and unlock attempts before processing them', async () => {
     const served = await serve({ limits: { signInRate: { perSecond: 0.000_1, burst: 1 } } });
     const doors = ROUTES.filter(
       ({ path }) => path.startsWith('/unlock') || ['/session', '/session/challenge'].includes(path),
@@ -135,7 +135,7 @@ describe('the rate column, over every route', () => {
   });
 });
 
-describe('the framing and cache columns, over every route and every page', () => {
+describe('security headers on every route and page', () => {
   let served: TestDashboard;
   let pages: string[];
 
@@ -177,12 +177,12 @@ describe('the framing and cache columns, over every route and every page', () =>
     expect(allowed).toEqual(['worker: wasm-unsafe-eval']);
   });
 
-  it('let no page of the app be framed, cached or content-sniffed', async () => {
+  it('prevent framing, caching and content sniffing of every page', async () => {
     expect(pages.length).toBeGreaterThan(50);
     for (const path of pages) expect([path, ...unsafe(await served.ask({ path }))]).toEqual([path]);
   });
 
-  it('allow none of that for any successful API response either', async () => {
+  it('prevent framing, caching and content sniffing of every successful API response', async () => {
     const answered = ASKED.filter((route) => !needsOtherServer(route));
     for (const route of answered.toSorted((a) => (a.method === 'DELETE' ? 1 : -1))) {
       const token = await served.signIn(maria);
@@ -191,7 +191,7 @@ describe('the framing and cache columns, over every route and every page', () =>
     }
   });
 
-  it('accept no other method and no foreign host for any page', async () => {
+  it('pages refuse other methods and foreign hosts', async () => {
     for (const path of pages) {
       expect([path, (await served.ask({ path, method: 'POST' })).status]).toEqual([path, 405]);
       const headers = { host: 'evil.example' };

@@ -75,7 +75,7 @@ describe('the session table', () => {
     expect(sessions.use(token)).toBeUndefined();
   });
 
-  it('ends the least recently used session of an account that opens one too many', () => {
+  it('ends the least recently used session when an account exceeds its limit', () => {
     const { sessions, open } = table();
     const [first, second, third] = [open('maria'), open('maria'), open('maria')];
     sessions.use(first);
@@ -97,7 +97,7 @@ describe('the session table', () => {
     expect(sessions.use(open('bob'))).toBeDefined();
   });
 
-  it('refuses a new session rather than ending one of another approved account', () => {
+  it("refuses a new session rather than ending another approved account's session", () => {
     const { sessions, open } = table();
     const tokens = Array.from({ length: LIMITS.sessionsMax }, (_, index) => open(`doctor ${index}`));
     expect(open('one more')).toBe('refused');
@@ -130,7 +130,7 @@ describe('the token of a request', () => {
       { token: 'abc', from: 'bearer' },
     ],
     [{}, undefined],
-  ])('of %j is %j', (headers, expected) => {
+  ])('is parsed from %j as %j', (headers, expected) => {
     expect(readSessionToken(headers)).toEqual(expected);
   });
 });
@@ -174,7 +174,7 @@ describe('challenges', () => {
     expect(redeem()).toBe('redeemed');
   });
 
-  it('of unapproved accounts leave room for the others', () => {
+  it('leave room for approved accounts when unapproved accounts use many', () => {
     const challenges = new Challenges(backend, new ManualClock(), 2);
     const redeem = (isApproved: boolean): string =>
       challenges.redeem(maria.id, challenges.issue(maria.id).challenge, isApproved);
@@ -249,7 +249,7 @@ describe('signing in', () => {
     expect((await state(undefined, { ...headers, cookie: sent })).status).toBe(401);
   });
 
-  it('gives a cookie without `Secure` over local plain HTTP, where Safari accepts no other', async () => {
+  it('sets a cookie without `Secure` over local plain HTTP, because Safari would reject it otherwise', async () => {
     const headers = { origin: served.origin };
     const reply = await trySignIn(served.ask, served.services, maria, headers);
     const cookie = reply.headers['set-cookie']?.[0] ?? '';
@@ -282,7 +282,7 @@ describe('signing in', () => {
     expect((await state(token)).status).toBe(200);
   });
 
-  it('refuses a challenge that was used', async () => {
+  it('refuses a challenge that was already used', async () => {
     const challenge = await challengeFor();
     const signature = signatureOver(served.services, maria, challenge);
     expect((await answer(challenge, signature)).status).toBe(200);
@@ -295,7 +295,7 @@ describe('signing in', () => {
     expect((await answer(challenge, signatureOver(served.services, maria, challenge))).status).toBe(401);
   });
 
-  it('refuses signatures of another person, over another chain or node, and over nothing', async () => {
+  it('refuses a signature by another person, for another chain or node, or over nothing', async () => {
     const challenge = await challengeFor();
     const { services } = served;
     const elsewhere = Object.assign(new FakeServices(), { nodeId: idOf('another node') });
@@ -312,13 +312,13 @@ describe('signing in', () => {
     expect((await answer(challenge, signatureOver(services, maria, challenge))).status).toBe(200);
   });
 
-  it('refuses signatures and challenges of other lengths as malformed', async () => {
+  it('refuses signatures and challenges of the wrong length as malformed', async () => {
     const challenge = await challengeFor();
     expect((await answer(challenge, 'AAAA')).status).toBe(400);
     expect((await answer('AAAA', 'A'.repeat(86))).status).toBe(401);
   });
 
-  it('responds to an unknown person as to a wrong signature', async () => {
+  it('gives the same response for an unknown person and a wrong signature', async () => {
     const reply = await trySignIn(served.ask, served.services, bob);
     expect([reply.status, reply.json()]).toMatchObject([401, { error: { code: 'unauthorized' } }]);
   });
@@ -335,7 +335,7 @@ describe('signing in', () => {
     },
   );
 
-  it('gives a suspended account, on request, a session that only reads the ledger until it is reinstated', async () => {
+  it('gives a suspended account a read-only ledger session on request, until it is reinstated', async () => {
     served.services.addAccount(maria, 'suspended');
     const reply = await trySignIn(served.ask, served.services, maria, {}, { toObject: true });
     const { token } = reply.json<{ token: string }>();
@@ -354,7 +354,7 @@ describe('signing in', () => {
     expect((await state(token)).status).toBe(401);
   });
 
-  it('ends sessions of a suspended account at its next request, too', async () => {
+  it("also ends a suspended account's session at its next request", async () => {
     const token = await served.signIn(maria);
     served.services.addAccount(maria, 'suspended');
     expect((await state(token)).status).toBe(401);
@@ -363,7 +363,7 @@ describe('signing in', () => {
   });
 
   it.each(['at once', 'at the next request'])(
-    'ends only the sessions that a former key opened %s',
+    'ends only the sessions opened with a replaced key %s',
     async (when) => {
       served.services.addAccount(bob);
       const [token, other] = [await served.signIn(maria), await served.signIn(bob)];
@@ -390,7 +390,7 @@ describe('signing in', () => {
     expect((await state(ofBob)).status).toBe(200);
   });
 
-  it('ends on idle timeout and on sign-out', async () => {
+  it('ends a session on idle timeout and on sign-out', async () => {
     const token = await served.signIn(maria);
     served.clock.advance(SESSION_IDLE_MS);
     expect((await state(token)).status).toBe(401);

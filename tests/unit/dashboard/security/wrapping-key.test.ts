@@ -14,7 +14,7 @@ it('keeps a key while a page is open and for half a minute after, and then issue
   const first = key();
   clock.advance(2 * UNWATCHED_MS);
   sessions.watch(id, false);
-  // In a reload, the next page asks for the key before its stream is seen.
+  // During a reload, the new page asks for the key before its event stream has connected.
   clock.advance(UNWATCHED_MS - 1);
   expect(key()).toBe(first);
   sessions.watch(id, true);

@@ -32,7 +32,7 @@ const allowedBy = (text: string): string[] =>
   );
 
 describe('granting scopes', () => {
-  it('gives nothing beyond the request or the limit, and every read that is in both', () => {
+  it('grants nothing beyond the request or the limit, and every read that is in both', () => {
     fc.assert(
       fc.property(scopes, scopes, (asked, most) => {
         const granted = allowedBy(grantedScopes(asked, ['user'], most).join(' '));

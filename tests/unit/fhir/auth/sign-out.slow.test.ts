@@ -52,7 +52,7 @@ async function sharedComputer(prompt?: string) {
 }
 
 describe.each(SILENT_EDITS)(
-  'the next person, who replaces the request for credentials with "%s",',
+  'the next user of the browser, who replaces the credentials prompt with "%s",',
   (edit) => {
     it('is refused after a sign-out, while the password still works', async () => {
       const { smart, browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();

@@ -80,7 +80,7 @@ describe('staff sign-in', () => {
     expect(users[0]).not.toBe(users[1]);
   });
 
-  it('admits only those whom a rule names, with its scopes and pages', async () => {
+  it("admits only users who match a rule, with that rule's scopes and pages", async () => {
     const cook = await smart.signIn('cook', 'kitchen');
     expect(locationOf(await cook.fetch(smart.home)).origin).toBe(smart.provider.issuer);
     expect(smart.events).toContainEqual({ event: 'sign-in-refused', subject: 'cook', reason: 'no_rule' });
@@ -90,7 +90,7 @@ describe('staff sign-in', () => {
     expect((await doctor.fetch(`${smart.home}/echo`)).status).toBe(403);
   });
 
-  it('refuses a receptionist whom a rule names, and locks out a user who becomes one', async () => {
+  it('refuses a receptionist who matches a rule, and locks out a user who becomes a receptionist', async () => {
     await smart.signIn('rosa', 'doctors');
     expect(smart.events).toContainEqual({
       event: 'sign-in-refused',
@@ -111,7 +111,7 @@ describe('staff sign-in', () => {
       expect((await doctor.fetch(smart.authorizeUrl(OFFLINE, change))).status).toBe(400);
   });
 
-  it("refuses another browser's callback, a form from elsewhere, and the cookie at the API", async () => {
+  it("refuses another browser's callback, a cross-site form, and the cookie at the API", async () => {
     const begun = await new CookieJar().fetch(smart.home);
     expect(begun.headers.get('set-cookie')).toMatch(/HttpOnly; SameSite=Lax/);
     expect((await doctor.fetch(await signInAtProvider(locationOf(begun), 'ana', 'password'))).status).toBe(
@@ -181,7 +181,7 @@ describe('lock-out', () => {
     expect(locationOf(await browser.fetch(smart.home)).origin).toBe(smart.provider.issuer);
   });
 
-  it("ends a disabled user's subscription without any request of hers", async () => {
+  it("ends a disabled user's subscription even if she makes no request", async () => {
     const held = await smart.approve(await smart.signIn('di', 'doctors'), OFFLINE);
     const example = JSON.parse(
       readFileSync(new URL('../../../../examples/fhir-subscription.json', import.meta.url), 'utf8'),
@@ -198,7 +198,7 @@ describe('lock-out', () => {
     );
   });
 
-  it('serves for five minutes without the provider, then refuses until it is back', async () => {
+  it('keeps serving for five minutes without the provider, then refuses until it is back', async () => {
     const held = await smart.approve(await smart.signIn('ed', 'doctors'), OFFLINE);
     const realFetch = fetch;
     const outage = vi
@@ -250,7 +250,7 @@ describe('EHR launch', () => {
     expect(errors).toEqual(['access_denied', 'invalid_request', 'access_denied', 'invalid_request']);
   });
 
-  it('is created only by a permitted system, from valid fields', async () => {
+  it('can be created only by a permitted system, with valid fields', async () => {
     expect([(await create({}, 'lab')).error, (await create({}, 'chart')).error]).toEqual([
       'unauthorized_client',
       'invalid_client',
@@ -267,7 +267,7 @@ describe('EHR launch', () => {
 });
 
 describe('tokens', () => {
-  it('are revoked by their own client: an access token alone, a refresh token with its approval', async () => {
+  it('can be revoked by their own client: an access token by itself, a refresh token with its approval', async () => {
     const first = await smart.approve(doctor, OFFLINE);
     const second = await smart.refresh(first);
     expect((await smart.post('revoke', { token: second.refresh_token, client_id: 'other' })).status).toBe(
@@ -293,7 +293,7 @@ describe('tokens', () => {
     expect(await revoke({ client_id: 'lab', client_secret: SECRET })).toEqual([200, 401]);
   });
 
-  it('are described only to their own client or a permitted system', async () => {
+  it('can be introspected only by their own client or a permitted system', async () => {
     const held = await smart.approve(doctor, 'openid fhirUser patient/*.rs online_access', {
       patient: idOf(ward.a),
     });
@@ -320,7 +320,7 @@ describe('tokens', () => {
       expect(answer).toEqual({ status: 200, active: false });
   });
 
-  it('end when a used code or refresh token comes back later', async () => {
+  it('are revoked when a used code or refresh token is replayed later', async () => {
     skipSeconds(0);
     for (const kind of ['code', 'refresh token']) {
       const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
@@ -336,13 +336,13 @@ describe('tokens', () => {
     }
   });
 
-  it('are not given for a code that is a minute old', async () => {
+  it('are not issued for a code that is a minute old', async () => {
     const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
     skipSeconds(60);
     expect((await smart.redeem(approved)).error).toBe('invalid_grant');
   });
 
-  it('are given for a key at the registered address, and no other address is fetched', async () => {
+  it('are issued for a key at the registered URL, and no other URL is fetched', async () => {
     const signIn = async (client: string, header: object = {}): Promise<number> => {
       const assertion = await new SignJWT({
         iss: client,
@@ -407,7 +407,7 @@ describe('a scope with a category', () => {
     ).toBe(0);
   });
 
-  it('limits an export, and does not open the files of a wider one', async () => {
+  it('limits an export, and cannot open the files of a wider export', async () => {
     const fileFrom = async (starter: string) => {
       const started = await ward.call('GET', '$export?_type=Observation', {
         scopes: starter,

@@ -40,7 +40,7 @@ describe("staff at an institution's server", () => {
     }
   });
 
-  it('cannot write on one ward with the rights that they have on another', async () => {
+  it('cannot use their rights on one ward to write on another', async () => {
     const browser = await smart.signIn('both', 'ward', 'practice');
     expect(await smart.status(await smart.approve(browser, 'user/*.rs'), ann)).toBe(200);
     const write = async (token: string) =>
@@ -54,7 +54,7 @@ describe("staff at an institution's server", () => {
     expect(await write(SERVER_TOKEN)).toBe(201);
   });
 
-  it('search for the patient without a provider too, instead of seeing everybody', async () => {
+  it('must search for the patient even without a provider, instead of seeing everybody', async () => {
     const plain = await startSmartServer((await hospital.start()).router, {});
     onTestFinished(plain.stop);
     const send = (fields: object, page = '') =>

@@ -55,7 +55,7 @@ async function exported(query = '', from = group) {
   };
 }
 
-it('lists teams without their patients, who need a read', async () => {
+it('lists teams without their members, which only a read of the Group returns', async () => {
   const [found] = responseResources(await server.get('Group?name=ward'));
   expect(found).toMatchObject({ id: toHex(hospital.ward), quantity: 1 });
   expect(found).not.toHaveProperty('member');
@@ -66,7 +66,7 @@ it('lists teams without their patients, who need a read', async () => {
   expect((await kickOff(`Group/${toHex(hospital.practice)}/$export`)).status).toBe(404);
 });
 
-it('finds a certain match through the index', async () => {
+it('finds a match graded "certain" through the index', async () => {
   const body = { resourceType: 'Patient', identifier: [{ system: hospital.practiceSystem, value: 'Ann' }] };
   expect((await server.call('POST', 'Patient/$match?onlyCertainMatches=true', { body })).body.total).toBe(1);
 });

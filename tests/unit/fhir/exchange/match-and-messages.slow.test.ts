@@ -65,7 +65,7 @@ describe('Patient/$match', () => {
     expect(gradeMatch(older!, younger!, context)?.grade).toBe('possible');
   });
 
-  it('limits the answer, and says when count hides a candidate', async () => {
+  it('limits the results, and reports when count hides a candidate', async () => {
     const onlyCertain = { name: 'onlyCertainMatches', valueBoolean: true };
     expect(await grades(person('Ann'), onlyCertain)).toEqual(['Ann certain']);
     expect(
@@ -86,7 +86,7 @@ describe('Patient/$match', () => {
     expect(responseResources(confined).map(({ id }) => `Patient/${id}`)).toEqual([ward.b]);
   });
 
-  it('refuses what it cannot compare, and survives any value', async () => {
+  it('refuses input that it cannot compare, and never crashes on any value', async () => {
     for (const patient of [
       { resourceType: 'Patient', gender: 'female' },
       person('Ann', { birthDate: '2.2.2020' }),
@@ -120,7 +120,7 @@ const send = (...resources: SentResource[]) =>
   });
 
 describe('messages', () => {
-  it("files a converted batch's header and provenance with its patient only", async () => {
+  it("files a converted batch's header and provenance only in its own patient's record", async () => {
     const provenance = {
       resourceType: 'Provenance',
       id: 'v1',
@@ -190,7 +190,7 @@ describe('messages', () => {
     ]);
   });
 
-  it('stores nothing of a merge, or of a message about several patients or an unknown one', async () => {
+  it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
       [header('x', 'A40'), person('Ann')],

@@ -9,7 +9,7 @@ type Answer = (response: ServerResponse) => unknown;
 export const ndjson = (lines: readonly object[]): string =>
   lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 
-/** A Bulk Data server on loopback, for the length of one test. */
+/** A Bulk Data server on loopback that runs for the duration of one test. */
 export async function startMockSource() {
   const requests: { method: string; url: URL; token: string | undefined }[] = [];
   const files = new Map<string, string | Uint8Array>();

@@ -82,7 +82,7 @@ async function openFeed() {
   };
 }
 
-it('stores only for certain matches, and lists everything else', async () => {
+it('stores records only for matches graded "certain", and lists everything else', async () => {
   const feed = await openFeed();
   const localId = ward.b.replace('Patient/', '');
   feed.publish([
@@ -158,7 +158,7 @@ it('follows corrections, deletions and moves, and asks for a full pull for a new
   expect(feed.exports()).toEqual([undefined, '2001', undefined, '2002']);
 });
 
-it('waits as it is told, renews its token, and resumes a download and an interrupted run', async () => {
+it('honours Retry-After, renews its token, and resumes a download and an interrupted run', async () => {
   const feed = await openFeed();
   const results = [resultOf('a', 'one'), resultOf('a', 'two')];
   feed.publish([ANN, ...results]);
@@ -204,7 +204,7 @@ it('contacts another origin only if allowed, and sends the token only where it i
   }
 });
 
-it('asks for a period again after a short file or an error at the source', async () => {
+it('requests a period again after a truncated file or an error at the source', async () => {
   const feed = await openFeed();
   feed.publish([ANN]);
   await feed.pull();
@@ -224,7 +224,7 @@ it('refuses to copy a record into itself', async () => {
   await expect(feed.pull()).rejects.toThrow('same accounts');
 });
 
-it('accounts for every line, whatever it holds', async () => {
+it('accounts for every line, whatever it contains', async () => {
   const feed = await openFeed();
   const odd = fc.sample(
     fc.tuple(fc.constantFrom('subject', 'meta', 'content', 'encounter', 'resourceType'), fc.jsonValue()),

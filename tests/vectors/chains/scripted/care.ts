@@ -1,4 +1,7 @@
-/** What version 4 changed in the kinds that existed before it. Each step is tried under the version in force. */
+/**
+ * Exercises the changes that version 4 made to existing transaction kinds. Each step runs under the version
+ * in force.
+ */
 import { grantIdOf } from '#crypto';
 import { OBJECTION_WINDOW_MS, RULES, type Bodies, type TransactionKind } from '#consensus/ledger';
 import { DAY_MS, person, recordId } from '../../../unit/ledger/consortium.ts';
@@ -12,7 +15,10 @@ interface Ward {
   readonly name: string;
   readonly patient: Uint8Array;
   readonly doctor: string;
-  /** Applies a transaction, and expects `before` under earlier rules and `since` from version 4 on. */
+  /**
+   * Applies a transaction, and expects the outcome `before` under earlier rules and `since` from version 4
+   * on.
+   */
   readonly step: (before: string, since: string, transaction: Uint8Array) => void;
 }
 

@@ -37,7 +37,9 @@ const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?
   ['east-admin-1', 'recovery.finish', 'tom'],
 ];
 
-/** Kinds of version 4. Tom's recovery is disputed, and another institution endorses it. */
+/**
+ * The transaction kinds added in version 4. Tom's recovery is disputed, and another institution endorses it.
+ */
 const VERSION_4_STEPS: typeof STEPS = [
   ['maria', 'guardianship.accept'],
   ['alice', 'keyring.give'],
@@ -139,7 +141,7 @@ function publishIdentityKey(chain: Recorder): void {
   chain.must('north-admin-1', 'identity.publish', { publicKey, signature });
 }
 
-/** A member joins, and the holders of an emergency deposit share it again among all five members. */
+/** A member joins, and the holders of an emergency deposit reshare it among all five members. */
 function reshareDeposit(chain: Recorder): void {
   const deposit = chain.deposit('maria', 9);
   chain.must('maria', 'emergency.share', deposit);

@@ -46,7 +46,7 @@ upgraded.expect(
 useVersionedRules(upgraded);
 useEveryKind(upgraded);
 
-// The first change of members waits for no resharing, so a fifth founder can leave at once.
+// The first membership change does not wait for a resharing, so a fifth founder can leave immediately.
 const founded = new Recorder(genesisOf('founded', version, [...INSTITUTIONS, 'founder']));
 const leaveHeight = VOTE_BLOCKS;
 founded.agree(

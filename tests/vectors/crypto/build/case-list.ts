@@ -20,17 +20,17 @@ export class CaseList {
     this.#cases.push({ id, op, in: input, expected });
   }
 
-  /** A success with any result. */
+  /** Adds a case that succeeds with any result. */
   ok(op: string, label: string, input: object): void {
     this.#add(op, label, input, { kind: 'ok' });
   }
 
-  /** A success with this result. */
+  /** Adds a case that succeeds with this result. */
   is(op: string, label: string, input: object, value: unknown): void {
     this.#add(op, label, input, { kind: 'value', value });
   }
 
-  /** A refusal with this code. */
+  /** Adds a case that is refused with this code. */
   bad(op: string, label: string, input: object, code: string): void {
     this.#add(op, label, input, { kind: 'error', code });
   }

@@ -14,7 +14,7 @@ import { plusOrder, type CaseList } from './case-list.ts';
 const foreign = (codec: number, hashCode: number, length: number): CID =>
   CID.createV1(codec, digest.create(hashCode, new Uint8Array(length).fill(17)));
 
-/** Unsupported forms of link, by their fault. */
+/** Unsupported forms of link, keyed by what is wrong with them. */
 const FOREIGN: Readonly<Record<string, CID>> = {
   'version 0': CID.createV0(digest.create(0x12, new Uint8Array(32).fill(17)) as Parameters<typeof CID.createV0>[0]),
   'another codec': foreign(0x70, 0x12, 32),

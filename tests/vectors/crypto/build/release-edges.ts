@@ -21,7 +21,7 @@ const contextOf = ({ sharing }: Example) => ({
   height: 9,
 });
 
-/** The release of holder 1 with another plaintext, in a box that it sealed itself. */
+/** Holder 1's release with a modified plaintext, in a box that holder 1 sealed itself. */
 function rewritten(of: Example, { open }: Released, change: (plain: Plain) => unknown, index = 1) {
   const { chainId, sharingId, requester, accessId } = contextOf(of);
   const { id, validator } = must(NODES[0]);

@@ -26,7 +26,10 @@ const SUBS = [
   { from: 1, commitments: FIRST.map(hexAll) },
   { from: 2, commitments: SECOND.map(hexAll) },
 ] as const;
-/** At 3, the first gives 26 and 33, and the second 26 and 41. Combined, 2 * first - second = 26 and 25. */
+/**
+ * At x = 3, the first deal gives 26 and 33, and the second 26 and 41. Combined, 2 * first - second = 26 and
+ * 25.
+ */
 const DEALT = [
   { from: 1, shares: hexAll([26n, 33n].map(small)) },
   { from: 2, shares: hexAll([26n, 41n].map(small)) },

@@ -77,7 +77,7 @@ export function addCompartmentEdges(list: CaseList, kit: object): void {
   list.bad('writer-kit', 'a long writer id', { ...kit, writer: `${hexOf('vector writer')}00` }, 'input-invalid');
 }
 
-/** Files that open but for one length: `make` wraps this root under this salt. */
+/** Keystore files that are valid except for one length. `make` wraps the given root under the given salt. */
 export function addKeystoreEdges(list: CaseList, make: (salt: Uint8Array, root: Uint8Array, written?: string) => Uint8Array): void {
   const passphrase = 'correct horse';
   const salt = bytesOf('salt').slice(0, 16);
@@ -105,7 +105,7 @@ export function addAccountEdges(list: CaseList, place: object): void {
   for (const [label, change] of Object.entries(bad)) list.bad('account-passphrase', label, { ...typed, ...change }, 'input-invalid');
 }
 
-/** A draft whose padded plaintext is this one, whatever it is. */
+/** A draft with this arbitrary padded plaintext. */
 function draftOf(secret: Uint8Array, slot: Uint8Array, padded: Uint8Array): string {
   const salt = bytesOf('vector salt');
   const output = kdf(DOMAIN.draft, secret, [utf8('box'), slot, salt], 88);

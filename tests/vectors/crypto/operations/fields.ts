@@ -1,6 +1,6 @@
 import { fromHex, toHex, type Backend } from '#crypto';
 
-/** Typed access to the `in` of a case; bytes are lowercase hex. */
+/** Typed access to the `in` field of a case; bytes are lowercase hex. */
 export class Fields {
   readonly #map: Readonly<Record<string, unknown>>;
 

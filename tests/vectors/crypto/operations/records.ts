@@ -45,7 +45,9 @@ async function piecesOf(input: Fields, byte?: number): Promise<Uint8Array[]> {
   return input.numbers('cut').map((length) => all.subarray(taken, (taken += length)));
 }
 
-/** The pieces under a root that lists them in this order. A link may be served with another body's piece. */
+/**
+ * Puts the pieces under a root that lists them in this order. A link may be served with another body's piece.
+ */
 async function cutAnew(input: Fields) {
   const leaves = (await piecesOf(input)).map((bytes) => ({ link: linkOf('raw', bytes), bytes }));
   for (const [i, byte] of (input.has('served') ? input.numbers('served') : []).entries()) {
