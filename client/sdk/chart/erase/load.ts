@@ -1,4 +1,4 @@
 import { throwUnreachable } from '../../transport/on-demand.ts';
+import type * as erasure from './index.ts';
 
-export const loadErasure = (): Promise<typeof import('./index.ts')> =>
-  import('./index.ts').catch(throwUnreachable);
+export const loadErasure = (): Promise<typeof erasure> => import('./index.ts').catch(throwUnreachable);
