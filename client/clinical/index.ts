@@ -28,7 +28,7 @@ export {
   type Authorship,
 } from './identity/authorship.ts';
 export { changedResource } from './fhir/changed-resource.ts';
-export type { ChangeAction, ClinicalChange } from './fhir/clinical-change.ts';
+export { changeOf, type ChangeAction, type ClinicalChange } from './fhir/clinical-change.ts';
 export { authorNamePhrase, authorsPhrase, type LineAuthor } from './display/authorship.ts';
 export { confirmationResource } from './display/summary/confirmation.ts';
 export {

@@ -11,6 +11,8 @@ import type { RecordContext } from './record-context.ts';
 const MEMBERS = ['requester', 'performer', 'author', 'asserter', 'recorder'] as const;
 /** The author of a message is its sender. In a CommunicationRequest, `sender` is only the intended sender. */
 const OF_MESSAGES = ['sender'] as const;
+/** The `performer` of a request is its addressee, such as the team to which a patient is referred. */
+const OF_REQUESTS = MEMBERS.filter((member) => member !== 'performer');
 
 /**
  * The source that a record names, such as the laboratory that measured or the doctor who prescribed. Returns
@@ -18,7 +20,9 @@ const OF_MESSAGES = ['sender'] as const;
  */
 export function performerOf(resource: JsonObject, context: RecordContext): Phrase {
   if (isStaffEntry(resource)) return '';
-  const members: readonly string[] = resourceTypeOf(resource) === 'Communication' ? OF_MESSAGES : MEMBERS;
+  const type = resourceTypeOf(resource);
+  const members: readonly string[] =
+    type === 'Communication' ? OF_MESSAGES : type.endsWith('Request') ? OF_REQUESTS : MEMBERS;
   const names = members
     .flatMap((member) => objectsOf(resource[member]))
     .map((one) => (isObject(one['actor']) ? one['actor'] : one))

@@ -1,6 +1,8 @@
 import { isReplaced, parseRecordResource, type OpenedRecord, type PhrClient } from '#client/sdk';
 import {
+  at,
   authorshipOf,
+  changeOf,
   displayResource,
   isOpenMedication,
   type LineAuthor,
@@ -8,6 +10,7 @@ import {
   headPhrase,
   isObject,
   performerOf,
+  textOf,
   timePhrase,
   valuePhrase,
   type DisplayPart,
@@ -48,7 +51,7 @@ export interface ResourceDisplayView {
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
   time: Phrase;
-  /** The date at its original precision; empty if there is none. */
+  /** The date under which lists show it, at its original precision; empty if there is none. */
   written: string;
   /** The laboratory or doctor that the resource names as its source; empty if there is none. */
   by: Phrase;
@@ -85,6 +88,17 @@ export interface RecordFacts {
   read: ResourceDisplayView | null;
 }
 
+/**
+ * A stop or another change is listed on its own day, not on the day when the medicine or problem began. A medicine
+ * without a start is listed on the day when this version was recorded.
+ */
+function listedDate(resource: Resource, { time }: ResourceDisplay): string {
+  const asserted = textOf(resource['dateAsserted']);
+  // Another system's `lastUpdated` may be the day of a migration.
+  const edited = authorshipOf(resource)?.isImported ? undefined : textOf(at(resource, 'meta', 'lastUpdated'));
+  return changeOf(resource)?.date ?? time?.start ?? time?.end ?? (asserted && (edited ?? asserted)) ?? '';
+}
+
 /** `isAmended` means that a newer version has replaced it. */
 export function resourceDisplayView(
   resource: Resource,
@@ -115,7 +129,7 @@ export function resourceDisplayView(
     flags: isVoid ? [] : display.flags,
     ...(!isVoid && display.unchecked && { unchecked: display.unchecked }),
     time: timePhrase(display.time),
-    written: display.time?.start ?? display.time?.end ?? '',
+    written: listedDate(resource, display),
     by: performerOf(resource, displayContext),
     struck: isStruck ? why : null,
     isOff: display.standing === 'not-done',

@@ -86,7 +86,7 @@ export function acceptanceRecord(chart: ChartAccess, to: Addressee): UploadRecor
     id: crypto.randomUUID(),
     status: 'accepted',
     intent: 'order',
-    code: { text: `Referral to ${to.teamName}` },
+    code: { text: `Referral to ${to.teamName} accepted` },
     for: { reference: patientReference(chart) },
     authoredOn: new Date().toISOString(),
     owner: referenceTo(to),

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildDisplayContext, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, type Phrase, type Resource } from '#client/clinical';
+import { changedResource } from '../../../../client/clinical/fhir/changed-resource.ts';
 import { recentMonths } from '../../../../dashboard/app/worker/record/find-and-open.ts';
 import {
   parseRecordJson,
@@ -57,6 +58,38 @@ describe('a record in a list', () => {
     );
     expect(by({ reference: 'Patient/1', display: 'Eva Maier' })).toBe('');
     expect(by()).toBe('');
+  });
+
+  it('does not name the addressee of a referral as its source', () => {
+    const [referral] = shown(
+      record({ resourceType: 'ServiceRequest', status: 'active', performer: [{ display: 'Ward 3' }] }),
+    );
+    expect(said(referral!.by)).toBe('');
+  });
+
+  it('is listed on the day of a stop or a change of dose, and a medicine without a start when it was recorded', () => {
+    const medicine = { status: 'active', medicationCodeableConcept: { text: 'Spironolactone' } };
+    const prescribed = {
+      ...medicine,
+      resourceType: 'MedicationRequest',
+      authoredOn: '2026-11-10',
+    } as Resource;
+    const stated = {
+      ...medicine,
+      resourceType: 'MedicationStatement',
+      dateAsserted: '2026-12-01',
+    } as Resource;
+    const changed = (before: Resource, action: 'stop' | 'dose') =>
+      changedResource(before, { action, date: '2026-12-20', dose: 'Half' }, '2026-12-29T10:00:00Z');
+    const ended = { ...stated, status: 'completed', meta: { lastUpdated: '2026-12-05' } };
+    const versions = [prescribed, changed(prescribed, 'stop'), stated, changed(stated, 'dose'), ended];
+    expect(versions.map((one) => shown(record(one))[0]!.written)).toEqual([
+      '2026-11-10',
+      '2026-12-20',
+      '2026-12-01',
+      '2026-12-20',
+      '2026-12-05',
+    ]);
   });
 
   it('is struck through in all versions if entered in error, or if the ledger marks it as replaced', () => {
