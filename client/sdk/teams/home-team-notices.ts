@@ -42,6 +42,8 @@ export type HomeTeamNotice = { readonly patient: Uint8Array } & (
       readonly kind: 'admission';
       readonly team: Uint8Array;
       readonly isByCard: boolean;
+      /** Whether the caller made this referral. */
+      readonly isOwnReferral: boolean;
       /** The team's access now. */
       readonly access: 'running' | 'ended' | 'barred';
     })
@@ -79,7 +81,7 @@ export async function homeTeamNotices(
         .filter((patient) => hasNoAccount(get, patient, timeMs))
         .flatMap((patient) => [
           ...cardNotice(get, patient, timeMs),
-          ...admissions(get, patient, timeMs).filter(({ team }) => !isMine(team)),
+          ...admissions(get, patient, keys.id, timeMs).filter(({ team }) => !isMine(team)),
           ...emergencies(get, patient, timeMs),
         ]),
     options,
@@ -101,17 +103,24 @@ function cardNotice(get: Get, patient: Uint8Array, timeMs: number): HomeTeamNoti
 }
 
 /** The latest admission by each team. Uses of the card come from the audit list, so a quick discharge does not hide one. */
-function admissions(get: Get, patient: Uint8Array, nowMs: number): Admission[] {
+function admissions(get: Get, patient: Uint8Array, caller: Uint8Array, nowMs: number): Admission[] {
   const care = readCare(get, patient);
   const periods = runningPeriods(care, nowMs);
   const found = periods
     .filter(({ ground }) => ground === 'referral' || ground === 'emergency')
-    .map(({ team, sinceMs, height }) => ({ team, timeMs: sinceMs, height, isByCard: false }));
+    .map(({ team, sinceMs, height, ground, openedBy }) => ({
+      team,
+      timeMs: sinceMs,
+      height,
+      isByCard: false,
+      isOwnReferral: ground === 'referral' && equalBytes(openedBy, caller),
+    }));
   for (const position of care.cardUses.toReversed()) {
     const line = readAudit(get, patient, position);
     if (line === undefined || line.timeMs < nowMs - NOTICE_LIFETIME_MS) break;
     const { kind, subject: team, timeMs, height } = line;
-    if (kind === 'care.open' && team !== null) found.push({ team, timeMs, height, isByCard: true });
+    if (kind === 'care.open' && team !== null)
+      found.push({ team, timeMs, height, isByCard: true, isOwnReferral: false });
   }
   const recent = found
     .filter(({ timeMs }) => timeMs >= nowMs - NOTICE_LIFETIME_MS)

@@ -100,13 +100,14 @@ function Card({ row: { patient, state, heldUntilMs }, ...action }: Props<'card'>
   );
 }
 
-function Admission({ row: { patient, team, isByCard, access, timeMs }, name, onDone }: Props<'admission'>) {
+function Admission({ row, name, onDone }: Props<'admission'>) {
+  const { patient, team, isByCard, isOwnReferral, access, timeMs } = row;
+  const how = isByCard ? 'by-card' : isOwnReferral ? 'own-referral' : 'referred';
   const action = { name: `${name} (${team.name})`, input: { patient: patient.id, team: team.id }, onDone };
   return (
     <>
       <p>
-        {t(isByCard ? 'desk.watch.by-card' : 'desk.watch.referred', { team: teamText(team) })}{' '}
-        {t(`desk.watch.${access}`)}
+        {t(`desk.watch.${how}`, { team: teamText(team) })} {t(`desk.watch.${access}`)}
       </p>
       <p class="soft">
         <Time atMs={timeMs} />

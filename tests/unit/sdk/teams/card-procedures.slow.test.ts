@@ -144,7 +144,10 @@ describe('the home team of a patient without an account', () => {
     const { network, gp, partner, desk, consultant, dayNurse, ward, patient, card } = await openRegion();
     const toPartner = async (act) => (await mailsOf(network, act)).to(partner);
     expect(await toPartner(() => gp.carePeriods.open({ patient, team: ward }))).toEqual(['news']);
-    expect(await partner.cards.notices()).toMatchObject([{ kind: 'admission', isByCard: false }]);
+    expect(await partner.cards.notices()).toMatchObject([
+      { kind: 'admission', isByCard: false, isOwnReferral: false },
+    ]);
+    expect(await gp.cards.notices()).toMatchObject([{ isOwnReferral: true }]);
     expect(await toPartner(() => consultant.sharing.requestAccess({ patient, to: patient }))).toEqual([
       'request',
     ]);
