@@ -150,7 +150,8 @@ it("records the patient's consent to a guardian by card at the hospital’s desk
   });
   await navigateAndWait(surgery, '/doctor/confirm');
   await scan(surgery, card);
-  await see(surgery, /only its staff can confirm/);
+  // The home team belongs to another institution, and may confirm too.
+  await see(surgery, toHex(dad.keys.id));
   await surgery.close();
   const desk = await signIn('nils', 'doctor', 'east');
   await navigateAndWait(desk, '/doctor/confirm');
