@@ -31,7 +31,7 @@ export function saveApproval(io: CliIo, chainId: Uint8Array, node: string, appro
     writeFileSync(fileOf(io.stateDir, chainId, node), jsonLine(approval), { flush: true });
   } catch {
     io.err(
-      `Warning: cannot write to ${io.stateDir}. Should you restore these backups again today, give --term ${approval.term + 1}.\n`,
+      `Warning: cannot write to ${io.stateDir}. If you restore these backups again today, pass --term ${approval.term + 1}.\n`,
     );
   }
 }

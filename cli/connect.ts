@@ -75,7 +75,7 @@ export const PERSON_OPTIONS = {
   '--passphrase-file <file>': { ...PASSPHRASE_FILE_OPTION, group: SIGN_IN_GROUP },
   '--offline-dir <directory>': {
     description:
-      'stores the data that this machine needs to sign in, read and write while your institution is cut off',
+      'stores the data that this machine needs to sign in, read and write while your institution is disconnected from the network',
     env: 'PHR_OFFLINE_DIR',
     group: SIGN_IN_GROUP,
   },
@@ -119,7 +119,7 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
   }
   const left = (await client.outbox.list(options)).length + (await client.records.pendingReports());
   if (left > 0)
-    io.err('Warning: entries or audit entries are waiting on this machine. Run "phr outbox send".\n');
+    io.err('Warning: this machine has unsent record entries or audit entries. Run "phr outbox send".\n');
 }
 
 /** Like `connectPerson`, but sends nothing. */
@@ -230,7 +230,7 @@ async function readCredential({
         : { keys: derivePersonKeys(backend, await unwrapRoot({ wrapped: bytes, passphrase })) };
     } catch (cause) {
       if (!(cause instanceof CryptoError) || cause.code !== 'open-failed') throw cause;
-      throw new CryptoError('open-failed', `--${option} does not open with the passphrase ${source}`, {
+      throw new CryptoError('open-failed', `--${option} cannot be opened with the passphrase ${source}`, {
         cause,
       });
     }

@@ -52,12 +52,12 @@ export function labelsOption(options: Options): string[] {
 
 const GAPS: Record<ChartGap['reason'], string> = {
   'keys-missing': 'some records are sealed under keys that you do not have',
-  'share-outdated': 'records were added that this grant does not reach; ask for a new one',
+  'share-outdated': 'records were added that this grant does not cover; ask for a new grant',
   'not-shared': 'the grant does not cover all of these months or categories',
   partial: 'the search stopped early; choose fewer months',
-  unavailable: 'the node cannot get some records now',
+  unavailable: 'the node cannot fetch some records at the moment',
   unreadable: 'some records are not valid FHIR and were left out',
-  replaced: 'some records were left out because this grant does not reach their newer versions',
+  replaced: 'some records were left out because this grant does not cover their newer versions',
   'summary-behind': 'the emergency summary may lack recent entries',
 };
 

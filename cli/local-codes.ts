@@ -47,7 +47,7 @@ export function formatUnmappedCode({ kind, code, name, facility, system, guess }
     `${kind === 'code' && source === undefined ? 'name' : kind} "${code}"`,
     name === undefined || name === code ? '' : ` (${name})`,
     source === undefined ? '' : ` of ${source}`,
-    guess === undefined ? '' : `, taken for LOINC ${guess} by its name`,
+    guess === undefined ? '' : `, matched to LOINC ${guess} by its name`,
   ]
     .join('')
     .replaceAll(/\p{Cc}/gu, ' ');

@@ -31,7 +31,7 @@ Exit codes: 0 the clock needs no action; 3 it does; 4 the node does not answer.`
   options: {
     ...CONFIG_OPTION,
     '--confirm <time>':
-      'the true time now, such as 2026-12-11T08:30+01:00; the node votes again if its clock is within five minutes of it',
+      'the correct current time, such as 2026-12-11T08:30+01:00; the node votes again if its clock is within five minutes of it',
   },
   async run({ options, io }) {
     const config = loadConfig(options.requiredPath('config'));

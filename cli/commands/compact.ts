@@ -88,7 +88,7 @@ function reportText(parts: readonly CompactionResult[], aside: readonly string[]
       `${formatMegabytes(before)}, now ${formatMegabytes(after)}`,
     ]),
     ['given back', formatMegabytes(Math.max(0, freed))],
-    ...aside.map((path) => ['set aside', `${path}: the node deletes it once it is complete`]),
+    ...aside.map((path) => ['set aside', `${path}: the node deletes it once its own data is complete`]),
   ];
   return rows.map(([label = '', text]) => `${label.padEnd(12)} ${text}\n`).join('');
 }

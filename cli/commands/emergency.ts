@@ -50,7 +50,7 @@ const list: Subcommand = async (client, { options, io }) => {
     signal,
     ...(limit ? { limit } : {}),
   });
-  if (older > 0) io.err(`${older} older ones were not checked: omit --limit to see all\n`);
+  if (older > 0) io.err(`${older} older emergencies were not checked: omit --limit to see all\n`);
   // Each reason is a separate block. A damaged or unreachable one must not hide its emergency.
   const texts = await mapConcurrently(notices, async ({ emergency }) => {
     if (emergency.text === null) return null;
@@ -71,7 +71,7 @@ const list: Subcommand = async (client, { options, io }) => {
     reviews: emergency.reviews.map(({ by, verdict }) => ({ by: toHex(by), verdict })),
   }));
   if (options.flag('json')) io.out(jsonLine(lines));
-  else if (lines.length + older === 0) io.out('no emergency concerns you (proven)\n');
+  else if (lines.length + older === 0) io.out('no emergencies involve you (proven)\n');
   else
     for (const { emergency, duty, phase, reason, text, patient, time, verdict } of lines)
       io.out(
@@ -94,7 +94,8 @@ const unusual: Subcommand = async (client, { options, io }) => {
     emergencies: emergencies.map(toHex),
   }));
   if (options.flag('json')) io.out(jsonLine(rows));
-  else if (rows.length + incomplete.length === 0) io.out('no unusual numbers in the last 30 days (proven)\n');
+  else if (rows.length + incomplete.length === 0)
+    io.out('no unusual numbers of emergencies in the last 30 days (proven)\n');
   else
     for (const { institution, doctor, from, until, usual, emergencies } of rows)
       io.out(
@@ -156,7 +157,8 @@ const open: Subcommand = async (client, { options, io }) => {
   for (const { hit, resource, mediaType } of records)
     write(`${toHex(hit.recordId).slice(0, 16)}.${mediaType.includes('json') ? 'json' : 'bin'}`, resource);
   for (const [i, receipt] of opened.receipts.entries()) write(`receipt-${i + 1}.json`, receipt);
-  for (const { node, code } of opened.refusals) io.err(`${node.slice(0, 16)} did not release: ${code}\n`);
+  for (const { node, code } of opened.refusals)
+    io.err(`${node.slice(0, 16)} did not release its key share: ${code}\n`);
   for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released an invalid key share\n`);
   const { complete, summary } = opened;
   if (!complete) io.err(`warning: ${GAPS[summary]}\n`);
@@ -175,7 +177,7 @@ const open: Subcommand = async (client, { options, io }) => {
 const renew: Subcommand = async (client, args) => {
   const patient = args.options.id('patient') ?? client.keys.id;
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });
-  const text = `a new generation, ${moved} records written again\n`;
+  const text = `keys renewed, ${moved} records re-encrypted\n`;
   return printResult(args, { moved, height: deposit.height }, text);
 };
 
@@ -198,7 +200,7 @@ emergency ends. The patient is told of every step.`,
   subcommands: [
     {
       name: 'list',
-      summary: 'list the emergencies that concern you, and what you need to do',
+      summary: 'list the emergencies that involve you, and what you need to do',
       options: { '--limit <n>': 'look only at the newest n emergencies', ...COMMON_OPTIONS },
       run: asPerson(list),
     },

@@ -210,8 +210,8 @@ async function withdrawWhole({ options, io }: CommandArgs, enrolment: string): P
   if (result.kind === 'running')
     io.out(
       isGivenUp
-        ? 'the running gateway destroys its keys, and says in its log how many readings were lost\n'
-        : 'the running gateway sends what it has, then destroys the keys and says so in its log\n',
+        ? 'the running gateway destroys its keys, and logs how many readings were lost\n'
+        : 'the running gateway sends its queued readings, then destroys the keys and logs the result\n',
     );
   else if (result.kind === 'waits')
     io.out(
@@ -263,7 +263,7 @@ A running gateway picks up new and withdrawn enrolments within seconds.`,
   subcommands: [
     {
       name: 'invite',
-      summary: 'step 1, as the patient, her guardian or her doctor: create a one-time code',
+      summary: 'step 1, as the patient, their guardian or their doctor: create a one-time code',
       options: { '--code <file>': required('where to write the code'), ...PATIENT_OPTION, ...PERSON_OPTIONS },
       run: inviteGateway,
     },
@@ -280,7 +280,7 @@ A running gateway picks up new and withdrawn enrolments within seconds.`,
     },
     {
       name: 'admit',
-      summary: 'step 3, as in step 1: accept the answer',
+      summary: 'step 3, as the same person as in step 1: accept the answer',
       options: {
         '--code <file>': required('the code from "invite"; deleted afterwards'),
         '--answer <file>': required('the answer from "enrol"'),

@@ -27,7 +27,7 @@ const INSTITUTIONS_MAX = 64;
 
 export const genesisCommand: Command = {
   name: 'genesis',
-  summary: "found a network from the institutions' entries",
+  summary: "create a network from the institutions' entries",
   description: `
 Builds the genesis file of a new network. The same entries, network name and time always give the same file, whatever the
 order of the entries, so each institution can run this and compare the chain id. The file is not secret. Each node's
@@ -78,7 +78,7 @@ configuration names it as genesisFile.`,
     if (few.length > 0)
       rows.push(
         `\nFewer than three administrators: ${few.map(({ name }) => name).join(', ')}. We advise a third, because\n` +
-          'approving a doctor or voting takes two, and replacing a lost one takes seven days.\n',
+          'approving a doctor or voting needs two, and replacing a lost one takes seven days.\n',
       );
     const result = { network, chainId, institutions: entries.map((entry) => entry.name) };
     return printResult(

@@ -72,7 +72,9 @@ function printReport(
   for (const { sinceMs, timeMs } of restarts)
     io.out(`Anything saved between ${timeOf(sinceMs)} and ${timeOf(timeMs)} is undone.\n`);
   if (restarts.length === 0)
-    io.out('It no longer knows your keys. Sign in with your former ones, or register again.\n');
+    io.out(
+      'The network no longer has your current keys. Sign in with your previous keys, or register again.\n',
+    );
   const sections = [
     ['Records to enter again', lostRecords],
     ['Changes to make again, if you still want them', toRedo],

@@ -27,7 +27,7 @@ const OPTIONS = { ...JSON_OPTION, ...LOCAL_CODES_OPTION, ...PERSON_OPTIONS };
 
 export const outboxCommand: Command = {
   name: 'outbox',
-  summary: 'save notes and readings while your institution is cut off',
+  summary: 'save notes and readings while your institution is disconnected',
   description: `
 An entry that the network cannot confirm waits, encrypted, in --offline-dir. Nobody else can see it and it raises no alert
 until it is stored: by "phr outbox send", or by your next command with this directory once the network is back.

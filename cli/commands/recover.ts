@@ -120,7 +120,7 @@ function restartObstacle(status: RestartStatus): string | undefined {
 function restartPointDoubt({ validators, height: own }: RestartStatus): string | undefined {
   for (const { name, connected, height } of validators) {
     if (!connected || height === null)
-      return `${name} is away and may have newer blocks. Wait for it, or approve with --anyway to go on without them.`;
+      return `${name} is unreachable and may have newer blocks. Wait for it, or approve with --anyway to continue without those blocks.`;
     if (height > own)
       return `${name} reports block ${height}. Wait until this node has caught up, or approve with --anyway if it never does.`;
   }

@@ -29,8 +29,8 @@ const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'recovery-code-used': USED_CODE,
   'passphrase-used': 'the new passphrase already opens this account: choose another one',
   'not-active': 'only an active account can replace its keys',
-  'record-sealed': 'this account was recovered: get the keys to its record back first',
-  'too-many-changes': 'this account has replaced its keys as often as the ledger allows',
+  'record-sealed': 'this account was recovered: restore access to its record first',
+  'too-many-changes': "this account has reached the ledger's limit on key replacements",
 };
 
 /** The remaining tasks. The id of the patient or team follows each. */
@@ -42,7 +42,7 @@ const TASKS: Readonly<Record<KeyChangeTask['kind'], string>> = {
   'team-key': 'A lead must renew the key of team',
   share: 'A share must be given again for patient',
   profile: 'An administrator must save your details again before you can read them.',
-  applications: 'Another administrator must decide the applications that you cannot read.',
+  applications: 'Another administrator must decide on the applications that you cannot read.',
   'recovery-deposit': 'Your recovery deposit holds old keys: make a new one.',
 };
 
@@ -175,7 +175,7 @@ function textOf({
     const rows = (label: string, values: readonly (string | null)[]): string[] =>
       (values.length === 0 ? [null] : values).map((value) => `  ${label.padEnd(18)}${value ?? 'none'}`);
     lines.push(
-      'Whoever had the old keys could have set these up. End what you do not recognize:',
+      'Anyone who had the old keys could have granted the following access. Remove anything that you do not recognize:',
       ...rows('doctor', access.doctors),
       ...rows('care team', access.teams),
       ...rows('patient card', access.hasCard ? ['issued'] : []),

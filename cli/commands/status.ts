@@ -97,7 +97,7 @@ function certificateRows({ certificateExpiresAtMs }: NodeStatus): Row[] {
   return [
     isGood
       ? ['certificate', text]
-      : ['CERTIFICATE', `${text}: browsers refuse the pages then. ${mend}`, 'red'],
+      : ['CERTIFICATE', `${text}: browsers will refuse to load the pages after that. ${mend}`, 'red'],
   ];
 }
 
@@ -118,7 +118,7 @@ export function exitCodeForStatus(status: NodeStatus): ExitCode {
 export function describeNetworkCondition(status: NodeStatus): string {
   const { reachable, voting = reachable, quorum, validators } = status;
   const votes = voting < reachable ? `${voting} voting, ` : '';
-  const share = `${reachable} of ${validators.length} in reach, ${votes}${quorum} needed`;
+  const share = `${reachable} of ${validators.length} reachable, ${votes}${quorum} needed`;
   switch (status.condition) {
     case 'working': {
       const obstacle = savingObstacle(status);
@@ -232,8 +232,9 @@ function copiesText({ copies, storageFault }: NodeStatus): string {
 
 function replicationText({ records, short, away, lost, secondsLeft, attachments = 0 }: CopyStatus): string {
   if (short + attachments === 0) return `complete (${records} records)`;
-  const parts = short === 0 ? [] : [`${short} of ${records} records have too few`];
-  if (attachments > 0) parts.push(`${attachments} keyrings and key shares are on their way to this node`);
+  const parts = short === 0 ? [] : [`${short} of ${records} records have too few copies`];
+  if (attachments > 0)
+    parts.push(`${attachments} keyrings and key shares are still being copied to this node`);
   if (away > 0) parts.push(`${away} are held only by unreachable institutions`);
   const isWorking = short > away + lost;
   if (isWorking && secondsLeft === null) parts.push('being copied, no estimate yet');

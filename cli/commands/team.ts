@@ -59,7 +59,7 @@ Exit codes: 0 every patient has a name; 3 some names are missing.`,
       arguments: { '[words...]': 'parts of a name, date of birth or number' },
       options: {
         '--fill':
-          'first add the missing names, as a member; those patients see that you opened their records',
+          'add the missing names first (team members only); those patients see that you opened their records',
         ...TEAM_OPTION,
         ...OPTIONS,
       },

@@ -20,7 +20,7 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
     'Correct what was entered; nothing was written.',
   ],
   'unit-unknown': [
-    'The unit does not fit this measure.',
+    'The unit is not valid for this measurement.',
     'Use a UCUM unit of the measure, such as Cel or [degF].',
   ],
   implausible: ['The value is not plausible for a living person.', 'Check the value and its unit.'],

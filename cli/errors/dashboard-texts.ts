@@ -9,12 +9,15 @@ export const DASHBOARD_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
     'Without TLS the dashboard binds to a loopback address only.',
     'Set api.tls, or put a proxy with TLS in front and set behindProxy.',
   ],
-  'name-invalid': ['The name is not a lowercase DNS label.', 'Choose letters, digits and hyphens.'],
+  'name-invalid': [
+    'The name is not a lowercase DNS label.',
+    'Use only lowercase letters, digits and hyphens.',
+  ],
   'origin-invalid': [
     'The public origin is not an https origin, or nothing serves it.',
     'Write it as https://host, with behindProxy or tls.',
   ],
-  'assets-invalid': ['The files of the pages are not complete.', 'Install the node again.'],
+  'assets-invalid': ['Some of the dashboard’s files are missing or invalid.', 'Reinstall the node.'],
   'assets-missing': [
     'The pages have not been built. The node still serves its API.',
     'In a checkout, run "npm run build" and start the node again.',

@@ -8,7 +8,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'source-unknown': [
     'The enrolment named before the slash does not exist or was withdrawn.',
-    'Compare it with "phr gateway list"; a new enrolment becomes active within seconds. If not, look for left-out in the gateway’s log.',
+    'Compare it with "phr gateway list"; a new enrolment becomes active within seconds. If it does not, look for "left-out" in the gateway’s log.',
   ],
   'other-patient': [
     'The message names a different patient from the one this device is enrolled for.',
@@ -24,22 +24,22 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'message-too-large': [
     'The message is too large, or has too many readings.',
-    'Send it in smaller parts; the facts name the limit.',
+    'Send it in smaller parts; the error’s facts give the limit.',
   ],
   'message-malformed': [
     'The message is not a valid list of readings.',
-    'Compare it with {"readings": [{"n", "timeMs", "code", "value"}]}; the facts say where it differs.',
+    'Compare it with {"readings": [{"n", "timeMs", "code", "value"}]}; the error’s facts show where it differs.',
   ],
   'code-unknown': [
     'The gateway does not support the code of a reading.',
-    'Send LOINC codes of vital signs; the facts name the reading.',
+    'Send LOINC codes of vital signs; the error’s facts identify the reading.',
   ],
   'unit-mismatch': [
-    'The unit of a reading is unknown, does not fit its code, or is missing from a glucose value above 33.4.',
-    'Send a unit of that quantity, such as the one that the facts name; values are converted.',
+    'The unit of a reading is unknown, does not match its code, or is missing from a glucose value above 33.4.',
+    'Send a valid unit for that quantity, such as the one in the error’s facts. The gateway converts the values.',
   ],
   replayed: [
-    'A counter of the message was used before. A reading that was accepted is on the gateway’s disk.',
+    'The message repeats a counter that was already used. Accepted readings are stored on the gateway’s disk.',
     'Drop the accepted readings and resend the rest, starting at the counter in `next`. If the device lost its counter, pair it under a new name.',
   ],
   'out-of-order': [
@@ -47,7 +47,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
     'Send the readings in the order of their counters.',
   ],
   'sources-full': [
-    'The gateway has reached its limit of enrolments or devices; the facts name the limit.',
+    'The gateway has reached its limit of enrolments or devices; the error’s facts give the limit.',
     'Withdraw an enrolment that nobody needs any more, or set up a second gateway. The device keeps its readings.',
   ],
   'queue-full': [
@@ -56,9 +56,9 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'queue-failed': [
     'The gateway could not write to its disk, so nothing was accepted.',
-    'Check free space and permissions; the device sends again by itself.',
+    'Check free space and permissions; the device retries automatically.',
   ],
-  'already-running': ['Another process uses the directory of this gateway.', 'Stop it first.'],
+  'already-running': ['Another process is using this gateway’s directory.', 'Stop it first.'],
   'not-enrolled': [
     'The directory holds no enrolled gateway.',
     'Run "phr gateway enrol" with a patient’s code.',
@@ -73,7 +73,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'disk-damaged': [
     'The gateway’s files cannot be decrypted: the key is wrong, or a file is damaged.',
-    'Restore the directory from a backup, or enrol the gateway again; what was sent is safe.',
+    'Restore the directory from a backup, or enrol the gateway again. Readings that were already sent are safe.',
   ],
   'transport-insecure': [
     'Readings or the gateway’s session would cross a network in the clear.',

@@ -57,7 +57,7 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   },
   {
     name: 'Proofs',
-    about: 'Bytes that are not what they claim to be.',
+    about: 'These errors mean that data is malformed or failed verification.',
     safe: 'The data that failed the check was not used.',
     texts: LEDGER_ERROR_TEXTS,
   },
@@ -70,17 +70,22 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Proxy',
     about:
-      'A node that will not help to open a record gives one of these codes in the `refusals` of `POST /conversions`, `POST /releases` and `POST /key-answers`.',
+      'A node that refuses to help decrypt a record returns one of these codes in the `refusals` of `POST /conversions`, `POST /releases` and `POST /key-answers`.',
     safe: 'The record stays encrypted, and the ledger is not affected.',
     texts: PROXY_ERROR_TEXTS,
   },
   {
     name: 'Network',
-    about: 'Between nodes.',
+    about: 'These errors occur in communication between nodes.',
     safe: 'Committed blocks and stored records are not affected.',
     texts: NETWORK_ERROR_TEXTS,
   },
-  { name: 'Storage', about: 'On the disk of a node.', safe: ON_DISK, texts: STORAGE_ERROR_TEXTS },
+  {
+    name: 'Storage',
+    about: 'These errors come from a node’s disk storage.',
+    safe: ON_DISK,
+    texts: STORAGE_ERROR_TEXTS,
+  },
   {
     name: 'Node',
     about: 'When a node cannot start or has to stop, `phr start` prints one of these codes and exits with 1.',
@@ -89,11 +94,16 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   },
   {
     name: 'Dashboard',
-    about: 'Why a node does not serve its pages.',
+    about: 'These errors explain why a node does not serve its pages.',
     safe: ON_DISK,
     texts: DASHBOARD_ERROR_TEXTS,
   },
-  { name: 'Operating system', about: 'Codes of Node.js.', safe: ON_DISK, texts: SYSTEM_ERROR_TEXTS },
+  {
+    name: 'Operating system',
+    about: 'These are Node.js system error codes.',
+    safe: ON_DISK,
+    texts: SYSTEM_ERROR_TEXTS,
+  },
   {
     name: 'Gateway',
     about: '`phr gateway` returns these codes to devices, or fails with them.',
@@ -106,7 +116,12 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
     safe: 'Records that were already uploaded are kept, and the file is unchanged.',
     texts: RECORDS_ERROR_TEXTS,
   },
-  { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: UNCHANGED, texts: CRYPTO_ERROR_TEXTS },
+  {
+    name: 'Cryptography',
+    about: 'These errors concern keys and encrypted data.',
+    safe: UNCHANGED,
+    texts: CRYPTO_ERROR_TEXTS,
+  },
 ];
 
 /** Every code. If two packages share one, the package closest to the user wins. */

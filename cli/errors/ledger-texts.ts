@@ -11,7 +11,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   expired: ['The transaction has expired.', 'Sign it again.'],
   'expiry-too-far': [
     'The transaction would stay valid for too long.',
-    'Sign it with a nearer expiry height.',
+    'Sign it with an earlier expiry height.',
   ],
   'sender-unknown': ['The signer is not registered.', 'Register first.'],
   'already-registered': ['These keys are already registered.', 'Sign in with them.'],
@@ -21,21 +21,24 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'nonce-ahead': ['An earlier transaction of the sender is missing.', 'Send the earlier one first.'],
   'signature-invalid': ['The signature is not the sender’s.', 'Sign with the keys of the account.'],
-  'sender-not-keys': ['The sender’s id is not the hash of the keys.', 'Register with the id of the keys.'],
-  'keys-invalid': ['The keys or their proof of possession are invalid.', 'Make new keys.'],
+  'sender-not-keys': [
+    'The sender’s id is not the hash of the keys.',
+    'Register with the id that is derived from the keys.',
+  ],
+  'keys-invalid': ['The keys or their proof of possession are invalid.', 'Generate new keys.'],
   'sender-not-active': [
     'The signer is not active: pending, refused, suspended or revoked.',
     'Ask the administrator of the institution.',
   ],
   'role-not-allowed': ['The signer’s role may not do this.', 'Ask somebody who has the required role.'],
-  'institution-unknown': ['No institution has this id.', 'Take the id from "phr member list".'],
+  'institution-unknown': ['No institution has this id.', 'Use an id from "phr member list".'],
   'person-unknown': ['Nobody is registered with this id.', 'Check the id.'],
   'other-institution': [
     'The person belongs to another institution.',
     'Ask that institution’s administrator.',
   ],
   'own-case': [
-    'You cannot decide about your own account, or review your own institution’s emergency.',
+    'You cannot make decisions about your own account, or review your own institution’s emergency.',
     'Ask another administrator, or another institution.',
   ],
   'wrong-status': [
@@ -69,7 +72,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     "The sender has not been given the keys to this patient's record.",
     'Ask the patient or a doctor in charge to give you the keys.',
   ],
-  duplicate: ['Something is listed twice.', 'List it once.'],
+  duplicate: ['The transaction lists the same item twice.', 'Remove the duplicate.'],
   'receipt-invalid': [
     'A storage receipt was not signed by the node it names.',
     'Ask for the receipts again.',
@@ -98,7 +101,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'too-many-writers': [
     'The patient already has the maximum number of writers.',
-    'Upload through a known device.',
+    'Upload through a device that is already enrolled.',
   ],
   'request-open': ['The same request is already open.', 'Wait for the answer.'],
   'request-unknown': ['No such request is open.', 'Check whether it has already been answered.'],
@@ -108,28 +111,31 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   'grant-revoked': ['The grant was revoked.', 'Ask for a new one. Earlier accesses remain in the audit log.'],
   'grant-expired': ['The grant has expired.', 'Ask for a new one.'],
   'too-many-grants': [
-    'The patient has 64 running shares, or this share has reached its limit of extensions.',
+    'The patient has 64 active shares, or this share has reached its limit of extensions.',
     'End a share that is no longer needed, and share again.',
   ],
   'threshold-wrong': [
-    'The grant asks for fewer proxies than the network demands, or more than there are.',
+    'The grant’s threshold is below the network’s minimum, or above the number of proxies.',
     'Use the network’s threshold.',
   ],
   'commitments-wrong': [
     'The number of commitments does not match the threshold.',
-    'Make the grant or deposit again.',
+    'Create the grant or deposit again.',
   ],
-  'shares-wrong': ['The grant does not give every institution its share.', 'Make the grant again.'],
+  'shares-wrong': ['The grant does not give every institution its share.', 'Create the grant again.'],
   'expiry-wrong': [
     'The grant or application has expired, or its expiry is too far ahead.',
     'Choose another date. An applicant must sign a new application.',
   ],
-  'rekey-unknown': ['The grant has no key with this number.', 'Take the number from the grant’s terms.'],
+  'rekey-unknown': ['The grant has no key with this number.', 'Use a key number from the grant’s terms.'],
   'record-erased': [
     'The record was erased by the patient.',
     'An erased record cannot be restored. Ask the patient.',
   ],
-  'readers-changed': ['The teams or their keys changed while this was being prepared.', 'Try again.'],
+  'readers-changed': [
+    'The teams or their keys changed while the transaction was being prepared.',
+    'Try again.',
+  ],
   'capsule-invalid': ['The proof of a key box is invalid.', 'Update the program that sent it.'],
   'box-unknown': ['The requested key box does not exist.', 'Load the record again.'],
   'too-many-boxes': [
@@ -174,8 +180,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Hand the patient over to another home team instead.',
   ],
   'card-on-hold': [
-    'An administrator has handled this card, so it admits nobody for seven days.',
-    'Ask for a referral, or ask her home team’s doctor to print a new card. Emergency access is not affected.',
+    'An administrator has handled this card, so it cannot be used for admission for seven days.',
+    'Ask for a referral, or ask a doctor in the patient’s home team to print a new card. Emergency access is not affected.',
   ],
   'card-blocked': [
     'This card has been blocked or replaced.',
@@ -199,18 +205,24 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The institution already has a patient with this identity.',
     'Look for the first registration: the same person may have registered twice.',
   ],
-  'identifier-not-allowed': ['Only patients are approved with an identity hash.', 'Approve without it.'],
+  'identifier-not-allowed': [
+    'Only patients are approved with an identity hash.',
+    'Approve the account without an identity hash.',
+  ],
   'identity-key-exists': [
     'The institution has already published its identity key.',
     'Use the published key, which cannot be replaced.',
   ],
   'identity-key-invalid': [
     'The key is invalid, or is not signed by the institution’s node.',
-    'Take it from the node again.',
+    'Fetch the key from the node again.',
   ],
-  'keys-used': ['These keys were in use before.', 'Make new keys.'],
+  'keys-used': ['These keys were in use before.', 'Generate new keys.'],
   'too-many-key-changes': ['The maximum number of key changes has been reached.', 'Register again.'],
-  'recovery-open': ['A recovery of this person is running.', 'Finish it, or stop it first.'],
+  'recovery-open': [
+    'A recovery of this person’s account is already in progress.',
+    'Finish it, or stop it first.',
+  ],
   'recovery-unknown': ['No recovery was started for this person.', 'Start one.'],
   'recovery-disputed': [
     'A suspended person or a dismissed doctor objected to the recovery.',
@@ -228,9 +240,12 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The waiting period for objections is not over.',
     'Try again after the time in finishFromMs.',
   ],
-  'too-many-covers': ['The maximum number of doctors already cover for the patient.', 'End a cover first.'],
+  'too-many-covers': [
+    'The patient already has the maximum number of covering doctors.',
+    'End another doctor’s cover first.',
+  ],
   'cover-unknown': [
-    'This doctor does not cover for the patient now.',
+    'This doctor is not currently providing cover for this patient.',
     'No action is needed; the cover may have ended.',
   ],
   'guardian-not-allowed': [
@@ -246,14 +261,14 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The patient has reached the maximum number of guardians.',
     'Name one of the former guardians.',
   ],
-  'sharing-exists': ['This emergency deposit already exists.', 'Make it again with a fresh nonce.'],
+  'sharing-exists': ['This emergency deposit already exists.', 'Create the deposit again with a new nonce.'],
   'sharing-off': [
     'The patient has not turned on emergency access.',
     'Ask the patient, or a guardian or doctor in charge, for access.',
   ],
   'emergency-open': [
     'An emergency for this patient is pending or active. Until it ends, its doctor cannot ask again and the deposit cannot be renewed.',
-    'Use it, or end it first.',
+    'Use the existing emergency, or end it first.',
   ],
   'emergency-unknown': ['No emergency has this id.', 'Check the id.'],
   'emergency-expired': ['The request was not approved within an hour.', 'Ask again.'],
@@ -263,8 +278,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'too-many-reviews': ['The maximum number of reviews has been reached.', 'No action is needed.'],
   'evidence-invalid': [
-    'This does not show that a node broke the rules.',
-    'Keep it and show it to the node’s institution.',
+    'The evidence does not prove that a node broke the rules.',
+    'Keep the evidence and show it to the node’s institution.',
   ],
   'evidence-known': ['This fault is already recorded.', 'No action is needed.'],
   'institution-not-member': [
@@ -284,12 +299,12 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Choose a height slightly above the current one.',
   ],
   'proposal-open': [
-    'Your institution already has such a proposal open, or too many.',
+    'Your institution already has an open proposal of this kind, or has too many open proposals.',
     'Vote on the open one; "phr member list" shows it.',
   ],
-  'proposal-unknown': ['No proposal has this id.', 'Take the id from "phr member list".'],
+  'proposal-unknown': ['No proposal has this id.', 'Use an id from "phr member list".'],
   'proposal-over': [
-    'The proposal was decided or stopped, or its thirty days are over.',
+    'The proposal was decided or stopped, or it expired after thirty days.',
     'Propose it again if it is still needed.',
   ],
   'votes-missing': [
@@ -304,18 +319,18 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The network would have fewer than four institutions, and could tolerate no fault.',
     'Admit another institution first.',
   ],
-  'too-many-members': ['The network has the maximum number of institutions.', 'One must leave first.'],
+  'too-many-members': ['The network has the maximum number of institutions.', 'Remove a member first.'],
   'reshare-not-due': [
-    'The holders of this grant or deposit are the present members already, or the deal is for another epoch.',
+    'The current members already hold this grant or deposit, or the re-sharing deal is for another epoch.',
     'No action is needed; the nodes retry automatically.',
   ],
   'reshare-unknown': [
-    'No such deals are pending for this grant or deposit, or their order is wrong.',
+    'No such re-sharing deals are pending for this grant or deposit, or their order is wrong.',
     'No action is needed; the nodes retry automatically.',
   ],
   'not-a-holder': [
-    'The node holds no share of this grant, so it has nothing to share again.',
-    'Nothing to do: the holders share it.',
+    'The node holds no share of this grant, so it has nothing to re-share.',
+    'No action is needed; the nodes that hold a share re-share it.',
   ],
   'no-network-key': [
     'The nodes have not yet created the network key, which teams and cards need.',
@@ -327,7 +342,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'shares-waiting': [
     'Grants and deposits are still being re-shared, and some would be lost if a member left now.',
-    'Vote again in a few minutes. The facts say how many nodes have finished and how many must.',
+    'Vote again in a few minutes. The error’s facts show how many nodes have finished and how many are required.',
   ],
   'rules-not-in-force': [
     'The network has not voted yet for the rules that this transaction needs.',
@@ -335,15 +350,15 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'restart-outdated': [
     'The approval of a restart names a block that is no longer the newest, or a term that was already used.',
-    'Run `phr recover` again. If the network has made a block meanwhile, it may not need a restart.',
+    'Run `phr recover` again. If the network has committed a block since then, it may not need a restart.',
   ],
   'rules-settled': [
     'This version of the ledger’s rules, or a later one, is in force or decided.',
-    'Nothing to do: "phr member list" shows which one.',
+    'No action is needed; "phr member list" shows the version.',
   ],
   'rules-not-ready': [
     'Some nodes have not reported that they support these rules; `institutions` lists them.',
-    'Ask them to install the newest release and to start their nodes, then propose it again. First remove any member that is gone for good.',
+    'Ask them to install the newest release and to start their nodes, then propose it again. First remove any member that is permanently offline.',
   ],
   'rules-unknown': [
     'The network has adopted newer rules than this program knows. Its data is intact.',
@@ -354,7 +369,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
 /** Errors for malformed ledger data. */
 export const LEDGER_ERROR_TEXTS: Readonly<Record<LedgerErrorCode, ErrorHelp>> = {
   'transaction-malformed': [
-    'The bytes are not a transaction.',
+    'The data is not a valid transaction.',
     'Sign it again with a program of this version.',
   ],
   'genesis-malformed': [

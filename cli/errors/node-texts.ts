@@ -28,7 +28,7 @@ export const NODE_ERROR_TEXTS: Readonly<
   ],
   'store-head-uncertified': [
     'The newest block on this disk has no valid certificate of this network.',
-    'Check the disk and who wrote to it. Move the ledger directory aside, keep the journal, and start.',
+    'Check the disk and who wrote to it. Move the ledger directory aside, keep the journal, and start the node.',
   ],
   'certified-block-does-not-apply': [
     'This node cannot apply a block that the others committed.',
@@ -57,11 +57,11 @@ export const NODE_ERROR_TEXTS: Readonly<
 export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   EADDRINUSE: [
     'The port is already in use, perhaps by this node.',
-    'Stop it, or change listen or api.port in the configuration.',
+    'Stop the process that is using the port, or change listen or api.port in the configuration.',
   ],
   EADDRNOTAVAIL: [
     'This machine does not have the address.',
-    'Correct listen or api.host. A public address behind a router belongs to --announce, not to listen.',
+    'Correct listen or api.host. A public address behind a router goes in --announce, not in listen.',
   ],
   EACCES: [
     'The operating system denied this user access.',
@@ -77,9 +77,9 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   ],
   ENOSPC: [
     'The disk is full.',
-    'Free space; delete nothing in the data directory. Then start the node again.',
+    'Free some space, but do not delete anything in the data directory. Then start the node again.',
   ],
-  EDQUOT: ['The quota of the disk is used up.', 'Raise it; delete nothing in the data directory.'],
+  EDQUOT: ['The disk quota is exceeded.', 'Raise the quota. Do not delete anything in the data directory.'],
   EIO: ['The disk failed.', 'Check the system log. Do not start the node from this disk again.'],
   EEXIST: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],
   ENOTDIR: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],

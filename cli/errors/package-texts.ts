@@ -72,36 +72,42 @@ export const CLI_ERROR_TEXTS: Readonly<
   'entry-unreadable': ['An entry or key file cannot be read.', 'Check the path.'],
   'entry-malformed': ['An entry or key file is malformed.', 'Ask for the file again.'],
   'entry-keys-invalid': [
-    'An administrator’s keys do not prove that their owner holds them.',
-    'Ask the institution to make its entry again.',
+    'An administrator’s keys have an invalid proof of possession.',
+    'Ask the institution to create its entry again.',
   ],
-  'entries-conflict': ['The entries conflict with each other.', 'Ask the named institutions.'],
+  'entries-conflict': [
+    'The entries conflict with each other.',
+    'Contact the institutions named in the error.',
+  ],
 };
 
 export const IDENTITY_ERROR_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 'malformed'>, ErrorHelp>> = {
   'applicant-unknown': [
-    'The institution sees no such applicant or patient at the asking institution.',
+    'The responding institution cannot find this applicant or patient at the requesting institution.',
     'Try again in a moment; its node may not have the newest block yet.',
   ],
   'limit-reached': [
     'A limit on searches and checks by name has been reached, so nothing was searched.',
-    'The facts name the limit and when it ends. Try again then, or use the patient’s card or account number.',
+    'The error’s facts give the limit and when it resets. Try again then, or use the patient’s card or account number.',
   ],
 };
 
 export const STORAGE_ERROR_TEXTS: Readonly<Record<StorageErrorCode, ErrorHelp>> = {
-  'block-mismatch': ['The data does not match its content address.', 'Get them from another holder.'],
+  'block-mismatch': [
+    'The data does not match its content address.',
+    'Fetch the data from another node that holds it.',
+  ],
   'block-too-large': ['The block is larger than the limit.', 'Split it.'],
-  'block-unsupported': ['Only SHA-256 addresses are stored.', 'Address it by SHA-256.'],
+  'block-unsupported': ['Only SHA-256 addresses are stored.', 'Use the block’s SHA-256 address.'],
   'disk-full': [
     'The disk is full, or only the reserve for the ledger and journal is left.',
     'Free some space. Uploads resume where they stopped, and no acknowledged data was lost.',
   ],
   'directory-locked': [
-    'Another process uses the data directory.',
+    'Another process is using the data directory.',
     'Stop it first. Two processes must never sign with one key.',
   ],
-  'height-out-of-order': ['A block came out of order.', 'Run "phr check"; report it.'],
+  'height-out-of-order': ['A block arrived out of order.', 'Run "phr check"; report it.'],
   'journal-closed': ['The journal is closed.', 'Start the node again.'],
   'journal-corrupt': [
     'The journal is damaged before its end, so the node cannot know what it signed.',
@@ -131,9 +137,12 @@ export const NETWORK_ERROR_TEXTS: Readonly<Record<NetworkErrorCode, ErrorHelp>> 
     'No reachable institution has this part of the record.',
     'Try again when more nodes are reachable.',
   ],
-  busy: ['The other node is at its limit.', 'Try again in a few seconds.'],
-  'frame-too-large': ['A message is larger than the limit.', 'Node versions may differ: update.'],
-  malformed: ['A message is malformed.', 'Node versions may differ: update.'],
+  busy: ['The other node is too busy to accept the request.', 'Try again in a few seconds.'],
+  'frame-too-large': [
+    'A message is larger than the limit.',
+    'The nodes may run different versions. Update them.',
+  ],
+  malformed: ['A message is malformed.', 'The nodes may run different versions. Update them.'],
   'not-connected': [
     'The other node cannot be reached.',
     'Check its address and firewall, and that it is running.',
@@ -142,18 +151,24 @@ export const NETWORK_ERROR_TEXTS: Readonly<Record<NetworkErrorCode, ErrorHelp>> 
     'Too few institutions confirm that they hold the record.',
     'Try again when more nodes are reachable; keep the original until then.',
   ],
-  'not-started': ['The network part of the node is not started.', 'Wait until the node is ready.'],
+  'not-started': ['The node’s networking has not started.', 'Wait until the node is ready.'],
   'listen-failed': [
     'The node cannot listen for peers on the configured address.',
     'Check that the port is free and that this machine has the address.',
   ],
   'protocol-taken': ['A protocol was registered twice.', 'Report it.'],
-  'receipt-refused': ['A holder lacks a part of the record.', 'Upload it again.'],
-  refused: ['The other side refused.', 'The accompanying error code gives the reason.'],
-  'remote-failed': ['The other node failed to answer.', 'Try again; tell its operator.'],
-  'stream-closed': ['The connection ended.', 'The node dials again by itself.'],
+  'receipt-refused': ['A node that should store the record is missing part of it.', 'Upload it again.'],
+  refused: ['The request was refused.', 'The accompanying error code gives the reason.'],
+  'remote-failed': [
+    'The other node failed to answer.',
+    'Try again. If it still fails, tell that node’s operator.',
+  ],
+  'stream-closed': ['The connection ended.', 'The node reconnects automatically.'],
   timeout: ['The other node did not answer in time.', 'Try again.'],
-  'topic-unknown': ['The gossip topic does not belong to this network.', 'Node versions may differ: update.'],
+  'topic-unknown': [
+    'The gossip topic does not belong to this network.',
+    'The nodes may run different versions. Update them.',
+  ],
   'unknown-peer': ['The node is not a member of this network.', 'Check the genesis file.'],
 };
 
@@ -174,7 +189,7 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
     'Do not trust this node. Ask another one, and tell the operator.',
   ],
   'stale-head': [
-    'The node shows an older state than was seen before.',
+    'The node returned an older ledger state than this client has already seen.',
     'Wait until it has caught up, or ask another node.',
   ],
   'network-restarted': [
@@ -189,8 +204,11 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
     'Institutions have joined or left, and this program has not verified the members in the last 30 days. Either no fingerprint was given, or the given one does not match the members that the node shows.',
     'Ask an institution that you trust for the current fingerprint and pass it with --members. If it still does not match, do not use this node. If you trust the node itself, pass --members trust-node.',
   ],
-  'no-keys': ['This needs your keys.', 'Unlock the account.'],
-  'no-access': ['None of your keys opens this.', 'Ask the patient or the doctor in charge for access.'],
+  'no-keys': ['This operation needs your keys.', 'Unlock the account.'],
+  'no-access': [
+    'None of your keys can decrypt this data.',
+    'Ask the patient or the doctor in charge for access.',
+  ],
   'not-found': ['The network has proved that this item does not exist.', 'Check the id.'],
   'record-invalid': [
     'A record cannot be decrypted, or does not match its entry on the ledger.',
@@ -215,11 +233,11 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
 export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = {
   malformed: NETWORK_ERROR_TEXTS.malformed,
   'stale-view': [
-    'The proxy cannot be sure that its view of the ledger is fresh.',
+    'The proxy cannot confirm that its copy of the ledger is up to date.',
     'Try again when a quorum is reachable.',
   ],
   'ledger-forked': CLIENT_ERROR_TEXTS['ledger-forked'],
-  'not-a-proxy': ['The node is not a proxy of this network.', 'Ask a member.'],
+  'not-a-proxy': ['The node is not a proxy of this network.', 'Send the request to a member node.'],
   'access-unknown': [
     'The access request is not on the ledger.',
     'Submit it first. Nodes convert only records whose access has been logged.',
@@ -239,14 +257,17 @@ export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = 
     'The record’s header does not prove that its writer made it.',
     'Tell the operators that the writer uploaded an invalid record.',
   ],
-  'slot-unknown': ['The record has no slot with this number.', 'Take the number from the header.'],
-  'rekey-unknown': ['The grant has no key with this number.', 'Take the number from the grant’s terms.'],
+  'slot-unknown': ['The record has no slot with this number.', 'Use a slot number from the record’s header.'],
+  'rekey-unknown': ['The grant has no key with this number.', 'Use a key number from the grant’s terms.'],
   'no-share': ['The grant gives this node no share.', 'Ask other proxies.'],
   'share-invalid': [
     'This node’s share does not match the grant’s commitments.',
     'The grant is invalid. Ask for a new one.',
   ],
-  'emergency-unknown': ['The emergency is not on the ledger.', 'Ask for it on the ledger first.'],
+  'emergency-unknown': [
+    'The emergency is not on the ledger.',
+    'Request emergency access on the ledger first.',
+  ],
   'not-countersigned': [
     'No administrator of the doctor’s institution approved the emergency in time.',
     'Ask an administrator there. After an hour, request it again.',
@@ -262,12 +283,15 @@ export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = 
   ],
   'sharing-off': [
     'The patient has turned emergency access off, or has set it up again since.',
-    'Request a new emergency if it is still on.',
+    'If emergency access is still turned on, make a new request.',
   ],
 };
 
 export const CRYPTO_ERROR_TEXTS: Readonly<Record<CryptoErrorCode, ErrorHelp>> = {
-  encoding: ['The bytes are not in canonical form.', 'Program versions may differ: update.'],
+  encoding: [
+    'The bytes are not in canonical form.',
+    'The programs may have different versions. Update them.',
+  ],
   'input-invalid': ['An input is out of bounds.', 'Correct it.'],
   'too-large': ['An input is too large.', 'Split it.'],
   'point-invalid': [
@@ -278,7 +302,7 @@ export const CRYPTO_ERROR_TEXTS: Readonly<Record<CryptoErrorCode, ErrorHelp>> = 
     'A scalar is not valid.',
     'Do not trust the data. Its sender is faulty or runs another version.',
   ],
-  'key-invalid': ['A key cannot be used.', 'Make new keys.'],
+  'key-invalid': ['A key cannot be used.', 'Generate new keys.'],
   'share-invalid': PROXY_ERROR_TEXTS['share-invalid'],
   'conversion-invalid': [
     'A proxy’s answer does not verify.',
@@ -292,5 +316,5 @@ export const CRYPTO_ERROR_TEXTS: Readonly<Record<CryptoErrorCode, ErrorHelp>> = 
     'The key or passphrase is wrong, or the data is damaged.',
     'Check the passphrase, or ask for access. For security, the error does not say which cause applies.',
   ],
-  'recovery-code-invalid': ['The recovery code has a mistake.', 'Compare it letter by letter.'],
+  'recovery-code-invalid': ['The recovery code contains a typo.', 'Check it character by character.'],
 };

@@ -67,7 +67,7 @@ export function networkAdvice(status: NodeStatus): string | undefined {
 }
 
 function lostVotesAdvice(status: NodeStatus): string {
-  const problem = `Too many members have lost their votes (${namesOf(withLostVotes(status))}), so the network cannot resume on its own.`;
+  const problem = `Too many members have lost their vote journals (${namesOf(withLostVotes(status))}), so the network cannot resume on its own.`;
   if (allowsRestart(status)) return `${problem} Run "phr recover".`;
   return `${problem} ${NO_RESTART} The network resumes only if they get their original data directories back, with their journals. Keep all disks and backups.`;
 }

@@ -44,12 +44,12 @@ export function findProblems(status: NodeStatus): Problem[] {
     add(
       'disk',
       true,
-      'The disk is full, so this node takes no new records, and stops when the last byte is used. Free some space, but delete nothing in the data directory.',
+      'The disk is full, so this node accepts no new records, and will stop when no space is left. Free some space, but do not delete anything in the data directory.',
     );
   if (disk?.space === 'low')
     add('disk', false, 'The disk is nearly full. Free some space or enlarge the volume.');
   if (disk?.unrepaired)
-    add('damage', true, 'A file of the node is damaged. "phr doctor" names it and the remedy.');
+    add('damage', true, 'A file of the node is damaged. "phr doctor" shows which file and how to fix it.');
   else if (disk?.damaged)
     add(
       'damage',
@@ -66,7 +66,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     add(
       'backup',
       true,
-      'A backup is damaged or gone, or could not be verified. "phr doctor" names it and the remedy.',
+      'A backup is damaged or gone, or could not be verified. "phr doctor" shows which backup and how to fix it.',
     );
   else if (backup?.isLate && backup.isContinuous)
     add(
@@ -107,7 +107,7 @@ const REFUSAL_TEXTS: Readonly<Record<string, string>> = {
   'disk-full': 'disk full',
   'write-failed': 'cannot write to its disk',
   'read-failed': 'cannot read its disk',
-  'receipt-refused': 'gives no valid receipt',
+  'receipt-refused': 'returns no valid receipt',
   timeout: 'too slow',
 };
 
@@ -136,7 +136,7 @@ function clockProblem({
     };
   // This node cannot tell whether its own clock is wrong or the majority's is.
   const block = futureBlock
-    ? ` By this clock, the newest block lies in the future: ${describeTime(timeMs)}.`
+    ? ` By this clock, the newest block is dated in the future: ${describeTime(timeMs)}.`
     : '';
   const text = `${offset}.${block} ${ntp} If this clock is right, call the other operators at once.`;
   return { part: 'clock', state: 'failed', text };
@@ -148,7 +148,7 @@ function storageProblem({ storageFault }: NodeStatus): Problem | undefined {
   const what =
     part === 'blocks'
       ? `The node cannot write to "blocks" in its data directory (${code}), so no records can be saved through it.`
-      : `A file of "${part}" has vanished from the data directory, so the node will lose what it writes there.`;
+      : `A file of "${part}" has disappeared from the data directory, so the node will lose what it writes there.`;
   const text = `${what} Check that the disk is mounted and writable, then restart the node. It fetches what it lacks from the other members.`;
   return { part: 'storage', state: 'failed', text };
 }
@@ -176,6 +176,6 @@ function mailProblem({ urgentMail }: NodeStatus): Problem | undefined {
     return { part: 'mail', state: 'failed', text };
   }
   if (!urgentMail?.bounced) return undefined;
-  const text = `The mail server rejected the address of an urgent e-mail in the last day (people: ${urgentMail.bounced}). Its log names them. Ask them to correct their address.`;
+  const text = `The mail server rejected the address of an urgent e-mail in the last day (people: ${urgentMail.bounced}). The log identifies those people. Ask them to correct their address.`;
   return { part: 'mail', state: 'warning', text };
 }

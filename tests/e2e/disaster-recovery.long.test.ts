@@ -65,7 +65,7 @@ describe('disaster recovery', () => {
 
     expect(await disaster.operate('north', 'status')).toMatchObject({
       code: 3,
-      out: expect.stringMatching(/lost their votes \((south, west|west, south)\)/),
+      out: expect.stringMatching(/lost their vote journals \((south, west|west, south)\)/),
     });
     expect(await disaster.approve('north', '1-0000000000000000')).toMatchObject({ code: 2 });
     await expect.poll(() => disaster.approve('north', point, 'east')).toMatchObject({ code: 2 });

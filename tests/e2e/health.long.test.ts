@@ -201,7 +201,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     await expect
       .poll(async () => (await statusAt('west'))?.timeMs, WAIT)
       .toBeGreaterThan(Date.now() + YEAR_MS / 2);
-    expect(await run('west', 'status')).toMatch(/^exit 3 .*the newest block lies in the future/);
+    expect(await run('west', 'status')).toMatch(/^exit 3 .*the newest block is dated in the future/);
     setFaults(THREE, {});
     for (const name of NODE_NAMES)
       await expect.poll(async () => (await statusAt(name))?.futureBlock?.lastGoodHeight, WAIT).toBeDefined();

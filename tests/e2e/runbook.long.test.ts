@@ -64,7 +64,7 @@ async function typeAll(name: string, lines: readonly string[] = []): Promise<voi
 
 async function kill(name: string): Promise<void> {
   await signalNode(devnet, name, 'SIGKILL');
-  await expect.poll(async () => (await type(name, 'phr check')).out, WAIT).toContain('no process holds');
+  await expect.poll(async () => (await type(name, 'phr check')).out, WAIT).toContain('no process is using');
 }
 
 async function write(count: number): Promise<void> {

@@ -76,4 +76,4 @@ async function rendering(file: AuditFile, { options, io }: CommandArgs) {
 }
 
 const wholeText = ({ count, total, from, to }: CountedAudit): string =>
-  `${count} of ${total} lines, blocks ${from} to ${to}, none left out\n`;
+  `${count} of ${total} lines, blocks ${from} to ${to}, none omitted\n`;

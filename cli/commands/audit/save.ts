@@ -24,7 +24,7 @@ export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
   requireUnusedPath(out);
   const client = await connectPerson(args);
   const lines = await writeAudit(client, named ?? client.keys.id, out, io);
-  io.out(`${lines} lines, none left out\n`);
+  io.out(`${lines} lines, none omitted\n`);
   return EXIT.ok;
 }
 

@@ -87,7 +87,7 @@ async function createAndReport(args: CommandArgs, directory: string, earlier: st
     io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)
       io.out(`its ledger dates from ${new Date(list.createdAtMs).toISOString()}, when the backup started\n`);
-    io.out(`${list.blocks.count} encrypted blocks; not the journal, and not the node's key\n`);
+    io.out(`${list.blocks.count} encrypted blocks; the journal and the node's key are not included\n`);
     io.out(`${describeCoverage(list.missing)}\n`, isComplete ? 'green' : 'red');
     if (!isComplete) io.out('back up again while this node and the other members are running\n');
   }
@@ -180,7 +180,7 @@ function adviceAfter(findings: readonly BackupFinding[], isFollowed: boolean): s
     ? 'the next update of "phr backup follow" repairs this backup'
     : 'make a new backup';
   const rest = isRestorable(findings)
-    ? '; until then, "phr backup restore --anyway" returns whatever verifies'
+    ? '; until then, "phr backup restore --anyway" restores the parts that pass verification'
     : '';
   return `check the backup's disk; ${remedy}${rest}\n`;
 }
@@ -214,7 +214,9 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
     return EXIT.ok;
   }
   if (height === 0)
-    io.out('restored without a ledger; the node keeps its own, or fetches one from the others\n');
+    io.out(
+      'restored without a ledger; the node keeps its own ledger, or fetches one from the other members\n',
+    );
   else if (height === heightMax)
     io.out(`restored up to block ${height}. Start the node only when no running member has a later block\n`);
   else io.out(`restored at height ${height}; the node fetches newer blocks from the others\n`);
@@ -224,12 +226,12 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   if (!withAccounts)
     io.out(
       list
-        ? `it is a backup of ${list.name}, whose accounts were left out\n`
+        ? `it is a backup of ${list.name}, so its accounts were not restored\n`
         : 'its accounts were left out; if this node made the backup, --own-accounts restores them\n',
     );
   io.out('if other members have lost their data too, "phr status" will ask for "phr recover"\n');
   if (aside !== null)
-    io.out(`the previous data is in ${aside}, which the node deletes once it is complete\n`);
+    io.out(`the previous data is in ${aside}, which the node deletes once its own data is complete\n`);
   return EXIT.ok;
 }
 
@@ -300,7 +302,7 @@ reports the backup's age. Run it as the node's user.`,
         ...CONFIG_OPTION,
         '--backup <directory>': required('a new or empty directory on another disk, or the one used before'),
         '--interval <seconds>': `pause between updates (default: ${INTERVAL_SECONDS_DEFAULT})`,
-        '--new': 'start again in a directory whose backup is gone or was moved away',
+        '--new': 'start a new backup in a directory whose previous backup was deleted or moved',
         '--once': 'make one update; exit with 1 if it fails and with 3 if records are missing',
       },
       run: follow,
@@ -357,7 +359,7 @@ every encrypted block. An intact backup that lacks records of the network gets a
       options: {
         ...EXISTING_BACKUP,
         '--yes': "confirm that the node's data is to be replaced",
-        '--anyway': 'restore the rest even if records, accounts or blocks of the backup are lost',
+        '--anyway': 'restore the remaining data even if the backup has lost records, accounts or blocks',
         '--height <block>':
           'restore the chain only up to this block, such as the last one before a block dated in the future, and set the vote journal aside',
         '--own-accounts':

@@ -192,7 +192,7 @@ function requireBlock(ledger: LedgerReader, { height, hash }: { height: number; 
     throw new Error(`the node is at block ${ledger.height}, behind the backup at block ${height}`);
   if (hashOf(own.block) !== hash)
     throw new UsageError(
-      'the backup has blocks that the network has given up. Move it away, and start a new one with --new',
+      'the backup has blocks that the network has abandoned. Move it away, and start a new one with --new',
     );
 }
 

@@ -111,7 +111,7 @@ function ledgerFinding(fault: string, height: number, wanted: number): BackupFin
     return {
       ...failed,
       restore: 'repairs',
-      text: `${fault}. The chain is intact, and the node rebuilds its indexes. A consultation note or refused request in the damaged place is lost`,
+      text: `${fault}. The chain is intact, and the node rebuilds its indexes. A consultation note or refused request stored in the damaged part is lost`,
     };
   const usablePart =
     height === 0 ? 'No block of the chain can be used' : `The chain is intact up to block ${height}`;

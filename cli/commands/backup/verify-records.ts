@@ -40,7 +40,7 @@ export async function verifyRecords(
   const hasLost = coverage && list ? hasLostRecords(list, coverage, gone) : isDamaged;
   const text = [
     `${count} encrypted blocks, ${bytes} bytes`,
-    ...(gone > 0 ? [`${gone} more were written`] : []),
+    ...(gone > 0 ? [`${gone} more were written but are no longer in the backup`] : []),
     ...(damaged.size > 0 ? [`damaged or missing: ${listOf([...damaged], damaged.size)}`] : []),
     coverageText(coverage, isDamaged),
     ...(hasLost && coverage?.ids.length
@@ -59,7 +59,7 @@ export async function verifyRecords(
 function coverageText(coverage: Coverage | undefined, isDamaged: boolean): string {
   if (coverage === undefined) return 'without a ledger, it is unknown which records it lacks';
   if (isDamaged && countMissing(coverage.missing) === 0)
-    return 'the usable part of its ledger needs nothing that is lost';
+    return 'the usable part of its ledger does not refer to any lost data';
   return describeCoverage(coverage.missing);
 }
 

@@ -60,7 +60,7 @@ function checkBlocks(
     const changes = readValidatorSetChanges(store, (key) => state.get(key), height);
     for (const change of changes) history.follow(change);
   } catch {
-    return { part: 'blocks', state: 'failed', text: 'a change of the members is not certified' };
+    return { part: 'blocks', state: 'failed', text: 'a membership change is not certified' };
   }
   for (const at of heights) {
     const fault =

@@ -89,7 +89,7 @@ certificate needs attention.`,
     ...CONFIG_OPTION,
     '--repair': 'discard whatever is damaged, which the node then rebuilds or fetches from the other members',
     '--skip-bucket': 'do not download the packs in the bucket',
-    '--forget-bucket': 'with --repair: give up the packs in a bucket that is gone for good',
+    '--forget-bucket': 'with --repair: abandon the packs in a bucket that is permanently lost',
     ...JSON_OPTION,
   },
   async run({ options, io }) {
@@ -164,7 +164,7 @@ export async function checkNode(
     ];
   }
   try {
-    findings.push({ part: 'lock', state: 'ok', text: 'no process holds the data directory' });
+    findings.push({ part: 'lock', state: 'ok', text: 'no process is using the data directory' });
     findings.push(...(await checkFiles(backend, config.dataDir, genesis, work, whenMissing)));
     findings.push(...(await checkBucket(config.dataDir, bucket, work)));
   } finally {
@@ -194,7 +194,7 @@ async function checkFiles(
   const share =
     isReadable && !lost.includes('blocks') ? await estimateLostBlockFraction(dataDir, view.directory) : 0;
   if (share > MISSING_FRACTION_MAX) {
-    const text = lostBlocksMessage(`some ${Math.ceil(share * 100)} % of the sealed records`);
+    const text = lostBlocksMessage(`about ${Math.ceil(share * 100)} % of the sealed records`);
     gone.push({ part: 'records', state: whenMissing, text });
   }
   const accounts: CheckFinding[] = damage.some(({ file }) => file === layout.accounts)
@@ -282,7 +282,7 @@ function checkJournal(directory: string): CheckFinding {
     return { part: 'journal', state: 'ok', text };
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const text = `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Run "phr check --repair" and start the node, which stays silent until it is past its earlier votes.`;
+    const text = `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Run "phr check --repair" and start the node, which does not vote until the network has moved past its earlier votes.`;
     return { part: 'journal', state: 'failed', text: `${error.code}: ${text}` };
   }
 }

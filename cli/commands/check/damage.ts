@@ -32,7 +32,7 @@ export const DAMAGE_REMEDIES: Readonly<Record<Damage['part'], string>> = {
   indexes: REBUILD,
   state: REBUILD,
   records: 'Run "phr check --repair" and start the node, which fetches what it lacks from the other members.',
-  accounts: 'Start the node, which keeps what is intact and takes the rest back from the other members.',
+  accounts: 'Start the node, which keeps what is intact and fetches the rest from the other members.',
 };
 
 /**

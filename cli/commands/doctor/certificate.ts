@@ -35,7 +35,9 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   try {
     const { expiresAtMs, covers } = readCertificate(api.tls);
     if (!covers(host))
-      return [failed(`does not cover the name ${host}`, 'Get one for the name in api.publicOrigin.')];
+      return [
+        failed(`does not cover the name ${host}`, 'Get a certificate for the host name in api.publicOrigin.'),
+      ];
     const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
     return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
   } catch (error) {

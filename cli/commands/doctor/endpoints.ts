@@ -53,7 +53,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
   if (isRunning)
     return [okDiagnostic('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
   if (lockHolderPid(config.dataDir) !== undefined)
-    return [{ part: 'ports', state: 'skipped', text: 'a running node holds its ports' }];
+    return [{ part: 'ports', state: 'skipped', text: 'its ports are in use by a running node' }];
   return Promise.all(
     wanted.map(async ({ host, port }): Promise<Diagnostic> => {
       const code = await bindFault(host, port);
@@ -70,7 +70,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
 const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
   EADDRINUSE: [
     'is taken',
-    '"ss -ltnp" names the program. Stop it, or choose another port. It may be this node, if it is still starting.',
+    '"ss -ltnp" shows which program is using the port. Stop it, or choose another port. It may be this node, if it is still starting.',
   ],
   EADDRNOTAVAIL: [
     'is not an address of this machine',
@@ -129,7 +129,7 @@ const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
   ENOTFOUND: ['does not resolve', 'Add the name to your DNS.'],
   ECONNREFUSED: ['is refused: nothing listens there', 'Start the proxy, or point the name at it.'],
   CERT_HAS_EXPIRED: ['has a certificate that has expired', 'Renew it, and reload the proxy if you use one.'],
-  ERR_TLS_CERT_ALTNAME_INVALID: ['has a certificate for another name', 'Get one for this name.'],
+  ERR_TLS_CERT_ALTNAME_INVALID: ['has a certificate for another name', 'Get a certificate for this name.'],
   DEPTH_ZERO_SELF_SIGNED_CERT: CERTIFICATE,
   SELF_SIGNED_CERT_IN_CHAIN: CERTIFICATE,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: CERTIFICATE,

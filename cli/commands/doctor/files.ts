@@ -88,7 +88,7 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
     return {
       part: 'rights',
       state: 'failed',
-      text: `${foreign} belongs to another user than the node's key`,
+      text: `${foreign} has a different owner from the node's key`,
       safe: 'The files’ contents are intact.',
       mend: `Stop the node, then "sudo chown -R --reference=${config.nodeKeyFile} ${config.dataDir}".`,
     };
@@ -136,7 +136,7 @@ async function diskDiagnostic({ dataDir }: Config): Promise<Diagnostic> {
     state: 'failed',
     text,
     safe: 'Committed data is safe; the node refuses uploads until there is space.',
-    mend: 'Make room or enlarge the volume. Delete nothing in the data directory.',
+    mend: 'Free some space or enlarge the volume. Do not delete anything in the data directory.',
   };
 }
 

@@ -45,7 +45,7 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
 function remedyFor(code: string): string {
   if (['ENOENT', 'EACCES'].includes(code)) return "Let the node's user read mail.passwordFile.";
   if (code === 'EAUTH')
-    return 'Check mail.user and the password. If the server takes no passwords, as with Microsoft 365, use a relay (INSTALL.md, "E-mail").';
+    return 'Check mail.user and the password. If the server does not accept passwords, as with Microsoft 365, use a relay (INSTALL.md, "E-mail").';
   return ['EENVELOPE', 'EMESSAGE'].includes(code)
     ? 'Check the address, and that the server relays for this machine and for mail.from.'
     : "Check mail.host, mail.port and mail.security, the firewall and the server's certificate.";

@@ -49,7 +49,7 @@ function administratorsDiagnostic(count: number): Diagnostic {
   return {
     part: 'admins',
     state: 'warning',
-    text: `${text}, but approving a doctor or voting takes two, and replacing a lost one takes seven days`,
-    mend: 'Keep three: see "phr member appoint --help".',
+    text: `${text}, but approving a doctor or voting needs two administrators, and replacing a lost one takes seven days`,
+    mend: 'Keep three administrators: see "phr member appoint --help".',
   };
 }

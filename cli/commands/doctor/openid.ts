@@ -28,7 +28,7 @@ export async function diagnoseOpenId({ openid, api, name }: Config, rules?: numb
     diagnostics.push({
       part: 'openid',
       state: 'failed',
-      text: `the provider locks nobody out before version ${RULES.logins} of the ledger rules`,
+      text: `disabling a user at the provider does not lock them out until version ${RULES.logins} of the ledger rules`,
       mend: 'Propose the rules with "phr member adopt".',
     });
   return diagnostics;
@@ -81,12 +81,12 @@ async function diagnoseAuthorization(
   if (refusal === undefined)
     return okDiagnostic(
       'openid',
-      `${issuer} accepts this client and begins a sign-in for ${redirectUri}; finish one in a browser to be sure`,
+      `${issuer} accepts this client and begins a sign-in for ${redirectUri}; finish one in a browser to confirm that it works`,
     );
   return {
     part: 'openid',
     state: 'failed',
     text: `${issuer} refuses to begin a sign-in (${refusal})`,
-    mend: `Register the redirect URI ${redirectUri} at the provider, and check openid.scope. If the provider does not take prompt=consent, set openid.consent to false.`,
+    mend: `Register the redirect URI ${redirectUri} at the provider, and check openid.scope. If the provider does not accept prompt=consent, set openid.consent to false.`,
   };
 }

@@ -23,7 +23,7 @@ const FAILURE_TEXTS: Readonly<
   refused: ['nothing listens there', 'Its node is not running, or listens elsewhere: call its operator.'],
   silent: [
     'no answer',
-    'Check that their firewall admits your address and yours lets the node out. Their machine may also be off.',
+    'Check that their firewall allows your address, and that yours allows outbound connections from the node. Their machine may also be off.',
   ],
   'no-address': ['no TCP address', 'Put its current address under "peers" in the configuration.'],
 };
@@ -60,7 +60,7 @@ export function diagnosePeers(
       if (member?.silence === 'lost-votes')
         return failed(
           `${name} is not voting after a data loss`,
-          '"phr status" says whether that ends by itself.',
+          '"phr status" shows whether it will resume voting automatically.',
         );
       if (member?.isClockPaused)
         return failed(`${name} is not voting after a clock jump`, 'Call its operator.');

@@ -49,7 +49,7 @@ function clockDiagnostic(status: NodeStatus): Diagnostic {
   const problem = findProblems(status).find(({ part }) => part === 'clock');
   if (problem !== undefined) {
     const [text = '', ...advice] = problem.text.split('. ');
-    const safe = 'Only a quorum of clocks can set the time of a block.';
+    const safe = "A block's time is accepted only if a quorum of clocks agree with it.";
     return { part: 'clock', state: problem.state, text, safe, mend: advice.join('. ') };
   }
   if (futureBlock !== undefined) {
@@ -57,7 +57,7 @@ function clockDiagnostic(status: NodeStatus): Diagnostic {
     return { part: 'clock', state: 'failed', text, mend: 'Follow the advice under "network".' };
   }
   if (othersAheadMs === undefined || !canCompareClocks(status))
-    return { part: 'clock', state: 'skipped', text: 'two others must be connected to compare clocks' };
+    return { part: 'clock', state: 'skipped', text: 'two other members must be connected to compare clocks' };
   return okDiagnostic('clock', `${describeOffset(-othersAheadMs)} the others`);
 }
 
@@ -80,7 +80,7 @@ function recoveryDiagnostics(status: NodeStatus): Diagnostic[] {
       part: 'recovery',
       state: 'warning',
       text: `disaster recovery needs version ${needed} of the ledger rules, which this network has not adopted`,
-      safe: 'The network survives one lost disk at a time. If too many are lost at once, it stops for good, even with backups.',
+      safe: 'The network survives one lost disk at a time. If too many are lost at once, it stops permanently, even with backups.',
       mend,
     },
   ];
@@ -92,7 +92,7 @@ function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
     part: 'release',
     state: 'failed',
     text: `the node runs release ${version}, but ${nodeVersion} is installed`,
-    safe: 'Releases work side by side.',
+    safe: 'Nodes with different releases can work together.',
     mend: 'Restart the node to run the installed release.',
   };
 }

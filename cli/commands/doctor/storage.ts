@@ -24,7 +24,7 @@ function damageDiagnostics({ dataDir }: Config): Diagnostic[] {
     state: isHandled ? 'warning' : 'failed',
     text: `${file} was found damaged on ${new Date(foundAtMs).toISOString()} (${place})`,
     safe: 'The node does not use damaged data.',
-    mend: isHandled ? 'It replaces the file by itself. Check the disk.' : DAMAGE_REMEDIES[part],
+    mend: isHandled ? 'The node replaces the file automatically. Check the disk.' : DAMAGE_REMEDIES[part],
   }));
 }
 
@@ -33,8 +33,8 @@ function setAsideDiagnostics({ dataDir }: Config): Diagnostic[] {
     part: 'damage',
     state: 'warning',
     text: `${path} was set aside, and may hold erased records`,
-    safe: 'The node does not use it, and deletes it once it works and all copies are complete.',
-    mend: 'If it stays, it may hold lost records, or blocks that the network gave up. Delete it when nobody needs those.',
+    safe: 'The node does not use it, and deletes it once the node is working and all copies are complete.',
+    mend: 'If it remains, it may hold lost records, or blocks that the network abandoned. Delete it when that data is no longer needed.',
   }));
 }
 
@@ -43,7 +43,7 @@ function failedBackupDiagnostics({ dataDir }: Config): Diagnostic[] {
     part: 'backup',
     state: 'failed',
     text: `the backup in ${directory} was damaged, or could not be written or verified, on ${new Date(atMs).toISOString()}`,
-    safe: 'The node works without it, and "phr backup restore --anyway" still returns whatever verifies.',
+    safe: 'The node works without it, and "phr backup restore --anyway" still restores the parts that pass verification.',
     mend: isContinuous
       ? `Check its disk. The next update repairs it; "phr backup follow --once --backup ${directory}" makes one now, or says why it cannot.`
       : 'Check its disk, and make a new backup with "phr backup rotate" or "phr backup create".',
@@ -83,7 +83,7 @@ function keyBackupDiagnostic({ nodeKeyFile }: Config): Diagnostic {
     part: 'backup',
     state: 'warning',
     text: 'is the node key backed up? No copy of it is recorded',
-    safe: 'Other backups do not hold it.',
+    safe: 'Other backups do not include the node key.',
     mend: 'Run "phr backup key --backup <directory>", or "phr backup key --confirm" if you have a copy.',
   };
 }

@@ -35,7 +35,7 @@ and "--dates times" also keeps the time of day. Neither meets Safe Harbor, so yo
     '--out <file>': required('where to write the export; never overwritten'),
     '--format <format>': { description: 'output format; bundle by default', choices: EXPORT_FORMATS },
     '--dates <detail>': {
-      description: 'what a research export keeps of dates; years by default',
+      description: 'date precision in a research export; years by default',
       choices: RESEARCH_DATES,
     },
     ...SELECTION_OPTIONS,
@@ -120,7 +120,7 @@ function reportText(report: ExportReport): string {
   if (filesLeftOut !== undefined)
     rows.push(`files        ${filesLeftOut} listed by name only; --format archive includes their contents`);
   if (unresolved !== undefined)
-    rows.push(`unresolved   ${unresolved} resources that records refer to are not among the exported ones`);
+    rows.push(`unresolved   ${unresolved} referenced resources are not included in the export`);
   if (research) {
     const leftOut = Object.entries(research.leftOut).map(([type, count]) => `${type} ${count}`);
     rows.push(

@@ -39,9 +39,9 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     '--openid <file>':
       "JSON file with the hospital's OpenID provider and the staff who may sign in (docs/SMART.md)",
     '--notify <origins>': 'origins besides this machine that may receive notifications, separated by commas',
-    '--subscriptions <file>': 'keeps subscriptions and their headers across restarts',
+    '--subscriptions <file>': 'where to store subscriptions and their headers across restarts',
     '--audit-queue <directory>':
-      'queues encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
+      'where to queue encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
     '--index <directory>':
       "serve the patients of the account's care teams, and keep their encrypted index here; recommended for an institution",
     '--data <directory>':
@@ -52,7 +52,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       repeatable: true,
     },
     '--shared <directory>':
-      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
+      "encrypted storage for staff, locations, medications and files that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
     '--metrics-port <n>': 'serve /healthz, /readyz and /metrics on this port, without authentication',
     '--metrics-host <address>': 'IP address of that port (default: 127.0.0.1)',
     ...REGISTRAR_OPTIONS,

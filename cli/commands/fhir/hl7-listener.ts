@@ -21,7 +21,10 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
     group,
     description: 'receive HL7 v2 messages over MLLP on this port, usually 2575',
   },
-  '--hl7-inbox <directory>': { group, description: 'keeps messages, encrypted, until they are in a record' },
+  '--hl7-inbox <directory>': {
+    group,
+    description: 'where to queue messages, encrypted, until they are filed in a record',
+  },
   '--hl7-zone <zone>': {
     group,
     description: 'time zone of times that have no offset, such as Europe/Berlin',
@@ -34,7 +37,7 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
   '--hl7-ward <ward=team>': {
     group,
     description:
-      "declare a ward in PV1-3 live, or all with *: the team's desk sees its arrivals, and its urgent results call the pager even before enrolment",
+      "mark a PV1-3 ward as live, or all wards with *: the team's reception desk sees its arrivals, and its urgent results trigger the pager even before enrolment",
     repeatable: true,
   },
   '--hl7-park-days <n>': {
@@ -52,7 +55,7 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
     description: 'IP address or subnet that may send; a host other than loopback needs this or --hl7-tls-ca',
     repeatable: true,
   },
-  '--hl7-tls-cert <file>': { group, description: 'PEM certificate with which the listener speaks TLS' },
+  '--hl7-tls-cert <file>': { group, description: "PEM certificate for the listener's TLS connections" },
   '--hl7-tls-key <file>': { group, description: 'PEM key of that certificate' },
   '--hl7-tls-ca <file>': {
     group,

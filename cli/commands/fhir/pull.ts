@@ -53,10 +53,12 @@ a run is interrupted, run the same command again to resume it.
 Exits with 3 if anything is not stored; ${REPORT_FILE} in the state directory lists it. See docs/INTEGRATION.md.`,
   arguments: { '<source>': "the other server's FHIR base URL" },
   options: {
-    '--state <directory>': required('remembers what was copied; one for each source and selection'),
+    '--state <directory>': required(
+      'where to record what was copied; use a separate one for each source and selection',
+    ),
     '--group <id>': "export this Group's patients (default: all patients)",
     '--type <types>': 'resource types besides Patient, separated by commas (default: all)',
-    '--full': 'match every patient and ask for everything again',
+    '--full': 'match every patient again and request a full export',
     '--client-id <id>': 'your client id at the source, for SMART backend services',
     '--key <file>': 'private RSA or P-384 key, as PEM, JWK or JWK Set',
     ...KEY_ID_OPTION,
@@ -69,8 +71,8 @@ Exits with 3 if anything is not stored; ${REPORT_FILE} in the state directory li
       repeatable: true,
     },
     '--to <url>': required('base URL of your "phr fhir"'),
-    '--to-client-id <id>': 'your client id there, with the same --key',
-    '--to-token-file <file>': 'bearer token there, instead of --to-client-id',
+    '--to-client-id <id>': 'your client id at your "phr fhir", used with the same --key',
+    '--to-token-file <file>': 'bearer token for your "phr fhir", instead of --to-client-id',
     '--hours <n>': `stop after this long (default: ${HOURS_DEFAULT})`,
     ...JSON_OPTION,
   },
@@ -117,7 +119,7 @@ async function pull(args: CommandArgs): Promise<ExitCode> {
     return await report(args, result, state.problems(), join(directory, REPORT_FILE));
   } catch (cause) {
     if (deadline.aborted)
-      throw new Error('--hours has passed; run the same command again to resume', { cause });
+      throw new Error('the --hours limit was reached; run the same command again to resume', { cause });
     throw cause;
   } finally {
     state?.close();

@@ -180,7 +180,7 @@ function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
     .toSorted((a, b) => Number(suggestedFix(a) === undefined) - Number(suggestedFix(b) === undefined));
   return [
     ...others.slice(0, LISTED_MAX).map((left) => `  ${placeOf(left)}: ${formatSkippedItem(left)}`),
-    ...(others.length > LISTED_MAX ? [`  and ${others.length - LISTED_MAX} reasons more`] : []),
+    ...(others.length > LISTED_MAX ? [`  and ${others.length - LISTED_MAX} more reasons`] : []),
     ...(unread.length === 0 ? [] : [`  columns that are not read here: ${unread.join(', ')}`]),
   ];
 }
@@ -217,7 +217,7 @@ export function formatImportPreview(
       const range = day(first) === day(last) ? day(first) : `${day(first)} to ${day(last)}`;
       return `  ${what.padEnd(widest)}  ${String(count).padStart(8)}  ${unit ?? ''}  ${range}`.trimEnd();
     }),
-    ...(kinds.length > LISTED_MAX ? [`  and ${kinds.length - LISTED_MAX} kinds more`] : []),
+    ...(kinds.length > LISTED_MAX ? [`  and ${kinds.length - LISTED_MAX} more kinds`] : []),
     ...(overview.documentCount === 0 ? [] : [`kept as files: ${overview.documentCount}`]),
     ...overview.documents.map((document) => fold(formatDocument(document))),
     ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),

@@ -70,7 +70,7 @@ export function formatImportProgress(
 
 const lineText = ({ line, what, about }: ImportReportJson['listed'][number]): string => {
   const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}) };
-  return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is there twice' : formatSkippedItem(skipped)}`;
+  return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is a duplicate' : formatSkippedItem(skipped)}`;
 };
 
 export function formatImportReport(
@@ -84,7 +84,7 @@ export function formatImportReport(
     ...(checkpoint === undefined ? [] : [`resumed     after ${checkpoint.items} items of an earlier run`]),
     `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
     ...(report.documents ?? []).map((document) => wrapLine(formatDocument(document), columns)),
-    `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
+    `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (already on the network)'}`,
     ...(report.withdrawn === 0
       ? []
       : [`withdrawn   ${report.withdrawn} (deleted or entered in error since an earlier import)`]),

@@ -142,7 +142,7 @@ async function checkRemovalImpact(
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal: io.signal });
   if (needingAll > 0)
     io.err(
-      `${pluralize(needingAll)} made so that every institution is needed, and ends when any of them leaves: ` +
+      `${pluralize(needingAll)} set to require every institution. Such a grant or deposit ends when any institution leaves: ` +
         'its owner must create it again.\n',
     );
   if (waiting === 0) return;
@@ -258,7 +258,7 @@ function viewText(view: ConsortiumView, roster: readonly RosterEntry[]): string 
       `  ${member.name.padEnd(20)} ${shortId(member.id)} share ${member.index}`,
       `    administrators     ${administratorsOf(member, roster).map(shortId).join(' ')}`,
     ]),
-    `${members.length} institutions; a change takes two administrators each of ${membershipMajority(members.length)}`,
+    `${members.length} institutions; a change needs two administrators from each of ${membershipMajority(members.length)} institutions`,
     ...(coming === null ? [] : [`from height ${coming.fromHeight}: fingerprint ${coming.fingerprint}`]),
   ];
   return `${lines.join('\n')}\n`;
@@ -322,7 +322,7 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
     },
     {
       name: 'admit',
-      summary: 'propose that an applicant joins',
+      summary: 'propose admitting an applicant',
       options: {
         '--application <file>': required('the file from "phr member apply"'),
         '--fingerprint <digits>': required('the 16 digits that the applicant reads out to you'),
@@ -332,7 +332,7 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
     },
     {
       name: 'remove',
-      summary: 'propose that a member leaves',
+      summary: 'propose removing a member',
       options: {
         ...INSTITUTION_OPTION,
         ...ANYWAY_OPTION,
@@ -346,7 +346,7 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
       description:
         'Proposes a newer version of the ledger rules. "phr member list" shows which nodes and clients are not ready for it. ' +
         "Before the vote, update each institution's programs that read whole blocks (FHIR server, backup, replay) with its node. " +
-        'Installed SDKs, phr and gateways of release 0.3.0 or later go on working.',
+        'Installed SDKs, phr and gateways of release 0.3.0 or later keep working.',
       options: {
         '--rules <version>': 'the version (default: the newest that this program knows)',
         ...PROPOSAL_OPTIONS,
@@ -435,10 +435,10 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
     },
     {
       name: 'finish',
-      summary: 'apply a new key, address or administrator after the wait',
+      summary: 'apply a new key, address or administrator after the waiting period',
       options: {
         ...PROPOSAL_OPTION,
-        '--anyway': 'proceed even if some grants or deposits cannot open without the lost key',
+        '--anyway': 'proceed even if some grants or deposits cannot be opened without the lost key',
         ...COMMON_OPTIONS,
       },
       run: asPerson(finish),

@@ -79,7 +79,7 @@ export function olderClientsText(members: readonly OlderClients[], version: numb
     );
     const text = report
       ? `since ${minuteText(report.sinceMs)}: ${counts?.join(', ') || 'none'}`
-      : 'unknown: its node is away or needs an update';
+      : 'unknown: its node is unreachable or needs an update';
     return `  ${oneLine(name).padEnd(20)} ${text}\n`;
   });
   return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}`;
@@ -89,6 +89,6 @@ const UPDATE_ADVICE = `
 Before the vote, each institution must update the programs that read whole
 blocks together with its node: its FHIR server, its backup, and any program that
 replays the ledger or lists its events. The counts above may not include them.
-Other installed SDKs, phr and gateways of release 0.3.0 or later go on working.
+Other installed SDKs, phr and gateways of release 0.3.0 or later keep working.
 At each member, "phr doctor" lists the accounts and addresses behind its count.
 `;

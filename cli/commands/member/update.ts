@@ -127,7 +127,7 @@ async function checkKeyChange(
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal });
   if (waiting + needingAll > 0)
     throw new Error(
-      `Grants or deposits that cannot open without the lost key: ${waiting + needingAll}. Nothing was sent. ` +
+      `Grants or deposits that cannot be opened without the lost key: ${waiting + needingAll}. Nothing was sent. ` +
         'Give --anyway if the key cannot be found; their owners must then create them again.',
     );
 }

@@ -161,7 +161,8 @@ async function completeExistingNode(
   const given = NEW_NODE_OPTIONS.find(
     (name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name),
   );
-  if (given !== undefined) throw new UsageError(`--${given} is for a new node, and cannot go with --config`);
+  if (given !== undefined)
+    throw new UsageError(`--${given} is for a new node, and cannot be used with --config`);
   // Report an invalid configuration before prompting.
   loadConfig(known.configFile);
   const backupDirectory = await promptForBackupDirectory(io, options, dirname(known.configFile));
@@ -191,13 +192,15 @@ function foundingSteps(answers: SetupAnswers, { port, user, isTls, certificateKe
   const owner =
     user === userInfo().username
       ? []
-      : [`Give the folder to the service's user: useradd --system ${user}; chown -R ${user}: ${directory}`];
+      : [
+          `Make the service's user the owner of the folder: useradd --system ${user}; chown -R ${user}: ${directory}`,
+        ];
   return [
     ...(passphrases.length > 0
       ? [`Give each administrator their keystore and recovery code, and delete the keystore here.`]
       : []),
     `Send ${join(directory, 'institution.json')} to the other institutions, and collect theirs.`,
-    `Found the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. To join a running network: "phr member apply".`,
+    `Create the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. To join a running network: "phr member apply".`,
     `Copy the node's key to an encrypted removable drive: "phr backup key --config ${join(directory, 'config.json')} --backup <drive>".`,
     ...owner,
     `Open port ${port} to the other institutions.`,
@@ -218,7 +221,7 @@ function serviceSteps(
     `Check the setup: "phr doctor --config ${configFile}".`,
     `As root, copy phr-*.service and phr-*.timer from ${directory} to /etc/systemd/system/, then "systemctl enable --now ${ENABLED_UNITS.join(' ')}".`,
     names.includes(PROMETHEUS_CONFIG)
-      ? `Give ${join(directory, PROMETHEUS_CONFIG)} to Prometheus, and import ${join(manualDirectory, 'monitoring', 'grafana.json')} into Grafana.`
+      ? `Add ${join(directory, PROMETHEUS_CONFIG)} to your Prometheus configuration, and import ${join(manualDirectory, 'monitoring', 'grafana.json')} into Grafana.`
       : `This node serves no metrics. To monitor it, set monitor.port in ${configFile}, and run this command again.`,
     `Keep the runbook where you can read it during an outage: ${join(manualDirectory, 'RECOVERY.md')}.`,
   ];

@@ -81,7 +81,7 @@ export function scanRange(
     try {
       read = readSync(descriptor, window, kept, Math.min(window.length - kept, range.to - at), at);
     } catch {
-      result.skipped.push(`${place}: reading ended at ${at}`);
+      result.skipped.push(`${place}: reading stopped at ${at}`);
       break;
     }
     if (read === 0) break;

@@ -60,7 +60,7 @@ export async function addNode(
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const voters = await administratorClients(dataDir, plan, genesis);
   const [first] = voters;
-  if (first === undefined) throw new DevnetError('not-running', ['no node answers']);
+  if (first === undefined) throw new DevnetError('not-running', ['no node is responding']);
   const fromHeight =
     init.fromHeight ?? (await first.head({ signal: io.signal })).height + ACTIVATION_DELAY_BLOCKS;
   const expiresAtMs = (await first.head({ signal: io.signal })).time + DAY_MS;

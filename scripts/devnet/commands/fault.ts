@@ -32,7 +32,7 @@ async function applyFault(dataDir: string, fault: Fault, name: string): Promise<
     case 'pause':
       return `paused (pid ${(await signalNode(dataDir, name, 'SIGSTOP')).pid})`;
     case 'resume':
-      return `goes on (pid ${(await signalNode(dataDir, name, 'SIGCONT')).pid})`;
+      return `resumed (pid ${(await signalNode(dataDir, name, 'SIGCONT')).pid})`;
     case 'restart': {
       const running = aliveProcesses(requireDevnetState(dataDir)).map((alive) => alive.name);
       if (running.includes(name)) await signalNode(dataDir, name, 'SIGKILL');

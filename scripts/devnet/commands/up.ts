@@ -43,7 +43,7 @@ data, doctors, studies, requests, grants and emergencies. It also starts FHIR se
 HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes about a minute, and is kept by a later "up".`,
   options: {
     '--scenario <name>': {
-      description: 'what to fill the network with; empty by default',
+      description: 'sample data to load; empty by default',
       choices: SCENARIOS,
     },
     '--nodes <n>': `number of institutions: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
@@ -175,7 +175,7 @@ async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
   const { forced } = await stopNodes(dataDir);
   const heard = requireDevnetState(dataDir).plan.nodes.length;
   io.out(
-    forced.length === 0 ? `all ${heard} nodes ended\n` : `ended; ${forced.join(', ')} had to be killed\n`,
+    forced.length === 0 ? `all ${heard} nodes exited\n` : `ended; ${forced.join(', ')} had to be killed\n`,
   );
   return EXIT.ok;
 }

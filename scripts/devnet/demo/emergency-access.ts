@@ -57,7 +57,11 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     'releasing institutions named in the receipt',
   );
   const [notice] = await maria.call('emergencyNotices');
-  assertEqual(`${notice?.phase} by ${notice?.doctor}`, `open by ${bob.person}`, 'what Maria is told');
+  assertEqual(
+    `${notice?.phase} by ${notice?.doctor}`,
+    `open by ${bob.person}`,
+    'the notification that Maria receives',
+  );
   await bob.call('endEmergency', emergency);
   await assertRefused(
     bob.call('openEmergency', emergency),

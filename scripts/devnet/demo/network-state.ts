@@ -65,6 +65,8 @@ export async function waitForStatus(
   if (found !== undefined) return found;
   throw new DemoAssertionError(
     `${name}: ${what}`,
-    last === undefined ? 'no answer' : `${last.condition}, height ${last.height}, ${last.reachable} in reach`,
+    last === undefined
+      ? 'no answer'
+      : `${last.condition}, height ${last.height}, ${last.reachable} reachable`,
   );
 }

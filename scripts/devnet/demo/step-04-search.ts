@@ -37,7 +37,7 @@ export const searchStep: DemoStep = {
       via: FOREIGN_NODE,
     };
     const found = await alice.call('search', weight);
-    assertThat(found.complete, 'an answer proven to be complete', 'one with open lanes');
+    assertThat(found.complete, 'an answer proven to be complete', 'an answer with open lanes');
     const records = idsOf(found.hits);
     const opened = await alice.call('open', { records, via: FOREIGN_NODE }, { timeoutMs: 90_000 });
     assertSameItems(
@@ -55,11 +55,11 @@ export const searchStep: DemoStep = {
     assertSameItems(
       idsOf(byCanary.hits),
       [requireResult(demo.results.noteRecord, 'the note')],
-      'hits of the planted keyword',
+      'search results for the marker keyword',
     );
     const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
-    assertEqual(nothing.hits.length, 0, 'hits for a word that is in no record');
-    assertThat(nothing.complete, 'a proven absence', 'an unproven one');
+    assertEqual(nothing.hits.length, 0, 'search results for a word that is in no record');
+    assertThat(nothing.complete, 'a proven absence', 'an unproven answer');
     await assertRefused(
       alice.call('searchTampered', weight),
       ['proof-invalid'],

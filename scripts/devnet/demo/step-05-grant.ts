@@ -51,7 +51,7 @@ export const grantStep: DemoStep = {
     const pid = alice.pid ?? 0;
     const id = identifyProcess(pid);
     const { vaultBytes } = await alice.leave();
-    assertThat(processState(id) === 'gone', `the process of Alice (pid ${pid}) gone`, processState(id));
+    assertThat(processState(id) === 'gone', `Alice's process (pid ${pid}) to have exited`, processState(id));
 
     const opened = await bob.call('readGrant', grant);
     assertSameItems(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');

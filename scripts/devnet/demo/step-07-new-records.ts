@@ -26,7 +26,7 @@ export const newRecordsStep: DemoStep = {
     assertEqual(reading.month, new Date(demo.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
 
     const found = await bob.call('searchShared', grant);
-    assertThat(found.complete, 'a complete answer', 'one that may miss records');
+    assertThat(found.complete, 'a complete answer', 'an answer that may be missing records');
     assertSameRecords(found.hits, [...demo.results.granted, reading], 'records in the grant');
     const generation = found.hits.find(({ record }) => record === reading.record)?.generation ?? 0;
     assertThat(generation >= 1, 'a reading under new keys', `generation ${generation}`);
@@ -42,7 +42,7 @@ export const newRecordsStep: DemoStep = {
       [maria.person],
       'people who extended the share',
     );
-    assertThat(!demo.actor('alice').running, 'no process of Alice', 'a running one');
+    assertThat(!demo.actor('alice').running, 'no running process for Alice', 'a running one');
     return {
       evidence: [
         `Maria stopped a share with Carl in block ${ended}, which changed her keys.`,

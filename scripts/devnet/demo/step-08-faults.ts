@@ -21,7 +21,7 @@ const CATCH_UP_TIMEOUT_MS = 45_000;
 /** With one node down, work continues. With two down, nothing commits and nothing is lost. */
 export const faultsStep: DemoStep = {
   number: 8,
-  title: 'One node crashes and work goes on. With two down, writes stop but nothing is lost.',
+  title: 'One node crashes and work continues. With two down, writes stop but nothing is lost.',
   needs: [1, 3],
   async run(demo) {
     const one = await oneDown(demo);

@@ -25,7 +25,8 @@ export const revokeStep: DemoStep = {
         demo.nodeNames,
         'proxies that refuse',
       );
-      for (const { node, code } of after.refusals) assertEqual(code, 'grant-revoked', `reason of ${node}`);
+      for (const { node, code } of after.refusals)
+        assertEqual(code, 'grant-revoked', `refusal reason of ${node}`);
       await assertRefused(
         bob.call('bankAccess', { grant, records }),
         ['grant-revoked'],
@@ -43,14 +44,14 @@ export const revokeStep: DemoStep = {
     });
     demo.results.marias.push(...newer.records);
     const seen = await bob.call('searchShared', grant);
-    assertSameRecords(seen.hits, kept.hits, 'what Bob can list');
+    assertSameRecords(seen.hits, kept.hits, 'records that Bob can list');
     const own = await maria.call('search', {
       patient: maria.person,
       categories: [GRANTED_CATEGORY],
       months: [GRANTED_MONTH],
       keywords: 'later',
     });
-    assertSameRecords(own.hits, newer.records, 'what Maria finds');
+    assertSameRecords(own.hits, newer.records, 'records that Maria finds');
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);

@@ -21,7 +21,7 @@ export const auditStep: DemoStep = {
     assertSameItems(
       bobs.map(({ transaction }) => transaction),
       demo.results.accesses,
-      "Bob's accesses, the forced ones included",
+      "Bob's accesses, including the forced ones",
     );
     assertThat(
       bobs.every((line) => line.grant === grant && line.records.length > 0),
@@ -38,7 +38,7 @@ export const auditStep: DemoStep = {
       seen.lines.filter((line) => line.kind === kind && line.actor === actor).length;
     assertEqual(kinds('grant.create', alice.person), 1, 'grants by Alice');
     assertEqual(kinds('grant.revoke', maria.person), 2, "revocations by Maria, of Carl's share and of Bob's");
-    assertThat(kinds('access.report', alice.person) > 0, "reports of Alice's openings", 0);
+    assertThat(kinds('access.report', alice.person) > 0, 'reports of the records that Alice opened', 0);
 
     const file = join(demo.peopleDir, 'audit.export');
     const { bytes } = await maria.call('exportAudit', { patient: maria.person, file });
@@ -48,7 +48,7 @@ export const auditStep: DemoStep = {
       exports: [file, ...forged],
       probeUrl: demo.plan.nodes[0]?.apiUrl ?? '',
     });
-    assertThat(!answer.reachedNetwork, 'a verifier that reaches no network', 'it reached a node');
+    assertThat(!answer.reachedNetwork, 'a verifier without network access', 'it reached a node');
     const [verified, ...refused] = answer.verdicts;
     assertThat(
       verified?.ok === true,

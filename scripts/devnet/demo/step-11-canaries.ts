@@ -77,7 +77,7 @@ async function scanNodeFiles(
 /** Positive control: the same words must be found in their owner's memory, if it can be read. */
 function assertOwnersHoldCanaries(demo: DemoContext, needles: readonly Needle[]): void {
   const own = scanMemory(demo.actor('gateway').pid ?? 0, needles);
-  if (own.bytes > 0) assertThat(own.hits.length > 0, "the canary in its own person's process", 'not found');
+  if (own.bytes > 0) assertThat(own.hits.length > 0, "the canary in its owner's process", 'not found');
 }
 
 function assertNoMatches(scan: ScanResult, what: string): void {
@@ -153,7 +153,7 @@ async function controlProcess(stem: string, needles: readonly Needle[]): Promise
     if (scan.bytes === 0) return false;
     assertThat(scan.hits.length > 0, 'the word planted in the memory of a process', 'not found');
     const absent = scanMemory(child.pid ?? 0, encodedNeedles(generateCanaries('ct').stem));
-    assertEqual(absent.hits.length, 0, 'hits of a word that the process does not hold');
+    assertEqual(absent.hits.length, 0, "matches for a word that is not in the process's memory");
     return true;
   } finally {
     child.kill('SIGKILL');

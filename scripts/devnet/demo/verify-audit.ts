@@ -9,7 +9,7 @@ import { verifyAudit } from '#client/sdk';
  * and the exports.
  */
 const refuse = (): never => {
-  throw new Error('no network here');
+  throw new Error('network access is disabled');
 };
 net.Socket.prototype.connect = refuse;
 dgram.createSocket = refuse;

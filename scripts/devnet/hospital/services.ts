@@ -79,7 +79,9 @@ export async function startFhirServers(devnet: Devnet): Promise<void> {
   });
   io.out(`FHIR server of a doctor: ${urlOf(plan, 'doctor-fhir')}\n`);
   if (!hasTeams(dataDir))
-    return io.out("this devnet began without care teams; use --fresh to get the institution's server\n");
+    return io.out(
+      "this devnet was created without care teams; use --fresh to get the institution's server\n",
+    );
   const url = urlOf(plan, 'hospital-fhir');
   const directory = join(dataDir, HOSPITAL_SERVER);
   const [openid, clients] = [join(directory, 'openid.json'), join(directory, 'clients.json')];

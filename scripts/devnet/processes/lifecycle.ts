@@ -23,7 +23,7 @@ export function requireNode(dataDir: string, name: string): NodePlan {
   const node = nodes.find((candidate) => candidate.name === name);
   if (node === undefined) {
     throw new DevnetError('node-unknown', [
-      `no node "${name}"; there are ${nodes.map((other) => other.name).join(', ')}`,
+      `no node "${name}"; the nodes are ${nodes.map((other) => other.name).join(', ')}`,
     ]);
   }
   return node;
@@ -55,7 +55,7 @@ export async function signalNode(
   requireNode(dataDir, name);
   const id = requireDevnetState(dataDir).processes.get(name);
   if (id === undefined || !signalProcess(id, signal))
-    throw new DevnetError('not-running', [`${name} does not run`]);
+    throw new DevnetError('not-running', [`${name} is not running`]);
   if (signal === 'SIGKILL' && !(await waitForExit(id, SIGNAL_TIMEOUT_MS))) {
     throw new DevnetError('node-ended', [`${name} (pid ${id.pid}) did not exit`]);
   }

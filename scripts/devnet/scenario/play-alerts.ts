@@ -29,5 +29,5 @@ export async function playAlerts({ cast, report, signal }: ScenarioContext): Pro
     await doctor.alerts.acknowledge(patient, [recordId], { signal });
   }
   await write(HEART_RATE, 148, 4);
-  report('one urgent value waits for a doctor, and one has been acknowledged');
+  report('one urgent value is waiting for a doctor, and one has been acknowledged');
 }

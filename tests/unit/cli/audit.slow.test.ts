@@ -83,7 +83,7 @@ describe('phr audit', () => {
     );
     expect(rows.map(({ position }) => position)).toEqual(audit.lines.map((_, position) => position));
     const csv = (await run('export', 'audit.cbor', '--format', 'csv', '--out', 'audit.csv')).out;
-    expect(csv).toMatch(/none left out/);
+    expect(csv).toMatch(/none omitted/);
     const table = readFileSync(join(cwd, 'audit.csv'), 'utf8').trimEnd().split('\r\n');
     expect(table).toHaveLength(audit.lines.length + 1);
     expect(table.every((row) => row.split(',').length === 12)).toBe(true);

@@ -67,7 +67,7 @@ it('lists the codes and flags that the file lacks', async () => {
     (await phr(['codes', 'unmapped', 'results.hl7', ...more], { cwd })).out;
   expect(await unmapped()).toContain('code "KS" (Pot.) of facility NORTH\n');
   expect(await unmapped('--local-codes', 'codes.json')).toBe(
-    '     1  code "NAS" (Sodium) of facility NORTH, taken for LOINC 2951-2 by its name\n     1  flag "X"\n',
+    '     1  code "NAS" (Sodium) of facility NORTH, matched to LOINC 2951-2 by its name\n     1  flag "X"\n',
   );
 });
 

@@ -92,7 +92,9 @@ describe('arguments', () => {
     expect(code).toBe(1);
     expect(err).toMatch(/config-unreadable.*cannot be read.*Check the path/s);
     const taken = Object.assign(new Error('listen EADDRINUSE: 127.0.0.1:7401'), { code: 'EADDRINUSE' });
-    expect(describedError(taken)).toMatch(/7401.*The port is already in use.*Stop it, or change/s);
+    expect(describedError(taken)).toMatch(
+      /7401.*The port is already in use.*Stop the process that is using the port, or change/s,
+    );
     const locked = new StorageError('directory-locked', { facts: { pid: 4711 } });
     expect(describedError(locked)).toMatch(/pid 4711.*Stop it first/s);
     const api = {

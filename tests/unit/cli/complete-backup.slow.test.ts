@@ -239,7 +239,7 @@ describe('a continuous backup', () => {
     const branch = openLedgerStore(join(older, 'ledger'));
     branch.commit({ ...branch.head()!, height: manifest.height, changes: [] });
     branch.close();
-    await expect(follow()).rejects.toThrow('given up');
+    await expect(follow()).rejects.toThrow('has abandoned');
     expect(readBackupManifest(directory)).toEqual(manifest);
   });
 

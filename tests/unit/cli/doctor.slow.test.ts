@@ -199,7 +199,7 @@ describe('the advice for a stalled network', () => {
 
   it('does not recommend approval while a member is offline', async () => {
     const text = await advice({}, ['south', 'west'], 'east');
-    expect(text).toContain('east is away and may have newer blocks');
+    expect(text).toContain('east is unreachable and may have newer blocks');
     expect(text).not.toContain(APPROVAL);
   });
 

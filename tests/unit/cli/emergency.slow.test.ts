@@ -58,7 +58,7 @@ describe('phr emergency', () => {
   it('runs an emergency from request to review, and writes the records to files that only the user can read', async () => {
     const { maria, bob, network } = clinic;
     const patient = toHex(maria.keys.id);
-    expect((await step(bob, 'list')).out).toBe('no emergency concerns you (proven)\n');
+    expect((await step(bob, 'list')).out).toBe('no emergencies involve you (proven)\n');
     const question = { patient, reason: 'ETREAT', text: 'found unconscious', minutes: '30', json: true };
     const { emergency } = (await step(bob, 'ask', question)).json as { emergency: string };
     expect(emergency).toMatch(/^[0-9a-f]{64}$/);
@@ -123,7 +123,9 @@ describe('phr emergency', () => {
     const [own, other] = [1, 2].map((node) => network.client(network.administrators[node]![0]!, { node }));
     const patient = maria.keys.id;
     await maria.emergencies.optIn({ patient });
-    expect((await step(other!, 'unusual')).out).toBe('no unusual numbers in the last 30 days (proven)\n');
+    expect((await step(other!, 'unusual')).out).toBe(
+      'no unusual numbers of emergencies in the last 30 days (proven)\n',
+    );
     for (let i = 0; i < 5; i += 1) {
       await maria.emergencies.refresh(patient);
       const { emergency } = await bob.emergencies.request({

@@ -349,7 +349,7 @@ describe('phr import and phr export', () => {
     expect(await importing('other')).toEqual({
       code: 1,
       out: '',
-      err: expect.stringContaining('--keystore does not open with the passphrase') as string,
+      err: expect.stringContaining('--keystore cannot be opened with the passphrase') as string,
     });
   });
 });
