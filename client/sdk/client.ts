@@ -155,7 +155,10 @@ export interface PhrClient {
   readonly carePeriods: Methods<CarePeriods>;
   /** The names of a team's patients, for its members and receptionists. */
   readonly roster: Methods<Roster>;
-  /** The people whom the hospital's systems have put on a team's ward, and who wait to be enrolled or admitted. */
+  /**
+   * Patients whom the hospital's systems have assigned to a team's ward, and who are waiting to be enrolled
+   * or admitted.
+   */
   readonly arrivals: Methods<Arrivals>;
   /** Care teams and their members. */
   readonly teams: Methods<Teams>;
@@ -179,7 +182,7 @@ export interface PhrClient {
   readonly identities: Methods<Identities>;
   /** Notifications by email. */
   readonly mail: Methods<EmailSubscriptions>;
-  /** Writes that wait on this device while the network cannot confirm them. */
+  /** Writes that are queued on this device while the network cannot commit them. */
   readonly outbox: Methods<Outbox>;
   /** Registrations and the administrators' decisions on them. */
   readonly people: Methods<People>;
@@ -222,7 +225,10 @@ export interface ClientCore {
   readonly connection: Connection;
 }
 
-/** @param lasting the client that follows restarts; charts use it because they outlive a core */
+/**
+ * @param lasting returns the client that survives network restarts. Charts use it because they outlive a
+ * core.
+ */
 function createCore(init: ConnectionInit, previous?: Connection, lasting?: () => PhrClient): ClientCore {
   const connection = new Connection(init, previous);
   const { api, state, session, submission, blocks } = connection;
@@ -253,7 +259,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     status: async (options = {}) => {
       const ask = (path: string): Promise<NodeStatus> => api.get(path, statusSchema, options, 'no-session');
       const status = await ask('/status/details').catch((error: unknown) => {
-        // Release 0.1.0 has no route for the detailed status.
+        // Nodes of release 0.1.0 have no endpoint for the detailed status.
         if (error instanceof ClientError && error.api?.code === 'not-found') return ask('/status');
         throw error;
       });
@@ -327,7 +333,10 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
   };
 }
 
-/** Records whose uploads are screened for urgent values, and whose uploads and key generations keep the emergency summary and the rosters current. */
+/**
+ * Creates `Records` with hooks: uploads are screened for urgent values, and uploads and new key generations
+ * update the emergency summary and the rosters.
+ */
 function recordsWithUpkeep(
   connection: Connection,
   keyrings: Keyrings,

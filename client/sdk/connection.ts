@@ -37,24 +37,26 @@ export interface ConnectionInit {
   /** The state saved from this device's last session. Default: an empty vault. */
   readonly vault?: Vault | undefined;
   /**
-   * Confirms a change of members that happened while this client was away for more than 30 days (counted from the genesis
-   * when there is no vault): the fingerprint of the current members in hex, from a trusted source, or `'trust-node'` to
-   * accept the certified changes that the node shows.
+   * Confirms a membership change that happened while this client was offline for more than 30 days (counted
+   * from the genesis when there is no vault). Pass the fingerprint of the current members in hex, from a
+   * trusted source, or `'trust-node'` to accept the certified changes that the node reports.
    */
   readonly members?: string | undefined;
   readonly fetch?: typeof fetch | undefined;
   readonly clock?: { now(): number };
   /**
-   * The place where search tags are matched: on the `device` (default), or by `questions` to the node. The latter reveals
-   * more, and is for devices that cannot hold a patient's whole record log. See `SearchResult.matched`.
+   * Where search tags are matched: on the `device` (default), or by sending queries to the node
+   * (`questions`). Queries reveal more to the node, and are meant for devices that cannot store a patient's
+   * whole record log. See `SearchResult.matched`.
    */
   readonly matching?: 'device' | 'questions';
   /** Returns the device's sealed cache for other people's keyrings, long record logs and `records.digest`. Called only when needed. */
   readonly keptKeyrings?: () => Promise<KeyringCache>;
   /**
-   * Storage for working while the institution is cut off. Audit lines and the outbox wait here, and a passphrase that was
-   * used with this store works without another institution. Call `records.flushReports` and `outbox.flush` at every start
-   * and from time to time. Without a store, nobody else's record opens before its audit line is committed.
+   * Storage for working while the institution is offline. Audit lines and the outbox are queued here, and a
+   * passphrase that was used with this store works without contacting another institution. Call
+   * `records.flushReports` and `outbox.flush` at startup and periodically. Without a store, another person's
+   * record opens only after its audit line is committed.
    */
   readonly offlineStore?: OfflineStore | undefined;
   /** A store for audit lines only. Default: `offlineStore`. */
@@ -64,8 +66,9 @@ export interface ConnectionInit {
   /** The default of `writeName` in `care.acceptAssignment`. */
   readonly writeName?: boolean | undefined;
   /**
-   * The institution's own codes, flags and critical limits, from `parseLocalCodes`. They are applied to every result that this
-   * client writes. A function is called before each such write, and the write fails if it does.
+   * The institution's own codes, flags and critical limits, from `parseLocalCodes`. They are applied to every
+   * result that this client writes. If this is a function, it is called before each such write, and the write
+   * fails if it throws.
    */
   readonly localCodes?: LocalCodes | ((options: CallOptions) => Promise<LocalCodes | undefined>) | undefined;
   /** Called before a write for each test code or flag in it that has no known meaning. It must not throw. */

@@ -102,7 +102,10 @@ export class Account {
     await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
   }
 
-  /** Stores the roots that these keys replaced, for `withFormerKeys`. A step of `rotation.replaceKeys` and `recoveries.regainWith`. */
+  /**
+   * Stores the person's previous root keys at the node, where `withFormerKeys` finds them.
+   * `rotation.replaceKeys` and `recoveries.regainWith` call this automatically.
+   */
   async keepFormerRoots(options: CallOptions = {}): Promise<void> {
     const { root, former = [] } = this.#connection.keys;
     const contents = concatBytes(...former.map((keys) => keys.root));
@@ -172,8 +175,8 @@ export class Account {
   }
 
   /**
-   * Locking zeroes the keys, and anybody could decrypt data sealed under a zeroed root.
-   *
+   * Refuses to work once the client is locked: locking zeroes the root key, and anybody could decrypt data
+   * sealed under an all-zero key.
    * @throws ClientError `no-keys`
    */
   #viewSecrets(name: string): AccountSecrets {

@@ -95,7 +95,8 @@ export async function changeCredential(
   try {
     await send({ ...change, proof: { challenge, signature } });
   } catch (error) {
-    // Nodes of earlier releases reject the field. The signature guards against a stolen session, not against the node.
+    // Retry without the signature, which nodes of earlier releases reject. This is safe because the signature
+    // protects against a stolen session, not against the node.
     if (!(error instanceof ClientError) || error.api?.facts?.['problem'] !== 'unrecognized_keys') throw error;
     await send(change);
   }

@@ -21,7 +21,10 @@ export class EmailSubscriptions {
     return await this.#connection.api.get('/mail', mailSchema, options);
   }
 
-  /** Saves notification settings. Returns false if a code was mailed to the address, which `confirm` needs first. */
+  /**
+   * Saves notification settings. Returns false if the address is not verified yet: a code was then mailed to
+   * it, which must be passed to `confirm`.
+   */
   async choose(
     choice: {
       readonly address: string;

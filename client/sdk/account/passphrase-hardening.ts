@@ -25,7 +25,7 @@ const RENEWAL_ANSWERS_MIN = 3;
 export interface HardenedSecrets {
   readonly hardened: readonly [Hardening, ...Hardening[]];
   /**
-   * The node reports that it has passphrases without hardened wraps. Use this only to choose an error
+   * True if the node reports that it still stores unhardened passphrases. Use this only to choose an error
    * message.
    */
   readonly hasFormer: boolean;
@@ -67,7 +67,7 @@ export async function hardenPassphrase(
     const use = isNew ? 'renewing' : 'no-session';
     answer = await api.post('/unlock/evaluations', json, hardeningSchema, options, use);
   } catch (error) {
-    // The first release has no such route.
+    // Nodes of the first release do not have this endpoint.
     throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;
   }
   if (answer.answers.length === 0) throw noOtherInstitution();

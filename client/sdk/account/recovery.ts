@@ -32,8 +32,8 @@ import type { KeyChangeParts } from '../key-rotation/rotation.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
 /**
- * The categories of the person's own record that were sealed to the new keys, and the block (null if there
- * were none).
+ * The categories of the person's own record that were re-encrypted for the new keys, and the height of the
+ * block that committed this (null if there were no categories).
  */
 export interface Resealed {
   readonly categories: readonly string[];
@@ -93,7 +93,8 @@ export class Recoveries {
     { startAnew = false, ...options }: CallOptions & { readonly startAnew?: boolean } = {},
   ): Promise<Regained & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
     const { keys: former, liars } = await recoverRoot(this.#connection, passphrase, options);
-    // A call that is repeated after an interruption may find the deposit already replaced.
+    // If an earlier call was interrupted, it may already have replaced the deposit with one of the current
+    // root.
     const isRepeated = equalBytes(former.root, this.#connection.keys.root);
     const resealed = isRepeated ? NOTHING_RESEALED : await this.#restore(former.root, startAnew, options);
     await this.#renewDeposit(passphrase, options);

@@ -214,7 +214,7 @@ async function resolveRecoveredKeys(
     const { person } = await api.post('/unlock/recovered', json, recoveredSchema, options, 'no-session');
     return person === null ? keys : keysUnderId(keys, fromHex(person));
   } catch (error) {
-    // Nodes of earlier releases have no such route.
+    // Nodes of earlier releases do not have this endpoint.
     if (error instanceof ClientError && error.api?.code === 'not-found') return keys;
     throw error;
   }

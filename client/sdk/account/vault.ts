@@ -37,7 +37,10 @@ export interface VaultKeyring extends KeyringContents {
    * place.
    */
   boxes: string[];
-  /** False while seeds or plans exist only here: they are published before anything is sealed under them. */
+  /**
+   * False while some seeds or device plans exist only on this device. They must be published before they are
+   * used to encrypt anything.
+   */
   isPublished: boolean;
   /** The seeds from `firstSerial` on are derived from these secrets. Not stored: every session opens them again. */
   committed?: { firstSerial: number; secrets: Uint8Array[] } | undefined;
@@ -67,7 +70,7 @@ export interface VaultGrant {
 export interface Vault {
   version: 1;
   newestHeight: number;
-  /** The term of that height; absent until the network's first restart by agreement. */
+  /** The term of `newestHeight`. Absent until the network has been restarted by agreement. */
   term?: number;
   /** The newest verified set of members; null before the first head. */
   trust: MemberTrust | null;
@@ -109,7 +112,10 @@ export type SealedVault = z.infer<typeof sealedVaultSchema>;
 
 const VAULT_BYTES_MAX = 16 * 1024 * 1024;
 const LIST_MAX = 10_000;
-/** Committed generations have no limit, so only the newest of their seeds are stored. Loading brings back the rest. */
+/**
+ * Maximum number of derived seeds to store. The number of generations is unbounded, so only the newest seeds
+ * are stored and the rest are derived again when the keyring is loaded.
+ */
 const DERIVED_SEEDS_MAX = 4096;
 
 const contextOf = (person: Uint8Array): Uint8Array =>

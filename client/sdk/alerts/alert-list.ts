@@ -35,15 +35,15 @@ const UNREADABLE: UrgentResult = {
 /** The source of alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
 export type AlertSource = { readonly patient: Uint8Array } | { readonly grant: Uint8Array };
 
-/** A run of urgent values of one kind. */
+/** One alert: a series of urgent values of the same kind. */
 export interface Alert {
   /** The worst value of the run, as an Observation. It has no code if the record could not be read. */
   readonly resource: Resource;
   /** When that value was measured. */
   readonly timeMs: number;
   /**
-   * The record with that value. If its `amendedBy` is set and it is not `upheld`, it has since been corrected
-   * or withdrawn.
+   * The record that contains the worst value. If its `amendedBy` is set and it is not `upheld`, it has since
+   * been corrected or withdrawn.
    */
   readonly hit: Hit;
   /** All records of the run, oldest first; pass their ids to `acknowledge`. */

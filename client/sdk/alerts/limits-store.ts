@@ -39,9 +39,15 @@ import { resourceRecord, tryParseResource } from '../records/resource-record.ts'
 import { findNoteSender, messageContext, openNote, sealTo } from '../sharing/sealed-note.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** Twice as long as a gateway buffers readings when nobody is viewing them. */
+/**
+ * Default time without data after which a device counts as silent: twice the time for which a gateway buffers
+ * readings when nobody is viewing them.
+ */
 export const SILENCE_HOURS_DEFAULT = 12;
-/** Every box has this size, so that it shows neither how many limits there are nor whether the patient is a child. */
+/**
+ * Every box is padded to this size, so that its length reveals neither the number of limits nor whether the
+ * patient is a child.
+ */
 const BOX_TEXT_LENGTH = 2048;
 /** Adult limits apply from the age of 18, so a device is not given an adult's date of birth. */
 const CHILD_MS = 18 * 366 * DAY_MS;
@@ -162,8 +168,8 @@ export class LimitsStore {
   }
 
   /**
-   * Seals the current limits to all devices. This is done for every patient, so it reveals nothing about this
-   * one.
+   * Encrypts the current limits for each of the patient's devices. This happens for every patient, so it does
+   * not reveal who has custom limits.
    */
   async sendToDevices(patient: Uint8Array, options: CallOptions): Promise<void> {
     const { entry, isInForce } = await this.#entryToWrite(patient, options);

@@ -29,7 +29,10 @@ import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LimitsStore } from './limits-store.ts';
 
-/** Vital signs of earlier months are not even parsed, which keeps the import of a long history fast. */
+/**
+ * Maximum age of vital signs that are screened. Older ones are not parsed, which keeps the import of a long
+ * history fast.
+ */
 const SCREENED_MS = 62 * DAY_MS;
 const RESULT_CATEGORIES = new Set(['laboratory', 'other']);
 
@@ -81,7 +84,7 @@ export async function screenUpload(
       raisesNotice: isUrgent && isOn,
     };
   });
-  // A record on a doctor's list must be kept until it is acknowledged, not only until the end of the day.
+  // A record with an alert keyword must be kept until a doctor acknowledges it, so it cannot be provisional.
   const isListed = marked.some(({ keywords }) => keywords.some(isAlertKeyword));
   return { ...init, records: marked, ...(isListed && { isProvisional: false }) };
 }
@@ -123,7 +126,7 @@ async function readBatch(
   const hasResults = (resource: Resource | undefined): resource is Resource =>
     resource !== undefined && observationsIn(resource).length > 0;
   const isSign = ({ category }: QueuedRecord): boolean => category === 'vital-signs';
-  // A gateway has screened its own segments, which are large.
+  // Skip a gateway's segments: they are large, and the gateway has already screened them.
   const wanted = records.map((record) =>
     (!isOld(record) && record.urgent === undefined) ||
     RESULT_CATEGORIES.has(record.category) ||
@@ -179,13 +182,16 @@ function withMeaning(record: QueuedRecord, resource: Resource | undefined): Queu
 
 const isAlertKeyword = (keyword: string): boolean => keyword.startsWith('alert:');
 
-/** A new version may have copied the keywords of the old one. */
+/** Removes alert keywords, which a new version may have copied from its predecessor. */
 function withoutAlertKeywords(record: QueuedRecord): QueuedRecord {
   const keywords = record.keywords.filter((keyword) => !isAlertKeyword(keyword));
   return keywords.length === record.keywords.length ? record : { ...record, keywords };
 }
 
-/** Puts the keywords first, where no limit cuts them off. A device's segment keeps its padded number of tags. */
+/**
+ * Prepends the keywords, so that they survive if the list is truncated. A device's segment keeps its padded
+ * number of tags.
+ */
 function withKeywords(record: QueuedRecord, added: readonly string[]): QueuedRecord {
   if (added.length === 0) return record;
   const own = record.keywords.filter((keyword) => keyword !== LISTING_KEYWORD);

@@ -8,7 +8,10 @@ import type { SearchCompartment } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { SILENCE_HOURS_DEFAULT } from './limits-store.ts';
 
-/** A gateway takes readings up to 31 days late, so its last record may be filed under an earlier month. */
+/**
+ * Day offsets at which to look for a device's last record. A gateway accepts readings up to 31 days late, so
+ * the record may be filed under an earlier month.
+ */
 const FILED_DAYS_BEFORE = [-1, 0, 16, 32];
 
 /** A device whose last record nobody has acknowledged. It is silent once `silentFromMs` has passed. */

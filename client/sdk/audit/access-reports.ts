@@ -29,7 +29,10 @@ export interface Disclosure {
   readonly isExport?: boolean;
 }
 
-/** A symbol survives the copying of options, and stays out of their public type. */
+/**
+ * A symbol is used as the key because it survives object spread and does not appear in the public options
+ * type.
+ */
 const OWN_RECORDS = Symbol('own records');
 type OwnRecordOptions = CallOptions & { readonly [OWN_RECORDS]?: ReadonlySet<string> };
 
@@ -46,8 +49,9 @@ export function withOwnRecords(options: CallOptions, written: readonly Pick<Hit,
 }
 
 /**
- * The audit lines for reading somebody else's record with one's own keys. A caller releases nothing before the method has
- * resolved: then the line is committed or, while the network cannot commit, in the durable `ReportQueue`.
+ * Writes the audit lines for reading another person's record with the reader's own keys. Callers must not
+ * return any data until the method has resolved. By then the line is committed or, if the network cannot
+ * commit, stored in the durable `ReportQueue`.
  */
 export class AccessReports {
   readonly queue: ReportQueue;
@@ -131,8 +135,8 @@ export class AccessReports {
     } catch (error) {
       if (isLedgerRefusal(error, 'person-not-active') && (await this.queue.isErased(patient, options)))
         return;
-      // A former custodian can still search with old keys, but cannot open records. Report it late, so that
-      // the patient sees the search.
+      // A former custodian can still search with old keys, but cannot open records. Submit the search as a
+      // late report, so that the patient still sees it.
       if (!isLedgerRefusal(error, 'not-permitted') || !(await this.queue.takesLateReports(options)))
         throw error;
       await this.#sender.commit({ ...report, accessedAtMs }, options);

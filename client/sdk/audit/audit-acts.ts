@@ -4,7 +4,10 @@
  */
 import { mayHaveDetail, STATE, type AuditLine, type Get } from '#consensus/ledger';
 
-/** An audit line. `act` is present where `kind` is only the nearest older kind, such as `care.wake` for `care.extend`. */
+/**
+ * An audit line. If `kind` is a fallback for older clients, such as `care.wake` for `care.extend`, `act`
+ * holds the actual action.
+ */
 export type DetailedAuditLine = AuditLine & { readonly act?: string };
 
 /** The state keys that may hold the actual actions of these lines. */

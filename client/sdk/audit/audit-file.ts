@@ -77,7 +77,10 @@ const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'versi
  * extra proof keys.
  */
 const SEGMENT_ACTS_MAX = 63;
-/** Lines that one request proves, with keys left for the count and the acts. */
+/**
+ * Number of audit lines proven per request. The remaining state keys are reserved for the line count and the
+ * actions.
+ */
 export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1 - SEGMENT_ACTS_MAX;
 
 export const segmentActKeys = (lines: readonly AuditLine[]): Uint8Array[] =>
@@ -306,7 +309,7 @@ function* verifyLineSegments(
   return { total, height, timeMs };
 }
 
-/** A file of release 0.3.0 proves no acts, and its lines then show only their kinds. */
+/** Files from release 0.3.0 contain no proofs of actions, so their lines have a `kind` but no `act`. */
 function provenActs({ stateRoot }: Header, { proof }: AuditSegment, lines: readonly AuditLine[]): Get {
   const keys = segmentActKeys(lines);
   try {

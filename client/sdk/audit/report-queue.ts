@@ -47,7 +47,8 @@ export class ReportQueue {
     return await followState(
       state,
       (get, { timeMs, height }) => {
-        // Block time stands still without a quorum, but cover, guardianships and care periods still expire.
+        // Also use the local clock: block time stops advancing without a quorum, but cover, guardianships and
+        // care periods must still expire.
         const now = { timeMs: Math.max(clock.now(), timeMs), height };
         const entitled = patients.filter((patient) => {
           const ownStanding = standing(get, patient, keys.id, now);

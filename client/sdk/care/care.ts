@@ -31,7 +31,10 @@ import type { Submitted } from '../ledger/submission.ts';
 import { uniqueBy } from '../collections.ts';
 import { followState } from '../ledger/follow-state.ts';
 
-/** The argument of `care.enrolDevice`: the device's answer, and what it may write. */
+/**
+ * The argument of `care.enrolDevice`: the device's enrolment response, and the categories and months that it
+ * may write.
+ */
 export interface EnrolDeviceInit extends DeviceAnswer {
   /** Default: the caller. Enrolling for somebody else needs version 5 of the ledger's rules. */
   readonly patient?: Uint8Array;
@@ -83,8 +86,9 @@ export class Care {
   }
 
   /**
-   * Returns why the caller, or another `person`, has access to a patient's record, and what she may do. The ledger's rules
-   * use the same table of rights. A share gives no standing.
+   * Returns the grounds on which the caller, or another `person`, has access to a patient's record, and the
+   * actions that they allow. The ledger's rules use the same table of rights. Access through a share is not
+   * included.
    *
    * @example
    * const { acts } = await doctor.care.standing(patient);

@@ -27,8 +27,8 @@ import { followState } from '../ledger/follow-state.ts';
 /** A guardianship, with the later end that administrators have proposed for it. */
 export interface ListedGuardianship extends GuardianshipAt {
   /**
-   * A proposed renewal. It takes effect once it is confirmed (`confirmedHeight`), and then accepted or
-   * vouched for.
+   * A proposed renewal. It takes effect once a second administrator has confirmed it (`confirmedHeight`) and
+   * the patient has accepted it or a doctor has vouched for it.
    */
   readonly renewal?: {
     readonly untilMs: number;
@@ -145,14 +145,16 @@ export class Guardians {
     return await readCountedList(this.#connection, 'wards-of', guardian, options);
   }
 
-  /** Names up to 16 doctors as cover, at most 92 days ahead, and gives them the keys. */
+  /**
+   * Appoints up to 16 covering doctors for a patient, for at most 92 days, and gives them the patient's keys.
+   */
   async cover(
     init: { readonly patient: Uint8Array; readonly doctors: readonly Uint8Array[]; readonly untilMs: number },
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { patient, doctors, untilMs } = init;
-    // Load the keys first: naming new cover makes the ledger drop expired covers, and with them the evidence
-    // that they had keys.
+    // Load the keys first. Appointing new cover removes expired cover from the ledger, and with it the
+    // evidence that those doctors had keys.
     const { seeds } = await this.#keyrings.loadToSeal(patient, options);
     const { keys, submission } = this.#connection;
     const named = await submission.submit('cover.create', { patient, doctors, untilMs }, options);

@@ -4,7 +4,7 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { followState } from '../ledger/follow-state.ts';
 
-/** A patient for whom the caller covers now. */
+/** A patient for whom the caller is currently a covering doctor. */
 export interface CoveredPatient extends Cover {
   readonly patient: Uint8Array;
   /** False if the covering doctor was named but not given the keys. */

@@ -158,7 +158,7 @@ interface Lists {
   readonly complete: boolean;
 }
 
-/** Reads the key information, which determines the entries that form one line of a list. */
+/** Reads the key information, which determines how entries are grouped into the lines of a list. */
 async function readLists(
   { records: chart, now }: ChartContext,
   patient: Uint8Array,
@@ -176,7 +176,7 @@ async function readLists(
   };
 }
 
-/** Up to 64 revisions are committed together or not at all. */
+/** Writes the revisions. Up to 64 are committed atomically. */
 async function write(
   context: ChartContext,
   patient: Uint8Array,
@@ -232,7 +232,8 @@ export async function answerCorrection(
   const chosen = isAccepted ? correction : before;
   const content = chosen && parseRecordResource(chosen);
   if (content === undefined) throw invalid('the entry is not an open correction');
-  // A source's withdrawal may contain little more than the entry's id.
+  // A withdrawal from another system may contain little more than the entry's id, so build on the previous
+  // version.
   const base = before && isBareWithdrawal(content) ? parseRecordResource(before) : undefined;
   const lastUpdated = new Date(context.now()).toISOString();
   const meta = { ...(isObject(content['meta']) && content['meta']), lastUpdated };

@@ -68,7 +68,8 @@ export class ChartRecords {
       return await this.#search(query, options);
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
-      // A delegate must still learn whether the share is outdated.
+      // The share does not cover this query. Run a broad search anyway, so that the delegate learns whether
+      // the share is outdated.
       if (this.share) return { ...(await this.#search({ isByPeople: true }, options)), hits: [] };
       const { height } = await this.#client.head(options);
       return { hits: [], height, matched: 'device', complete: false, gap: 'keys-missing' };
@@ -182,7 +183,7 @@ export class ChartRecords {
       const known = this.#opened.get(toHex(hit.recordId));
       return known ? { ...known, hit } : [];
     });
-    // The hits are newer than the cache, and may refer to a correction.
+    // Update the cache from the hits, which are newer and may point to a correction.
     this.remember(records);
     return { records, unavailable };
   }

@@ -77,8 +77,9 @@ export class Chart {
   }
 
   /**
-   * Returns the allergies, medicines, conditions, directives and other key information that hold today. For a long chart it
-   * opens only the records that the checkpoint lists, and those written since; see `updateCheckpoint`.
+   * Returns the current allergies, medicines, conditions, directives and other key information. For a long
+   * chart it opens only the records that the checkpoint lists, and those written since; see
+   * `updateCheckpoint`.
    *
    * @example
    * const { sections, complete } = await chart.keyInformation();
@@ -187,7 +188,7 @@ export class Chart {
     return await this.#change(medicine, { ...change, action: 'dose' }, options);
   }
 
-  /** Records that a condition or an allergy is over. See `stopMedication`. */
+  /** Marks a condition or an allergy as resolved. See `stopMedication`. */
   async resolve(
     entry: EntryRef,
     change: ChangeInit = {},

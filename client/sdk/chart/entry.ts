@@ -28,7 +28,10 @@ export interface ChartEntry {
   readonly id: Uint8Array;
   /** The resource as FHIR R4. It is the caller's own copy. */
   readonly resource: Resource;
-  /** Undefined for an entry that is quoted from the emergency summary, whose id and time it then has. */
+  /**
+   * Undefined for an entry that is quoted from the emergency summary. Such an entry has the summary's id and
+   * time.
+   */
   readonly author: ChartAuthor | undefined;
   /** Whether the author imported the entry from a file or another server. */
   readonly isImported: boolean;

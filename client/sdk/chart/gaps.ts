@@ -5,10 +5,10 @@ import type { SearchGap } from '../search/search-gaps.ts';
 import type { Hit, SearchResult } from '../search/search.ts';
 
 /**
- * One reason why a chart's answer may lack something. Besides those of `SearchGap`:
+ * One reason why a result may be incomplete. In addition to the reasons of `SearchGap`:
  * - `partial`: the search stopped early, for example at its `limit`.
- * - `unavailable`: the node cannot get these records now, as when it is cut off.
- * - `unreadable`: these records claim to be FHIR and are not.
+ * - `unavailable`: the node cannot fetch these records now, for example because it is offline.
+ * - `unreadable`: these records are labelled as FHIR but cannot be parsed.
  * - `replaced`: these records have a newer version that the reader cannot open.
  * - `summary-behind`: the emergency summary may lack recent entries.
  */
@@ -24,7 +24,7 @@ export interface ChartGap {
  */
 export interface Completeness {
   readonly complete: boolean;
-  /** Empty exactly when the answer is `complete`. */
+  /** Empty if and only if the result is `complete`. */
   readonly missing: readonly ChartGap[];
 }
 

@@ -37,13 +37,13 @@ export interface KeyInformationSection {
   readonly id: KeyInformationSectionId;
   /** The section in English as the pages show it, with who stated each line, quotes from documents and warnings. */
   readonly lines: readonly string[];
-  /** The entries behind the lines. Quotes from documents have none. */
+  /** The entries from which the lines were built. Quotes from documents have no entries. */
   readonly entries: readonly ChartEntry[];
 }
 
 /** A clinician's confirmation of the medication list. */
 export interface MedicationConfirmation extends Pick<ChartEntry, 'author' | 'timeMs'> {
-  /** The entries of the lines that were added, changed, stopped or corrected since. */
+  /** The entries that were added, changed, stopped or corrected since the confirmation. */
   readonly changed: readonly ChartEntry[];
   /** How many confirmed entries were erased or marked as entered in error since. */
   readonly goneCount: number;
@@ -75,7 +75,8 @@ export async function readKeyInformation(
     ? await readEmergency(client, emergency, options)
     : await readKeyRecords(chart, { isWhole }, options);
   const { records, missing, urls, history, checkpoint } = reading;
-  // Unlike the pages, a program gets an error if it may read none of these categories.
+  // Repeat the search so that it throws `no-access` if the caller may read none of these categories.
+  // Otherwise a program would get an empty result.
   if (!emergency && records.length === 0 && checkpoint === undefined)
     await chart.source.search(KEY_INFORMATION_QUERY, options);
   const patient = await chart.source.patient(options);

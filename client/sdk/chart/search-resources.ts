@@ -21,7 +21,10 @@ export interface ResourceSearchResult extends Pick<SearchResult, 'complete' | 'g
   readonly resources: readonly Resource[];
   /** The record of each resource, in the same order, with its id, writer and time. */
   readonly hits: readonly Hit[];
-  /** Matching records that the node cannot get now, as when it is cut off. Absent when there are none. */
+  /**
+   * Matching records that the node cannot fetch now, for example because it is offline. Absent when there are
+   * none.
+   */
   readonly unavailable?: readonly Hit[];
 }
 

@@ -32,7 +32,7 @@ interface PlannedScope extends Pick<GrantInit, 'months' | 'further'> {
   readonly reduced: readonly string[];
 }
 
-/** The fields of `ShareInit` that decide which of today's records a share covers. */
+/** The fields of `ShareInit` that decide which existing records a share covers. */
 export type ShareScope = Pick<ShareInit, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'>;
 
 /** The result of `chart.previewShare`. */
@@ -108,8 +108,8 @@ export async function planScope(
 }
 
 /**
- * The months in which a new record may be filed, even if they are still empty. A result can arrive in the
- * month after its sample.
+ * The months in which a new record may be filed, even if they are still empty. The previous month is included
+ * because a result is filed under its sample's date and can arrive later.
  */
 const defaultMonths = (nowMs: number): string[] => [
   monthAt(new Date(nowMs).setUTCDate(0)),
@@ -118,8 +118,8 @@ const defaultMonths = (nowMs: number): string[] => [
 ];
 
 /**
- * The records behind the current lists, by hex id. All lists are opened, whichever are shared, so that the
- * downloads do not reveal the choice to the node.
+ * Reads the records from which the current lists are built, by hex id. It opens all lists, not only the
+ * shared ones, so that the downloads do not tell the node which are shared.
  */
 async function readCurrentEntries(
   { records: chart, now }: ChartContext,

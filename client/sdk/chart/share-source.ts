@@ -53,7 +53,10 @@ export class ShareSource implements ChartSource {
     return this.#grants.get(compartmentText(compartment)) ?? this.#grant;
   }
 
-  /** The result is `complete` within the share. `gapsFor` says whether the share covers a question. */
+  /**
+   * Searches the share. `complete` refers only to the shared records; use `gapsFor` to check whether the
+   * share covers the query.
+   */
   async search({ keywords = ['*'], ...query }: RecordQuery, options: CallOptions): Promise<FoundRecords> {
     const searches = (await this.#share(options)).parts.map(async ({ id: grant }) => {
       try {
@@ -68,7 +71,7 @@ export class ShareSource implements ChartSource {
     const all = (await Promise.all(searches)).flat();
     if (all.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
     const gap = all.map((one) => one.gap).find((one) => one !== undefined && one !== 'not-shared');
-    // A record with several slots can be in two parts.
+    // A record that is filed in several compartments can be found through two of the share's grants.
     const hits = uniqueBy(
       all.flatMap((found) => found.hits),
       ({ recordId }) => toHex(recordId),

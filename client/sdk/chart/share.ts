@@ -1,4 +1,4 @@
-/** Gives and ends the shares of a chart. */
+/** Creates and revokes the shares of a chart. */
 import { equalBytes } from '#crypto';
 import { GRANT_LIFETIME_MS_MAX } from '#consensus/ledger';
 import { buildPatientBanner, purposeOf, textOf } from '#client/clinical';

@@ -35,7 +35,10 @@ export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' 
 export const successorOf = ({ amendedBy, upheld }: Hit): Uint8Array | undefined =>
   upheld ? undefined : (amendedBy ?? undefined);
 
-/** Whether a correction has replaced a record. Versions from imports only show once opened; see `currentRecords`. */
+/**
+ * Whether a correction has replaced a record. Replacement by a later import can only be detected after
+ * decryption; see `currentRecords`.
+ */
 export const isReplaced = (hit: Hit): boolean => successorOf(hit) !== undefined;
 
 export const oldestFirst = (a: Hit, b: Hit): number => a.height - b.height || a.sequence - b.sequence;

@@ -32,7 +32,7 @@ export interface Checkpoint extends CheckpointContents {
 
 /** The ledger's state of a chart and its checkpoint at one block. */
 export interface CheckpointState extends Pick<CheckpointContents, 'height' | 'timeMs' | 'byPeople'> {
-  /** Undefined if there is none, or if this reader cannot rely on it. */
+  /** Undefined if the chart has no checkpoint, or if this reader cannot rely on it. */
   readonly checkpoint: Checkpoint | undefined;
   /** The number of erasures so far. The ledger refuses a new checkpoint if this number has changed. */
   readonly erasures: number;
@@ -127,15 +127,17 @@ export class Checkpoints {
       return Promise.resolve(keyword === APPOINTMENT_KEYWORD && list === 'appointments' ? hits : []);
     };
     const marked = await markUpheld(this.#connection, hits, { search }, options);
-    // A correction that the search did not see would make the entry vanish.
+    // If the search missed an entry's correction, the entry would disappear from the results.
     const isLost = ({ amendedBy, upheld }: Hit): boolean =>
       amendedBy !== null && upheld === undefined && !found.has(toHex(amendedBy));
     return needsLog || marked.some(isLost) ? undefined : [...marked];
   }
 
   /**
-   * Replaces a chart's checkpoint. Other readers rely on it, so leave this to `Chart.updateCheckpoint`.
-   * @throws ClientError `no-access` without the newest keys; `refused` if the keys changed or a record was erased meanwhile
+   * Replaces a chart's checkpoint. Other readers rely on its contents, so call `Chart.updateCheckpoint`
+   * instead.
+   * @throws ClientError `no-access` without the newest keys; `refused` if the keys changed or a record was
+   * erased meanwhile
    */
   async save(
     patient: Uint8Array,

@@ -76,7 +76,7 @@ export interface CheckpointContents {
   readonly height: number;
   /** The time of that block. */
   readonly timeMs: number;
-  /** How many records people had written until then. */
+  /** The number of records that people, as opposed to devices, had written up to that block. */
   readonly byPeople: number;
   /** A list is absent if it is outside the reader's scope, or was too long. */
   readonly lists: Readonly<Partial<Record<CheckpointList, readonly CheckpointEntry[]>>>;
@@ -97,8 +97,8 @@ const LISTS: Readonly<Record<Scope, readonly CheckpointList[]>> = {
 export const NO_HISTORY: CheckpointHistory = { counts: [], names: new Set(), pivots: new Set() };
 
 /**
- * Increase this when a release displays something that earlier ones treated as history. It then ignores their
- * checkpoints.
+ * Increase this when a release displays something that earlier releases treated as history. The new release
+ * then ignores their checkpoints.
  */
 const REVISION = 2;
 let ownRules: Uint8Array | undefined;

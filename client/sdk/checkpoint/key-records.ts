@@ -41,7 +41,7 @@ export interface KeySearch extends FoundRecords {
 
 /** The opened sources of the key information. */
 export interface KeyRecords extends Reading {
-  /** The block up to which they are complete. */
+  /** The height of the block up to which the records are complete. */
   readonly height: number;
   /** Counts of the sources that were not opened. Pass them to `buildDisplayContext`. */
   readonly history?: readonly HistoryCount[];

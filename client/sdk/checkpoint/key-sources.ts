@@ -14,7 +14,10 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
-/** A hospital stay leaves thousands of these, and the key information shows none. */
+/**
+ * Keywords of medication administrations. A hospital stay produces thousands, and the key information shows
+ * none of them.
+ */
 const SINGLE_DOSES = ['type:medicationadministration'];
 
 /** `key`: all of the key information. `banner`: only the patient's identity and allergies. */

@@ -42,7 +42,10 @@ export async function findSince(
   return listed && { ...found, hits: [...found.hits, ...listed], since: { checkpoint, written } };
 }
 
-/** Returns `more` if the banner's list is not enough, but the full key information list may be. */
+/**
+ * Opens the records found through a checkpoint. Returns `more` if the `banner` list is insufficient but the
+ * `key` list may be sufficient.
+ */
 export async function openSince(
   chart: ChartRecords,
   { hits, height, part, state, since }: KeySearch,
@@ -54,8 +57,8 @@ export async function openSince(
       options,
     )
     .catch((error: unknown) => {
-      // The checkpoint may name a wrong compartment, so fall back. A record that is really damaged also fails
-      // the full read.
+      // The checkpoint may name a wrong compartment, so fall back to reading the whole chart. A record that
+      // is really damaged fails there too.
       if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code))
         return undefined;
       throw error;
@@ -95,8 +98,8 @@ export function keyContext(
 }
 
 /**
- * Whether any of these resources is a new version of a record behind a checkpoint's counts, or refers to its
- * history.
+ * Whether any of these resources replaces a record that is included in a checkpoint's counts, or refers to a
+ * record that the checkpoint omits.
  */
 export const touchesHistory = (checkpoint: Checkpoint, resources: readonly Resource[]): boolean =>
   namesHistory(checkpoint, {

@@ -1,9 +1,15 @@
 /** Decides from the ledger's counts when a chart needs a checkpoint, or a newer one. */
 import { readCheckpoint, readRecordCounts, stateKeys, type Get } from '#consensus/ledger';
 
-/** A shorter chart needs no checkpoint, because reading all of it costs little more. */
+/**
+ * Minimum number of records for a checkpoint. Reading a shorter chart in full costs little more than reading
+ * a checkpoint.
+ */
 const CHART_RECORDS_MIN = 100;
-/** Number of records after which a checkpoint is renewed. Every reader fetches their anchors until then. */
+/**
+ * Number of new records after which a checkpoint is rewritten. Until then, every reader must fetch the
+ * anchors of the new records.
+ */
 export const NEW_RECORDS_MAX = 16;
 
 export const checkpointKeys = (patient: Uint8Array): Uint8Array[] => [

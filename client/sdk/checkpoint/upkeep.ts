@@ -108,7 +108,8 @@ export async function updateCheckpoint(
   if (state?.canWrite !== true || !(state.isLong || isForced)) return false;
   const reading = await readKeyPart(chart, { part: 'key' }, options);
   if (!reading.isCheckpointDue && !(isForced && reading.complete)) return false;
-  // A record that arrived during the reading would count both as listed and as new.
+  // Give up if a record arrived while the chart was being read, because it would count both as listed and as
+  // new.
   if (reading.records.some(({ hit }) => hit.height > state.height)) return false;
   const patient = await chart.source.patient(options);
   const { height, timeMs, byPeople, erasures } = state;

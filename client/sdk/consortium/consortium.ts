@@ -45,7 +45,10 @@ export interface ConsortiumView {
   readonly height: number;
   /** The validators of the next height, sorted by id. */
   readonly members: readonly InstitutionEntry[];
-  /** The validator set's hash from the block headers, in hex. People read it to each other to compare. */
+  /**
+   * The validator set's hash from the block headers, in hex. Administrators compare it out of band, for
+   * example by telephone.
+   */
   readonly fingerprint: string;
   /** An approved membership change that is not yet in force, with the new set's fingerprint. */
   readonly coming: { readonly fromHeight: number; readonly fingerprint: string } | null;
@@ -120,8 +123,9 @@ export class Consortium {
   }
 
   /**
-   * Approves a restart of a stopped network for the sender's institution. It resolves once the approval is in a block; after
-   * a restart, this client must be replaced like any other. The approval keeps waiting at the node if the call times out.
+   * Approves a restart of a stopped network for the sender's institution. It resolves once the approval is in
+   * a block. After the restart, this client must be replaced, like every other client. If the call times out,
+   * the approval stays pending at the node.
    */
   async approveRestart(body: NetworkRestartBody, options: CallOptions = {}): Promise<void> {
     try {

@@ -30,8 +30,8 @@ export function institutionFingerprint(institution: Omit<Institution, 'id'>, dev
 }
 
 /**
- * The fingerprint of an update. For new administrators it is the start of each one's id, which they see on
- * their own devices.
+ * The fingerprint of a member update. For new administrators it consists of the start of each administrator's
+ * id, which they can see on their own devices.
  */
 export function updateFingerprint({ institution, change }: MembershipUpdateBody): string {
   return change.kind === 'administrators'

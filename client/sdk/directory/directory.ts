@@ -42,10 +42,10 @@ export class Directory {
   }
 
   /**
-   * Lists the people who came to these institutions, by role or by a procedure that was started for them,
-   * each with the newest such event. People who have since moved are included, so check the state for their
-   * current status. Founding administrators are not listed, because they never registered: they are named in
-   * the genesis or in their institution's admission.
+   * Lists the people who joined these institutions, selected by role or by a procedure that was started for
+   * them. Each comes with the newest matching event. People who have since moved are included, so check the
+   * state for their current status. Founding administrators are not listed, because they never registered:
+   * they are named in the genesis or in their institution's admission.
    */
   async people(
     homes: readonly Uint8Array[],

@@ -8,7 +8,9 @@ import type { NonEmptyBlock } from '#node/api';
 import { summarizeEvents, type LedgerEventSummary } from './ledger-events.ts';
 import { chunks } from '../collections.ts';
 
-/** A page ends with the block that brings it to this many events or blocks. */
+/**
+ * Page size limits. A page always ends at a block boundary, once it has reached this many events or blocks.
+ */
 const PAGE_EVENTS = 1_000;
 const PAGE_BLOCKS = 256;
 const BLOCKS_AT_ONCE = 32;
@@ -122,8 +124,8 @@ async function auditedUpTo(
 }
 
 /**
- * Counts the leading indexes for which `holds` is true, by binary search. It tries the last first, since
- * usually all are.
+ * Counts the leading indexes for which `holds` is true, by binary search. It checks the last index first,
+ * because `holds` is usually true for all of them.
  */
 async function countWhile(count: number, holds: (index: number) => Promise<boolean>): Promise<number> {
   let [low, high] = [0, count];

@@ -123,7 +123,7 @@ export class Emergencies {
     return await this.#upkeep.replace(patient, without, options);
   }
 
-  /** Whether a doctor in an emergency would now find a summary of the whole record. */
+  /** Returns whether the emergency summary is up to date with the patient's whole record. */
   async summaryStatus(patient: Uint8Array, options: CallOptions = {}): Promise<SummaryStatus> {
     return await readSummaryStatus(this.#connection, patient, options);
   }

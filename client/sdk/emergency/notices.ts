@@ -28,8 +28,8 @@ export interface EmergencyNotice {
   readonly emergency: Emergency & { readonly phase: EmergencyPhase };
   /**
    * - `know`: for information only.
-   * - `countersign`: it is waiting for an administrator of the person's institution.
-   * - `review`: it has ended, and the person may say whether it was justified.
+   * - `countersign`: the request needs approval by an administrator of the person's institution.
+   * - `review`: the emergency has ended, and the person may review whether it was justified.
    */
   readonly duty: 'know' | 'countersign' | 'review';
 }

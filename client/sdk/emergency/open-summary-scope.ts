@@ -68,7 +68,8 @@ async function searchSinceCheckpoint(
   const { checkpoint } = await checkpoints.load(patient, options);
   if (checkpoint === undefined || coverage === undefined || coverage.byPeople < checkpoint.byPeople)
     return undefined;
-  // An allergy can be filed under any month, unlike a summary or an emergency note.
+  // Restrict the search to recent months only for summaries and emergency notes, because an allergy can be
+  // filed under any month.
   const window = { sinceMs: checkpoint.timeMs + 1, isFiledNow: categories.length === 1 };
   const found = await records.search({ patient, categories, keywords: '*', ...window }, options);
   const listed = await checkpoints.hits(checkpoint, { list: 'emergency', since: found.hits }, options);

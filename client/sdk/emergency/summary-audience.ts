@@ -97,7 +97,10 @@ export async function readSummaryState(
   };
 }
 
-/** Readers under the network key get every new generation with everybody else, so there is nothing to renew or move. */
+/**
+ * The audience under the network key. Its readers get every new key generation automatically, so there is
+ * nothing to renew or move.
+ */
 function lockedAudience(get: Get, patient: Uint8Array, timeMs: number): SummaryAudience | undefined {
   const care = readCare(get, patient);
   const hasSummaryTeam = runningPeriods(care, timeMs).some(({ scope }) => scope === 'summary');

@@ -22,7 +22,7 @@ import { jsonOf, SUMMARY_KEYWORD, SUMMARY_SOURCE_CATEGORIES } from './summary-do
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** Whether a summary has no way to show a record that belongs in it, because the record is not FHIR. */
+/** Whether a record belongs in the summary but cannot be included because it is not FHIR. */
 export const isOmittedFromSummary = (record: OpenedRecord): boolean =>
   SUMMARY_SOURCE_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
 

@@ -19,7 +19,7 @@ export function mayChangeSummary({
   amends,
 }: Pick<QueuedRecord, 'category' | 'keywords' | 'amends'>): boolean {
   if (amends !== undefined || category === EMERGENCY_COMPARTMENT.category) return true;
-  // The original of a CDA document may arrive after the document.
+  // Any Binary may be the original XML of a CDA document, which can arrive after the document itself.
   if (keywords.some((one) => normaliseKeyword(one) === 'type:binary')) return true;
   return (
     SUMMARY_SOURCE_CATEGORIES.includes(category) ||
@@ -37,7 +37,10 @@ export const isSummarySource = ({
   category !== EMERGENCY_COMPARTMENT.category &&
   mayChangeSummary({ category, keywords: keywords.map(({ keyword }) => keyword) });
 
-/** The newest of these summaries: two people may each have written a first one. */
+/**
+ * Returns the newest of these summaries. There can be several if two people each wrote the first summary
+ * concurrently.
+ */
 export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord | undefined {
   const timeOf = ({ resource }: OpenedRecord): number =>
     Date.parse(textOf(jsonOf(resource)?.['timestamp']) ?? '') || 0;

@@ -21,8 +21,8 @@ import { computeSummaryStatus, countRecords, type RecordCounts } from './summary
 import { SummaryWriter } from './summary-writer.ts';
 
 /**
- * A renewal, a new summary and a final check take one round each. The other rounds allow for races with other
- * writers.
+ * Maximum number of update rounds. A renewal, a new summary and a final check take one round each; the rest
+ * allow for races with other writers.
  */
 const ROUNDS_MAX = 6;
 /** The ledger's refusal codes when another reader won a race. */
@@ -154,7 +154,8 @@ export class EmergencySummaryUpdater {
     given: CallOptions,
     written?: Pick<Update, 'uploaded' | 'unrelated'>,
   ): Promise<void> {
-    // The caller's progress callback is for its own records, and its state cache is too old to use here.
+    // Drop the caller's progress callback, which tracks only its own records, and its state cache, which is
+    // stale by now.
     const { onProgress: _progress, known: _known, ...options } = given;
     return this.inTurn(patient, async () => {
       const { keyrings } = this.parts;
@@ -238,11 +239,14 @@ export class EmergencySummaryUpdater {
   }
 }
 
-/** File parts are followed by the record that describes the file. */
+/**
+ * Whether a record is part of a file. The summary update can wait for the record that describes the file,
+ * which is written last.
+ */
 const isFilePart = ({ isUnlisted }: QueuedRecord): boolean => isUnlisted === true;
 
 /**
- * Whether the error means that the record or the caller's keys allow no summary, so that a retry would not
+ * Whether no summary can be written for this record or with the caller's keys, so that a retry would not
  * help.
  */
 const isUnwritable = (error: unknown): boolean =>

@@ -57,8 +57,8 @@ export class SummaryWriter {
   }
 
   /**
-   * @param uploaded what the caller has just written
-   * @returns how many records it wrote, and whether the summary is now sure to leave nothing out
+   * @param uploaded the records that the caller has just written
+   * @returns the number of records written, and whether the summary is now known to be complete
    * @throws ClientError, RecordsError
    */
   async write(
@@ -116,7 +116,8 @@ export class SummaryWriter {
     chart: ChartRecords,
     options: CallOptions,
   ): Promise<SummarySources | undefined> {
-    // A checkpoint leaves out streaming devices.
+    // Do not use the checkpoint if a device writes clinical data, because checkpoints omit the records of
+    // streaming devices.
     const reading = this.hasClinicalDevice(patient) ? undefined : await readThroughCheckpoint(chart, options);
     if (reading?.complete !== true) return undefined;
     const { hits, complete } = await findListed(chart, 'summaries', options);
@@ -171,8 +172,8 @@ const newestFirst = (records: readonly OpenedRecord[]): OpenedRecord[] =>
   records.toSorted((a, b) => b.hit.height - a.hit.height || b.hit.sequence - a.hit.sequence);
 
 /**
- * A summary quotes or counts every document, so a new document makes it outdated. It need not be opened to
- * check that.
+ * Whether a summary is known to be outdated without decrypting it. A summary quotes or counts every document,
+ * so any newer document outdates it.
  */
 const isSurelyOutdated = (summary: Hit, { patient, sources, isComplete }: SummarySources): boolean =>
   isComplete &&

@@ -133,7 +133,10 @@ function between(opened: readonly Opened[], afterMs: number, untilMs: number): O
   return opened.slice(countUpTo(afterMs), countUpTo(untilMs));
 }
 
-/** An institution's countersigned emergencies, oldest first. Other requests open nothing, and must not raise the average. */
+/**
+ * Reads an institution's countersigned emergencies, oldest first. Requests that were never countersigned give
+ * no access, and must not raise the average.
+ */
 async function readOpened(connection: Connection, institution: Uint8Array, options: CallOptions) {
   const { get, header } = await connection.state.read([listCountKey('emergencies-at', institution)], options);
   const nowMs = header?.time ?? 0;
@@ -142,7 +145,8 @@ async function readOpened(connection: Connection, institution: Uint8Array, optio
   const oldest = Math.max(0, count - REQUESTS_MAX);
   const read = (positions: readonly number[]): Promise<ListedRequest[]> =>
     readRequests(connection, { institution, positions, nowMs }, options);
-  // Samples show where the period begins. The rest is then one read, in which the proofs share the most hashes.
+  // Sample the list to find where the period begins. Then fetch the rest in one read, so that the proofs
+  // share as many hashes as possible.
   const samples = await read(range(oldest, count).filter((at) => at > 0 && at % SAMPLE_STEP === 0));
   const before = samples.findLast(({ timeMs }) => timeMs < sinceMs);
   const requests = await read(range(before?.position ?? oldest, count));
@@ -152,7 +156,10 @@ async function readOpened(connection: Connection, institution: Uint8Array, optio
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-/** Requests that can no longer be countersigned, by term and institution, and then by position. A later check reuses them. */
+/**
+ * Cache of requests that can no longer be countersigned and so cannot change, by term and institution, and
+ * then by position.
+ */
 const settledRequests = new WeakMap<Connection, Map<string, Map<number, ListedRequest>>>();
 
 async function readRequests(

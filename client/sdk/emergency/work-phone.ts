@@ -20,7 +20,7 @@ export async function storeWorkPhone(
   text: string,
   options: CallOptions,
 ): Promise<CID | null> {
-  // A number that is copied from an address book often comes with direction marks.
+  // Strip Unicode direction marks, which numbers copied from an address book often contain.
   const phone = text.replaceAll(/\p{Cf}/gu, '').trim();
   if (phone === '') return null;
   if (!isPhone(phone)) throw new ClientError('input-invalid', { what: 'phone' });

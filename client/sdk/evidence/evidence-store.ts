@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 
-/** The maximum number of files kept. Further ones would add nothing to the evidence of a fault. */
+/** The maximum number of evidence files kept. This many are enough to prove a fault. */
 const FILES_MAX = 64;
 
 /**

@@ -12,7 +12,9 @@ import {
 import { authenticateProxyAnswer, judgeProxyAnswer } from '../threshold/verify-conversion.ts';
 import { accessProofToCbor, parseAccessProof, verifyAccessProof, type AccessProof } from './access-proof.ts';
 
-/** Evidence that a node signed, for a committed access request, a conversion that its own proof does not support. */
+/**
+ * Evidence that a node signed a conversion with an invalid proof, in response to a committed access request.
+ */
 export interface FalseConversion {
   readonly node: Uint8Array;
   /** The node's name. It comes from the genesis or, for a later member, from a proof in the file. */

@@ -69,7 +69,7 @@ function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' 
   const { url, title, size, contentType } = parsed?.content?.[0]?.attachment ?? {};
   return {
     url: typeof url === 'string' ? url : '',
-    // A terminal could interpret control characters.
+    // Replace control characters, which a terminal could interpret.
     title: typeof title === 'string' ? title.replaceAll(/\p{C}/gu, ' ').slice(0, 120) : '',
     contentType: typeof contentType === 'string' ? contentType : '',
     size: typeof size === 'number' ? size : 0,

@@ -35,7 +35,7 @@ export const canBeInline = (contentType: string, size: number): boolean =>
   INLINE_TYPES.has(contentType) && size <= INLINE_DOCUMENT_BYTES_MAX;
 
 function referenceFields({ patient, date, id = crypto.randomUUID(), ...shown }: DocumentDescription) {
-  // FHIR requires an instant. The period says that only the day is known.
+  // FHIR requires an instant, so use noon UTC. The period records that only the day is known.
   const time = date.includes('T')
     ? { date }
     : { date: `${date}T12:00:00Z`, period: { start: date, end: date } };
@@ -60,7 +60,7 @@ export function inlineDocumentRecords(
 
 interface Note extends Pick<DocumentDescription, 'patient' | 'title' | 'date' | 'id'> {
   readonly text: string;
-  /** The writer has only the summary scope, which has no keys for documents. */
+  /** True if the writer has only the summary scope, which includes no keys for documents. */
   readonly isSummaryScope: boolean;
 }
 

@@ -94,7 +94,7 @@ export interface UploadedFile {
    */
   readonly holders: number | null;
   readonly institutions: number;
-  /** Bytes of the file that were found committed and not sent again. */
+  /** The number of bytes that were already committed and so were not sent again. */
   readonly known: number;
 }
 

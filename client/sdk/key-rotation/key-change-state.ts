@@ -53,7 +53,7 @@ export async function findKeyChange(client: PhrClient, options: CallOptions): Pr
         return then === undefined || former.some((one) => equalBytes(one.publicKeys.sign, then.sign));
       };
       const recovery = readRecovery(get, id);
-      // A patient who was enrolled at a desk has a record before she has any box.
+      // A patient who was enrolled at a front desk has a record before any key box is sealed to her.
       const isUnopened = readCare(get, id).periods.length > 0 && !wasGivenKeys(get, id, id, 0);
       const own = readBoxes(get, { patient: id, holder: id }, { height, hasKeysOf }, block);
       return {
@@ -149,8 +149,8 @@ export async function patientsInCharge(
 }
 
 /**
- * `outdated`: the holder's boxes are sealed to former keys that this client has, so it can reseal them.
- * `locked`: it cannot.
+ * Classifies the holder's key boxes, if they are sealed to former keys: `outdated` if this client has those
+ * keys and can reseal them, and `locked` if it does not.
  */
 function readBoxes(
   get: Get,

@@ -124,15 +124,18 @@ async function renewOwnRecord(
   }
   if ((await keyrings.load(id, options)).seeds.length === 0) return true;
   const { serial, outage } = keyrings.status(id);
-  // Sealing replaces the patient's own box, which may be the only way to a generation that is currently
-  // unavailable.
+  // Do not reseal during an outage: that would replace the patient's own box, which may be the only copy of a
+  // generation that is currently unavailable.
   if (outage !== undefined && serial < (own?.kitSerial ?? 0)) return false;
   // A generation that a doctor began during the change may still be sealed to the old keys.
   await keyrings.startGeneration(id, [], options);
   return true;
 }
 
-/** Returns false for a failure that affects only one patient or team, and must not block the others. */
+/**
+ * Runs a step and returns whether it succeeded. A failure that affects only one patient or team must not
+ * block the others.
+ */
 async function succeeds(step: Promise<unknown>): Promise<boolean> {
   try {
     await step;

@@ -21,7 +21,7 @@ export function readKeyHolders(
 ): Uint8Array[] {
   const isPatient = equalBytes(recipient, patient);
   const entitled = peopleWith(get, patient, isPatient ? 'restore-keys' : 'give-keys', block);
-  // An assigned doctor who is no longer a reader can still hand back the keys from that time.
+  // An assigned doctor who is no longer a reader can still return the keys that he received earlier.
   const returning = isPatient
     ? readCustodians(get, patient).filter(
         (id) => readPerson(get, id)?.status === 'active' && hasBoxSince(get, patient, id, 0),

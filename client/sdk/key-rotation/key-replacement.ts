@@ -32,7 +32,10 @@ import { keysUnderId } from './former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
 import { removeOldCredentials, type Resealing } from './key-change.ts';
 
-/** A node keeps 16 credentials for a person, and a replacement adds three before it removes any. */
+/**
+ * Maximum number of existing credentials during a key replacement. A node stores 16 per person, and a
+ * replacement adds three before it removes any.
+ */
 const OLD_CREDENTIALS_MAX = 13;
 
 /** The argument of `rotation.replaceKeys`. */
@@ -48,7 +51,7 @@ export interface ReplaceKeysInit {
 
 /** The result of `rotation.replaceKeys`. */
 export interface ReplacedKeys extends Resealing {
-  /** A signed-in client of the new keys. The client of the old keys no longer works. */
+  /** A signed-in client that uses the new keys. The client with the old keys no longer works. */
   readonly client: PhrClient;
 }
 
@@ -84,7 +87,7 @@ export async function findReplacementObstacle(
   );
   if (readPerson(get, id)?.status !== 'active') return 'not-active';
   if (readFormerKeys(get, id).length >= KEY_CHANGES_MAX) return 'too-many-changes';
-  // A patient who was enrolled at a desk has a record before she has any box.
+  // A patient who was enrolled at a front desk has a record before any key box is sealed to her.
   const hasRecord = readKeyringEntries(get, id, id).length > 0 || readCare(get, id).periods.length > 0;
   const isSealed = hasRecord && !wasGivenKeys(get, id, id, 0);
   return isSealed && client.keys.former === undefined ? 'record-sealed' : undefined;
@@ -153,15 +156,18 @@ async function nextKeys(
 ): Promise<PersonKeys> {
   const client = access.clientOf(keys);
   const drawn = keysUnderId(derivePersonKeys(client.backend, rootFromRecoveryCode(recoveryCode)), keys.id);
-  // An interrupted replacement has already stored the former roots, and may have removed the old keys' wrap
-  // of them.
+  // An interrupted replacement has already stored the former roots, and may have removed the copy that the
+  // old keys can decrypt.
   if (equalBytes(drawn.root, keys.root) || !(await holdsAccount(client, options)))
     return await access.withFormerKeys(drawn, options);
   const { former = [] } = await access.withFormerKeys(keys, options);
   return linkFormerKeys(drawn, [keys, ...former]);
 }
 
-/** Whether the proven state names this client's keys. A node gives no session to other keys. */
+/**
+ * Whether this client's keys are the account's current keys in the proven state. A node refuses sessions for
+ * any other keys.
+ */
 async function holdsAccount(client: PhrClient, options: CallOptions): Promise<boolean> {
   try {
     const self = await client.people.myself(options);

@@ -33,7 +33,7 @@ export interface KeyChangeParts {
   readonly client: () => PhrClient;
 }
 
-/** New keys for a person who still has the old ones, and the procedure that follows every change of keys. */
+/** Key rotation for a person who still has the old keys, and the cleanup that follows every key change. */
 export class Rotation {
   readonly #connection: Connection;
   readonly #access: AccountAccess;

@@ -65,14 +65,14 @@ type Secret = Pick<OpenGeneration, 'serial' | 'secret' | 'scope'>;
 const STANDARD: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
 function seedsOf(held: Secret, categories: Iterable<string>): GenerationSeed[] {
-  // Anybody could derive the seeds of a secret that was wiped at sign-out.
+  // Refuse a secret that was zeroed at sign-out, because anybody could derive seeds from it.
   if (isWiped(held.secret)) throw new ClientError('no-keys');
   return [...categories]
     .filter((category) => held.scope !== 'summary' || scopeOfCategory(category) === 'summary')
     .map((category) => ({ category, generation: held.serial, seed: categorySeed(held, category) }));
 }
 
-/** The oldest seed of each label, which is any category beyond the standard ones. */
+/** Returns the oldest seed of each label. A label is any category other than the standard ones. */
 function firstSeedsOfLabels(seeds: readonly GenerationSeed[]): GenerationSeed[] {
   const labels = seeds.filter(({ category }) => !STANDARD.has(category));
   const newestFirst = labels.toSorted((a, b) => b.generation - a.generation);
@@ -153,8 +153,8 @@ export class CommittedKeyring implements KeyStore {
       !last.isSuspended &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
-      // Any fault except an invalid box may be temporary: a block can become available again, or a team's key
-      // can be repaired.
+      // Only an invalid box is a permanent fault. An unavailable block can come back, and a team's key can be
+      // repaired.
       last.faults.every(({ code }) => code === 'record-invalid') &&
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);

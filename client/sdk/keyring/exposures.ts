@@ -50,8 +50,8 @@ interface ExposureContext extends Subject, LockedBoxes {
   readonly get: Get;
   readonly moment: Moment;
   /**
-   * Routine departures from teams count only once the keys are a day old, because each generation must extend
-   * every running share.
+   * Whether the keys are at least a day old. Only then does a routine departure from a team trigger a
+   * renewal, because each new generation must extend every running share.
    */
   readonly isDayOld: boolean;
 }
@@ -59,7 +59,10 @@ interface ExposureContext extends Subject, LockedBoxes {
 const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
   ids.some((one) => equalBytes(one, id));
 
-/** The ids of people, devices, teams and cards, and null for holders whom the ledger cannot name. */
+/**
+ * Returns the ids of the people, devices, teams and cards that hold keys without a right to them. A null
+ * stands for holders whom the ledger cannot identify.
+ */
 export function findExposures(get: Get, moment: Moment, subject: Subject): (Uint8Array | null)[] {
   const { patient, newest } = subject;
   const context = {
@@ -79,7 +82,7 @@ export function findExposures(get: Get, moment: Moment, subject: Subject): (Uint
 }
 
 function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: ExposureContext): boolean {
-  // A patient's first generation has no `sinceHeight`, so the first sealing dates it.
+  // A patient's first generation has no `sinceHeight`, so use the height at which it was first sealed.
   const begun = linesOfKind(log, 'sealing').at(-1)?.height ?? Infinity;
   return (
     !log.isWhole ||
@@ -90,7 +93,9 @@ function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: Exposu
   );
 }
 
-/** Whether the account may have changed hands since the block `sinceHeight`, or is no longer served. */
+/**
+ * Whether control of the account may have changed since the block `sinceHeight`, or nodes no longer serve it.
+ */
 function hasLostAccess({ get, moment }: ExposureContext, id: Uint8Array, sinceHeight: number): boolean {
   const keysChanged = readFormerKeys(get, id).at(-1)?.untilHeight ?? -1;
   const person = readPerson(get, id);
@@ -148,7 +153,8 @@ function exposedRequesters(context: ExposureContext): Uint8Array[] {
 }
 
 /**
- * The ledger does not record the scope that a requester got, so any possible access to the full scope counts.
+ * Whether a person may have obtained the full scope. The ledger does not record which scope a requester got,
+ * so assume the widest possible one.
  */
 function mayHoldFullScope(
   { get, log, boxes }: ExposureContext,

@@ -108,7 +108,8 @@ function isUnsound(get: Get, { self, keyring: { patient }, status }: Inspection)
   // A card needs a committed generation.
   const needsCommitment =
     (card !== null || enrolment !== null) && readGenerations(get, patient) === undefined;
-  // Keys that were handed back to the patient come from a new record that somebody else may have started.
+  // If the patient's own box is older than `trustedSince`, the keys that were handed back to her may belong
+  // to a new record that an impostor started.
   const isInherited =
     equalBytes(self, patient) &&
     (readKeyring(get, patient, self, 'own')?.height ?? 0) < trustedSince(get, patient);

@@ -21,8 +21,8 @@ export interface GenerationChain {
   /** The generations that this reader can open, oldest first. */
   readonly held: readonly HeldGeneration[];
   /**
-   * The held generations that no later one links to in both scopes, newest first. In an unbroken chain that
-   * is only the newest.
+   * The held generations that cannot be reached in both scopes through a later generation's back links,
+   * newest first. In an unbroken chain this is only the newest generation.
    */
   readonly unlinked: readonly HeldGeneration[];
 }

@@ -38,7 +38,7 @@ import { fetchIfStored } from './stored-block.ts';
 
 export interface LoadedGenerations extends GenerationChain {
   readonly generations: Generations;
-  /** The serials since the patient's last restart that did not open. */
+  /** The serials of the generations since the patient's last key restart that could not be opened. */
   readonly lacking: readonly number[];
   readonly supplements: readonly AuthoredSupplement[];
   /** The errors for boxes or supplements that could not be used. */

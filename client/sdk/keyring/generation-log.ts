@@ -37,7 +37,7 @@ const LINE_KINDS = {
   unlocking: ['key.request'],
   grant: ['grant.create', 'grant.extend'],
   emergency: ['emergency.countersign'],
-  /** An act of a later release, which may have ended somebody's access. */
+  /** An action introduced by a later release. It may have ended somebody's access. */
   unknown: ['unknown'],
 } as const satisfies Record<string, readonly AuditLine['kind'][]>;
 
@@ -81,7 +81,7 @@ export class GenerationLogs {
       const positions = Array.from({ length: next - from }, (_, i) => next - 1 - i);
       const proven = await this.#connection.state.read(
         [stateKeys.kitSince(patient, serial), ...positions.map((i) => stateKeys.audit(patient, i))],
-        // Bypass the snapshot, so that the next write's snapshot does not request these lines again.
+        // Read without the snapshot, so that the next write's snapshot does not prefetch these lines again.
         withSnapshot(options, undefined),
       );
       sinceHeight = readKitSince(proven.get, patient, serial) ?? 0;

@@ -47,7 +47,7 @@ function opens(box: LockedBox, { kind, id, keyNumbers }: Holder): boolean {
   return kind === 'card' ? box.keyNumber === 0 : keyNumbers?.has(box.keyNumber) !== false;
 }
 
-/** The serials that these holders can open between them. */
+/** Returns the serials of the generations that at least one of these holders can open. */
 export function reachOf(get: Get, patient: Uint8Array, holders: readonly Holder[]): Set<number> {
   const newest = readKitSerial(get, patient);
   const firstCommitted = readGenerations(get, patient)?.firstSerial ?? newest + 1;
@@ -85,7 +85,7 @@ export function reachOf(get: Get, patient: Uint8Array, holders: readonly Holder[
     for (const link of backLinks) reached.add(link.serial);
     if (serial === firstCommitted && serial > 0) reached.add(serial - 1);
   }
-  // A list of seeds holds the earlier ones too.
+  // A seed list also contains the seeds of all earlier generations.
   for (let serial = firstCommitted - 1; serial > 0; serial -= 1)
     if (reached.has(serial)) reached.add(serial - 1);
   return reached;

@@ -64,7 +64,10 @@ export interface KeyringStatus {
   readonly serial: number;
   /** The serial on the ledger. If it is higher, a generation has begun that this client was not given. */
   readonly ledgerSerial: number;
-  /** The newest keys come from a trusted source, and give every reader what this client has. */
+  /**
+   * True if the newest keys come from a trusted source, and let every reader reach all the keys that this
+   * client has.
+   */
   readonly isSound: boolean;
   /** See `isIdentityUnconfirmed`. */
   readonly isUnconfirmed: boolean;

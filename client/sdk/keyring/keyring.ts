@@ -171,11 +171,11 @@ export class Keyrings {
     const wanted = [...this.stateKeysOf(patient), ...self];
     const before = this.#loads.get(ownKeyring);
     const read = () => state.read(wanted, options);
-    // Wait for an earlier load, which may get a newer response than the snapshot and so close it.
+    // Wait for any earlier load first, because its response may be newer than the snapshot and invalidate it.
     const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
       async (proven) => {
         await before;
-        // The values that a caller has cached may be older than those of the last load.
+        // Ignore a result from the caller's cache if it is older than the last load.
         if (options.known && proven.height < (this.#loadedHeights.get(ownKeyring) ?? 0)) return;
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
@@ -195,11 +195,12 @@ export class Keyrings {
     return ownKeyring;
   }
 
-  /** The one place that decides between committed generations and seed lists. */
+  /** Chooses between committed generations and seed lists. No other code makes this decision. */
   #chooseStore(ownKeyring: VaultKeyring, { get }: ProvenValues): KeyStore {
     const { patient } = ownKeyring;
     const generations = this.#isDevice ? undefined : readGenerations(get, patient);
-    // The vault was emptied, or a network restart undid the patient's first generation.
+    // Reset the keyring if the vault was cleared, or if a network restart undid the patient's first
+    // generation.
     if (
       ownKeyring.committed &&
       (ownKeyring.seeds.length === 0 || (generations === undefined && ownKeyring.isPublished))
@@ -345,7 +346,8 @@ export class Keyrings {
     if (this.status(patient).needsFirstGeneration) this.ensureSeeds(patient, CATEGORIES);
     for (let attempt = 1; ownKeyring.seeds.length > 0; attempt += 1) {
       if (await this.#reconciler.repair(this.#reconciled(ownKeyring), options)) break;
-      // Another client won the race. Its generation is just as good, provided that it began late enough.
+      // Another client started a generation first. That generation can be used instead, provided that it is
+      // recent enough.
       if (attempt === SEALING_ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }

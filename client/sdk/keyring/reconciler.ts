@@ -77,7 +77,7 @@ export class Reconciler {
     try {
       if (has('exposed')) return await renew();
     } catch (error) {
-      // The teams' daily limit must not stop a ward from writing.
+      // Ignore the daily limit on key renewals by teams, so that it never stops a ward from writing.
       if (!isLedgerRefusal(error, 'too-many-generations')) throw error;
     }
     const newest = subject.store.held.at(-1);
@@ -127,7 +127,7 @@ export class Reconciler {
       (get, moment) => compareKeys(get, moment, inspection),
       { ...options, from, hints },
     );
-    // The boxes of a generation that is about to be replaced are not worth fetching.
+    // Skip fetching the boxes of a generation that is about to be replaced.
     const isReplaced = findings.some(({ kind }) => kind === 'exposed' || kind === 'unsound');
     const isDelivered = await Promise.all(
       expected.map(async (box) =>

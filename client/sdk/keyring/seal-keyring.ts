@@ -103,8 +103,8 @@ export async function sealKeyring(
 }
 
 /**
- * The ledger treats any sealing by a recovered patient who is not yet a reader as the irreversible start of a
- * new record.
+ * Prevents an accidental key restart. If a recovered patient who is not yet a reader seals any keys, the
+ * ledger irreversibly starts a new record.
  */
 async function refuseRestart(
   { keys, state }: Connection,
@@ -131,7 +131,8 @@ function selectRecipients(
   if (named.length < newReaders.length)
     throw new ClientError('no-access', { what: 'recipient not in charge' });
   const self = isCarer ? undefined : find(sender);
-  // If the sender is not in charge, the ledger's refusal gives the reason.
+  // If the sender is not in charge of the patient, continue and let the ledger refuse with the precise
+  // reason.
   if (self === undefined || self.hasKeys || equalBytes(sender, contents.patient))
     return all.filter((one) => one.hasKeys || one === self || named.includes(one));
   // A doctor with keys from an earlier assignment can only hand them back to the patient.

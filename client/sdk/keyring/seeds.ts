@@ -9,14 +9,14 @@ import {
 /** The limit on a keyring's seeds after merging somebody else's box: at most half of what a box can hold. */
 const FOREIGN_SEEDS_MAX = 6000;
 /**
- * The limit for one category. It exceeds the access changes of a lifetime, and is still small enough to
- * search.
+ * Maximum number of generations per category in such a keyring. It exceeds the number of access changes in a
+ * lifetime, and is still small enough to search.
  */
 export const FOREIGN_GENERATIONS_MAX = 300;
 const FOREIGN_CATEGORIES_MAX = 64;
 const FOREIGN_BYTES_MAX = KEYRING_CONTENTS_BYTES_MAX / 2;
 
-/** Seeds are overwritten when a session ends. */
+/** Whether a seed is all zeros. Seeds are zeroed when a session ends. */
 export const isWiped = (seed: Uint8Array): boolean => seed.every((byte) => byte === 0);
 
 export const newestSeed = (seeds: readonly GenerationSeed[], category: string): GenerationSeed | undefined =>

@@ -79,7 +79,7 @@ export class Changes {
    * const { patients, cursor } = await doctor.changes.patients({ watchers: [doctor.keys.id, team], since });
    */
   async patients({ watchers, since }: ChangeQuery, options: CallOptions = {}): Promise<ChangedPatients> {
-    // A bucket from the caller's cache could be older than the time that points to it.
+    // Bypass the caller's cache, where a bucket could be older than the change time that refers to it.
     const { known: _, ...fresh } = options;
     const { get } = await this.#state.read(
       [...changeListKeys(), ...watchers.map(stateKeys.changeTimes)],

@@ -17,9 +17,10 @@ import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
 
 /**
- * How long a client trusts its knowledge of the members without human confirmation. Former members could
- * later forge a history that branches off from their time, and no proof would distinguish it from the real
- * one. A client that has been away for longer must therefore confirm the current members' fingerprint.
+ * How long a client trusts its cached member list without human confirmation. Former members could later
+ * forge a history that forks from the time of their membership, and no proof would distinguish it from the
+ * real one. A client that has been offline for longer must therefore confirm the current members'
+ * fingerprint.
  */
 export const MEMBERS_TRUST_MS = 30 * DAY_MS;
 
@@ -178,7 +179,10 @@ export class MemberHistory {
     this.#history = history;
   }
 
-  /** @param known the changes that are verified when the answer arrives; one that contradicts them is refused */
+  /**
+   * @param known returns the changes that are already verified when the response arrives. A response that
+   * contradicts them is refused.
+   */
   async #fetchHistory(known: () => readonly SetChange[], options: CallOptions): Promise<ValidatorHistory> {
     const { api, genesis, signatures } = this.#init;
     const answer = await api.get('/changes', setChangesSchema, options, 'no-session');

@@ -6,10 +6,13 @@ export interface Position {
   readonly height: number;
 }
 
-/** A later term wins even at a lower height. */
+/** Whether one position comes after another. A later term wins even at a lower height. */
 export const isLater = (one: Position, other: Position): boolean =>
   (one.term - other.term || one.height - other.height) > 0;
 
-/** Whether the present chain has a block of another term at this height. */
+/**
+ * Whether a restart has abandoned the block at this position, so that the current chain has a block of
+ * another term at its height.
+ */
 export const isAbandoned = ({ term, height }: Position, restarts: readonly NetworkRestart[]): boolean =>
   term !== (restarts.findLast((restart) => restart.height < height)?.term ?? 0);

@@ -430,7 +430,8 @@ export class ProvenState {
     });
     for (const name of fresh) asked.set(name, proving);
     await Promise.all([proving, Promise.allSettled(inFlight)]);
-    // The call that was proving the other keys may have aborted.
+    // Prove any keys that are still missing, because the concurrent call that was proving them may have
+    // aborted.
     await prove(unknown());
     const found = names.flatMap((name) => known.get(name) ?? []);
     const { height, header } = found.reduce(

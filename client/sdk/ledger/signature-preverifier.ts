@@ -2,7 +2,10 @@ import { BoundedSet } from '#base';
 import { toHex, type Backend } from '#crypto';
 import { goodSignatures, type SignatureCheck } from '#crypto/words';
 
-/** More than one log response can contain, so that no signature is evicted before its head is verified. */
+/**
+ * Maximum number of cached signatures. It exceeds the number in one log response, so that none is evicted
+ * before its head is verified.
+ */
 const REMEMBERED_MAX = 65_536;
 
 /**

@@ -20,7 +20,7 @@ interface Answer {
 }
 
 export class StateSnapshot {
-  /** Keys (hex) that were read while the snapshot was open, whether it had them or not. */
+  /** The hex keys that were read while the snapshot was open, including those that it did not contain. */
   readonly asked = new Set<string>();
   readonly #expiresAtMs = performance.now() + SNAPSHOT_AGE_MS_MAX;
   #answer: Answer | undefined;
@@ -53,7 +53,10 @@ export class StateSnapshot {
   }
 }
 
-/** A symbol survives the copying of options, and stays out of their public type. */
+/**
+ * A symbol is used as the key because it survives object spread and does not appear in the public options
+ * type.
+ */
 const SNAPSHOT = Symbol('snapshot');
 type SnapshotOptions = CallOptions & { readonly [SNAPSHOT]?: StateSnapshot | undefined };
 

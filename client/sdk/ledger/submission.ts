@@ -211,7 +211,8 @@ export class TransactionSubmitter {
   /** Returns whether another transaction was signed under this nonce before. */
   #noteSigned(nonce: number, wire: Uint8Array): boolean {
     const name = toHex(hashTransaction(wire));
-    // The earlier nonces of a batch may still be unused.
+    // Keep the entries of the last `REPORTS_MAX` nonces, because the earlier nonces of a batch may still be
+    // unused.
     for (const known of this.#signed.keys()) if (known <= nonce - REPORTS_MAX) this.#signed.delete(known);
     const first = this.#signed.get(nonce) ?? name;
     this.#signed.set(nonce, first);

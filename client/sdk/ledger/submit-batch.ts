@@ -12,9 +12,9 @@ import type { Submitted } from './submission.ts';
  */
 const SINGLES_CONCURRENT = 4;
 
-/** The ways in which `TransactionSubmitter` signs and sends a batch. */
+/** The functions that `TransactionSubmitter` provides for signing and sending a batch. */
 export interface BatchSender<Body> {
-  /** The whole batch in one request, from this nonce on. */
+  /** Sends the whole batch in one request, with consecutive nonces starting at `firstNonce`. */
   readonly sendAll: (firstNonce: number, height: number) => Promise<Submitted[]>;
   /** Sends one transaction under this nonce, with an expiry counted from `height`. */
   readonly send: (body: Body, nonce: number, height: number) => Promise<Submitted>;
@@ -58,13 +58,19 @@ export async function submitBatch<Body>(
   );
 }
 
-/** A batch is refused by a node of an earlier release, and when the ledger refuses one of its transactions. */
+/**
+ * Returns undefined if the batch was refused, which happens on a node of an earlier release or when the
+ * ledger refuses one of its transactions.
+ */
 function unlessRefused(error: unknown): undefined {
   if (error instanceof ClientError && error.code === 'refused' && !isTransientError(error)) return undefined;
   throw error;
 }
 
-/** Signatures are deterministic, so a transaction that a refused batch has committed is not committed twice. */
+/**
+ * Sends the transactions in separate requests. Signatures are deterministic, so one that was already
+ * committed as part of the refused batch is not committed twice.
+ */
 async function sendSingly<Body>(
   bodies: readonly Body[],
   send: (body: Body, position: number) => Promise<Submitted>,
@@ -88,8 +94,8 @@ const isRefused = (error: unknown): boolean =>
   ledgerRefusalOf(error) !== undefined && !isNonceOutOfOrder(error);
 
 /**
- * Transactions after a refused one wait for its nonce. One of them is resent under that nonce, and so is
- * committed twice.
+ * Uses up the nonce of a refused transaction, which blocks the transactions after it. One of those is resent
+ * under that nonce, and so is committed twice.
  */
 async function fillNonceGap<Body>(
   followers: readonly Body[],

@@ -31,7 +31,7 @@ interface TableInit {
   readonly store: OfflineStore | undefined;
   /** The name of the row type, in the singular. It is part of the stored format. */
   readonly kind: string;
-  /** Hex that precedes everybody's rows of this kind, so that they can be counted without keys. */
+  /** A hex prefix shared by all users' rows of this kind, so that they can be counted without keys. */
   readonly tag?: string;
 }
 
@@ -97,7 +97,7 @@ export class SealedTable<Row> {
     const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
     for (const keys of [this.keys(), ...former]) {
       try {
-        // Authenticated under this person's key, so `put` wrote it.
+        // The cast is safe: the entry is authenticated under this person's key, so `put` wrote it.
         return decode(openDraft(keys, this.#slot(keys, name), box), DRAFT_BYTES_MAX) as Row;
       } catch {
         // Sealed under other keys, or damaged.

@@ -18,7 +18,10 @@ export interface OutboxInit {
   readonly key?: string | undefined;
 }
 
-/** Records that are on this device only. Nobody else can see them, and they have raised no alert. */
+/**
+ * An outbox entry whose records exist only on this device. Nobody else can see them, and they have raised no
+ * alert.
+ */
 export interface PendingEntry {
   readonly kind: 'pending';
   readonly id: string;
@@ -51,7 +54,7 @@ interface Row {
 /** "outbox" in hex. */
 const TAG = '6f7574626f78';
 const ID_LENGTH = 32;
-/** Refusals that only mean that the ledger changed during an attempt. */
+/** Refusal codes caused by a concurrent ledger change, after which the write can be retried. */
 const RACE =
   /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|readers-changed|expired)/;
 const PERMANENT_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -184,7 +187,10 @@ export class Outbox {
     this.#urgency.delete(id);
   }
 
-  /** Nonces are public, so they come from the idempotency key through a PRF. */
+  /**
+   * Derives the nonces from the idempotency key with a PRF, because nonces are public and must not reveal the
+   * key.
+   */
   #rowOf({ patient, records, key = crypto.randomUUID() }: OutboxInit): Row & { id: string } {
     if (!(patient instanceof Uint8Array) || patient.length !== 32)
       throw new ClientError('input-invalid', { what: 'patient must be an id of 32 bytes' });
@@ -197,7 +203,7 @@ export class Outbox {
       id: toHex(derive('id')).slice(0, ID_LENGTH),
       patient,
       records: records.map(({ resource, amends, ...rest }, i) => ({
-        // CBOR has no `undefined`.
+        // The JSON round trip drops `undefined` fields, which CBOR cannot encode.
         ...(JSON.parse(JSON.stringify(rest)) as typeof rest),
         ...(amends && { amends: { recordId: amends.recordId, header: amends.header } }),
         resource,
@@ -253,7 +259,7 @@ export class Outbox {
       failure = error;
     }
     const after = await client.records.anchored(ids, options);
-    // The ledger accepts no anchor with fewer receipts.
+    // Use the minimum number of receipts that the ledger accepts for an anchor as a lower bound.
     const holders = uploaded[0]?.holders ?? faultBound(genesis.institutions.length) + 1;
     const stored = ids.map((recordId, i) => {
       const entry = after[i];
@@ -265,7 +271,8 @@ export class Outbox {
       if (uploaded.length === 0 || !missing.includes(record))
         await submission.acknowledgeFound(patient, recordIdOf(patient, keys.id, record.nonce), record);
     }
-    // An interrupted upload has not updated the emergency summary. If this fails too, the summary says that it is behind.
+    // An interrupted upload has not updated the emergency summary, so update it now. If that fails too, the
+    // summary's status stays `behind`.
     if (uploaded.length === 0) await client.emergencies.refresh(patient, options).catch(() => undefined);
     return stored;
   }

@@ -189,7 +189,8 @@ export class Identities {
       const tags = key === undefined ? 'no-key' : answer ? tagsOf(items, answer, key) : refused;
       if (typeof tags === 'string') asked.unchecked.push({ institution, code: tags });
       else asked.tagged.push({ institution, tags });
-      // Tags that were made with a lost key match nothing, which must not look like "not registered".
+      // Report a lost key as an error. Tags made with it match nothing, which would otherwise look like "not
+      // registered".
       if (typeof tags !== 'string' && lostKeys.some((lost) => equalBytes(lost.institution, institution)))
         asked.unchecked.push({ institution, code: 'key-lost' });
     }

@@ -37,8 +37,8 @@ export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'
 }
 
 /**
- * The Patient resource of somebody enrolled at a desk. It includes the contact details, which the desk takes for her care
- * team; those of an application are meant for administrators only.
+ * The Patient resource of somebody enrolled at a front desk. It includes the contact details, which the desk
+ * collects for her care team. The contact details in an application are for administrators only.
  */
 export function enrolledResource(patient: Uint8Array, profile: Profile): Authored<'Patient'> {
   const { contact: value } = profile;
@@ -67,7 +67,7 @@ export async function writeOwnerOnce(
 ): Promise<void> {
   const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit !== undefined) return;
-  // A resource that was stored before named records existed gets the name through a new version.
+  // If the resource was stored before named records existed, write a new version that has the name.
   const before = (await openPatientResources(client, { patient }, options)).find((record) => {
     const stored = record.hit.amendedBy === null ? tryParseResource(record) : undefined;
     return stored !== undefined && isOwner(stored, patient);

@@ -32,7 +32,10 @@ export const CONTENT_BYTES_MAX = 64 * 1024 * 1024;
 const KEYWORDS_MAX = 64;
 /** The size limit for everything except the resource. */
 const FRAME_BYTES_MAX = 64 * 1024;
-/** A shorter resource is copied out of the content, so that it has memory of its own. */
+/**
+ * Minimum size at which a resource is returned as a view of the content. A smaller one is copied into its own
+ * buffer.
+ */
 const VIEW_BYTES_MIN = 1024 * 1024;
 const EMPTY_BYTES = 0x40;
 const BYTE_STRING = 2;

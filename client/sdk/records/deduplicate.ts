@@ -47,8 +47,8 @@ function namesOf(record: UploadRecord, isByServer: boolean): Uint8Array[] {
 type Sourced = Pick<UploadRecord, 'resource' | 'origin'>;
 
 /**
- * The source server of a resource whose id is not globally unique, since another server could use the same
- * bytes for something else. Otherwise its `soleNameOf`.
+ * Returns the source server of a resource whose id is not globally unique, because another server could use
+ * the same bytes for a different resource. For any other resource it returns `soleNameOf`.
  */
 function serverOf(record: Sourced): string | undefined {
   const { fullUrl, server } = record.origin ?? {};
@@ -121,7 +121,7 @@ export async function findUnanchored(
     if (isTwin) twins.push(record);
     return isTwin || isOwn ? undefined : { record, nonce: first.nonce };
   });
-  // The same bytes twice in one import are one record, unless two servers sent them.
+  // Identical bytes within one import count as one record, unless they come from different servers.
   const fresh = new Map<string, UploadRecord>();
   for (const { record, nonce } of left.filter((one) => one !== undefined)) {
     const before = fresh.get(toHex(nonce));
@@ -178,7 +178,10 @@ function findAnchors(
 /** Allows for a writer's clock being in a different month from the block. */
 const CLOCK_MARGIN_MS = 28 * DAY_MS;
 
-/** Opens a record in the compartment that names it, in `month`, or in its month of entry. Undefined if it is in none. */
+/**
+ * Opens a record by trying the compartment that its nonce came from, then `month`, then its month of entry.
+ * Returns undefined if it is in none of them.
+ */
 async function contentOf(
   connection: Connection,
   keyrings: Keyrings,

@@ -5,11 +5,11 @@ import { isFiledByRule, tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
 
 /**
- * The compartments whose keys may name an imported record, beginning with the one for a new record.
- *
- * A record is named under its clinical month even where the filing rule puts it elsewhere, so that an import finds it
- * whenever, and by whichever release, it was stored. The first releases did not convert other FHIR versions, so a DSTU2
- * prescription may also be under `other` without a month.
+ * The compartments from whose keys an imported record's nonce may have been derived, beginning with the one
+ * for a new record. The nonce always comes from the clinical month, even if the filing rule stores the record
+ * elsewhere, so that an import finds the record regardless of when or by which release it was stored. The
+ * first releases did not convert other FHIR versions, so a DSTU2 prescription may also be under `other`
+ * without a month.
  */
 export function namingCompartments(
   keyrings: Keyrings,

@@ -60,7 +60,7 @@ export async function erasePerson(
   const closed = await findClosedRecords(connection, options);
   const read = () => readDuplicates(connection, patient, closed, options);
   const duplicates = await read();
-  // If the ledger is about to refuse the patient's own erasure, her duplicates must stay too.
+  // Erase the duplicates only if the ledger will also accept the erasure of the patient's own account.
   if (await followState(state, (get, block) => mayErase(get, patient, keys.id, block), options)) {
     const held = duplicates.filter(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
     if (held.length > 0 && !leaveDuplicates) {
@@ -130,7 +130,7 @@ async function findClosedRecords(connection: Connection, options: CallOptions): 
   return uniqueIds(closed.flat());
 }
 
-/** Nearest first: a duplicate comes before its own duplicates. */
+/** Returns the duplicates in merge order: each comes before the records that were merged into it. */
 async function readDuplicates(
   { keys, state }: Connection,
   patient: Uint8Array,

@@ -52,7 +52,10 @@ interface Version {
 
 /** A record's slots share its 64 search tags, so an entry that changes every month keeps only its first and latest months. */
 const MONTHS_MAX = 4;
-/** Lists the months of a record that has several. A header's slots can be tested for a month, but not listed. */
+/**
+ * Prefix of the keyword that lists a record's months, if it has several. The header cannot provide this list:
+ * its slots can only be tested against a given month.
+ */
 const MONTHS_KEYWORD = 'filed:';
 
 export const hasSeveralMonths = ({ keywords }: OpenedRecord): boolean =>
@@ -140,7 +143,8 @@ export class Filing {
       ({ corrects }) => corrects && upheld.some(({ recordId }) => equalBytes(recordId, corrects)),
     );
     const versions = await this.#open(patient, [...hits.flat(), ...corrections], options);
-    // The new version also replaces the patient's correction, whose readers it must keep.
+    // The new version also replaces the patient's correction, so it must stay visible to that correction's
+    // readers.
     for (const { recordId, corrects = recordId } of corrections) {
       const [entry, added] = [versions.get(toHex(corrects)), versions.get(toHex(recordId))?.placement];
       if (entry && added)
@@ -248,7 +252,10 @@ function draftOf(given: QueuedRecord, nowMs: number): Draft {
   return { record, resource, idKeyword, placement: { categories: [category], labels, months: [month] } };
 }
 
-/** The Medications that name the drugs of an upload's current entries. They have no date, but a share needs them too. */
+/**
+ * Finds the Medication resources to which an upload's current entries refer. They have no date, but a share
+ * of those entries must include them.
+ */
 function prescribedDrugs(drafts: readonly Draft[], nowMs: number): Set<unknown> {
   const resources = drafts.flatMap(({ resource }) => resource ?? []);
   if (!resources.some(({ resourceType }) => resourceType === 'Medication')) return new Set();
@@ -267,7 +274,10 @@ const joined = (a: Placement, b: Placement): Placement => ({
   months: distinct([...a.months, ...b.months]),
 });
 
-/** Versions form one chain on the ledger, so the next version of an upheld record follows the patient's correction. */
+/**
+ * Makes a new version of an upheld record amend the patient's correction, because versions form a single
+ * chain on the ledger.
+ */
 function atEndOfChain(record: QueuedRecord): QueuedRecord {
   const { amends, ...rest } = record;
   if (amends === undefined || !isHit(amends) || amends.upheld === undefined) return record;
@@ -277,7 +287,10 @@ function atEndOfChain(record: QueuedRecord): QueuedRecord {
     : { ...rest, amends: last };
 }
 
-/** Gives a correction its predecessor's source, which resolves its references and links it to other imported versions. */
+/**
+ * Copies the predecessor's origin to a correction. The origin is needed to resolve its references and to link
+ * it to other imported versions.
+ */
 function withSource(record: QueuedRecord, { resource: before }: Version): QueuedRecord {
   const { resource } = record;
   if (before === undefined || record.origin !== undefined || !(resource instanceof Uint8Array)) return record;
@@ -290,7 +303,10 @@ function withSource(record: QueuedRecord, { resource: before }: Version): Queued
   };
 }
 
-/** A correction stays where its predecessor is, and is also filed wherever its changes put it. */
+/**
+ * Files a correction in its predecessor's compartments, and also in any compartments that its changes call
+ * for.
+ */
 function correctionPlacement(
   { record, resource, placement }: Draft,
   before: Version,
@@ -298,10 +314,10 @@ function correctionPlacement(
 ): Placement {
   const { categories, months } = before.placement;
   const labels = record.labels ?? before.placement.labels;
-  // The writer chose the month.
+  // `resource` is undefined if the filing rule does not apply, so keep the month that the writer chose.
   if (resource === undefined) return { ...placement, labels };
   const isRecategorised = record.category !== categoryOf(before.resource);
-  // A stored file is looked up in the month of the document that describes it.
+  // Never move a DocumentReference to another month, because its stored file is looked up in that month.
   const isRedated =
     resource.resourceType !== 'DocumentReference' &&
     clinicalMonthOf(resource) !== clinicalMonthOf(before.resource);
@@ -332,7 +348,7 @@ function importPlacement({ resource, placement }: Draft, versions: readonly Vers
   return { ...placement, labels, months };
 }
 
-/** The keyword by which the next version of a list entry finds this one without opening the whole list. */
+/** The keyword that lets a later version of a list entry find this version without opening the whole list. */
 function idKeywordOf(resource: Resource | undefined): string | undefined {
   if (!isListEntry(resource)) return undefined;
   const id = versionKeyOf(resource);

@@ -52,7 +52,7 @@ export class IdempotentUploader {
       if (nonce !== undefined || amends !== undefined || !(resource instanceof Uint8Array))
         return { record, key: undefined, doubtful: undefined };
       const content = `${toHex(patient)}/${category}/${month}/${toHex(sha256(resource))}`;
-      // The same content twice in one call makes two records.
+      // Identical content that appears twice in one call is stored as two records.
       const time = seen.get(content) ?? 0;
       seen.set(content, time + 1);
       const key = toHex(sha256(utf8(`${content}/${time}`)));
@@ -73,7 +73,7 @@ export class IdempotentUploader {
     const { state, genesis } = this.#connection;
     const ids = doubtful.flatMap((one) => one.doubtful ?? []);
     const { get } = await state.read(ids.map(stateKeys.record), options);
-    // The ledger accepts no anchor with fewer receipts.
+    // Use the minimum number of receipts that the ledger accepts for an anchor as a lower bound.
     const holders = faultBound(genesis.institutions.length) + 1;
     return new Map(
       doubtful.flatMap((one, i) => {

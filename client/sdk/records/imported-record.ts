@@ -20,7 +20,7 @@ export function importedRecord(
   const month = origin?.date === undefined ? undefined : clinicalMonthOf({ date: origin.date });
   return {
     ...resourceRecord(resource, { ...init, bytes, month }),
-    // Marked as filed by rule, so that it keeps the name under which earlier releases stored it.
+    // Mark the month as derived, so that the record gets the same id as in earlier releases.
     ...(month !== undefined && { derivedMonth: month }),
     ...(origin && { origin }),
     ...(earlierForms && { earlierForms }),
@@ -61,8 +61,9 @@ export function namesAccount(records: readonly UploadRecord[], patient: Uint8Arr
 }
 
 /**
- * Leaves out the records that the patient has with the same content. An NDJSON export has no place to name its records,
- * and those that were written by hand have random nonces, so the stored ones of their category and month are opened.
+ * Skips the records whose content the patient already has. An NDJSON export cannot carry record ids, and
+ * manually entered records have random nonces, so the stored records of the same category and month are
+ * opened and compared.
  */
 export async function withoutEqualContent(
   reader: RecordReader,

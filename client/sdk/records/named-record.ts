@@ -49,10 +49,10 @@ export async function findNamedRecord(
   const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
   const ids = nonces.map((nonce) => recordIdOf(patient, writer, nonce));
   const { get } = await state.read([...ids.map(stateKeys.record), stateKeys.person(patient)], options);
-  // The ledger keeps the index of an erased patient.
+  // Check the account too, because the ledger keeps an erased patient's index entries.
   const isErased = readPerson(get, patient)?.status === 'revoked';
   const written = isErased ? [] : ids.map((id) => readRecord(get, id));
-  // Only the last one written counts, because the earlier ones were erased.
+  // Only the last record that was written under this name counts, because the earlier ones were erased.
   const last = written.findLastIndex((one) => one !== undefined);
   const nonce = nonces[last + 1] ?? backend.random(32);
   const record = await newestOf(connection, written[last], options);

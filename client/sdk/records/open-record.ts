@@ -114,7 +114,8 @@ async function proveHits(
   hits: readonly Hit[],
   options: CallOptions,
 ): Promise<ProvenHit[]> {
-  // Hits of one search share the arrays of their patient and writers, so identity finds nearly all repeats.
+  // Hits of one search share their patient and writer arrays, so deduplicating by reference removes nearly
+  // all repeats.
   const [patients, writers] = [
     new Set(hits.map((hit) => hit.patient)),
     new Set(hits.map((hit) => hit.writer)),

@@ -60,8 +60,8 @@ export interface RecordSelection {
 type OpeningStep = (records: readonly OpenedRecord[], options: CallOptions) => Promise<void>;
 
 /**
- * The records of the patients whose seeds this person holds: the person's own, and those of patients in the
- * person's charge.
+ * Reads and writes the records of patients whose seeds this person holds: the person's own record, and those
+ * of patients in the person's care.
  */
 export class Records {
   readonly #connection: Connection;
@@ -220,8 +220,8 @@ export class Records {
     if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
     const where = months === undefined ? { seeds } : { compartments: searchCompartmentsFor(seeds, months) };
-    // With the summary scope, records outside the held seeds are expected. A gap can then only come from the
-    // keys or the query.
+    // A reader with the summary scope is expected to lack some seeds. The result is then incomplete only if a
+    // generation is missing or the query names a category outside that scope.
     const { isSummaryOnly = false, hasGap = false } = this.#keyrings.status(patient);
     const isPartial =
       isSummaryOnly && (hasGap || categories.some((name) => scopeOfCategory(name) === 'full'));
@@ -274,7 +274,7 @@ export class Records {
         options,
       );
     };
-    // Listing patients must not prompt their devices for new readings.
+    // Use a background read, so that listing patients does not prompt their devices for new readings.
     const background = { ...options, isBackground: true };
     await Promise.all([
       prefetchKeys(),
@@ -290,7 +290,8 @@ export class Records {
   /** Whether the patient's log, as far as a search has fetched it, has any erasure. */
   hasErasures(patient: Uint8Array): boolean {
     const log = patientLogCacheFor(this.#connection).peek(patient);
-    // A search through the node's index has no log, and finds erased records among its hits.
+    // A search through the node's index fetches no log, so fall back to the erased records that it found
+    // among its hits.
     return log?.lanes.size ? log.erased.length > 0 : this.#connection.erased.size > 0;
   }
 
@@ -427,8 +428,9 @@ export class Records {
   }
 
   /**
-   * Like `openAll`, but does not fail for records that the node cannot get, as when it is cut off. Tell the reader about
-   * `unavailable`: each hit has the category, month and writer of a record that is missing from the result.
+   * Like `openAll`, but does not fail for records that the node cannot fetch, for example because it is
+   * offline. Tell the reader about `unavailable`: each hit has the category, month and writer of a record
+   * that is missing from the result.
    */
   async openAvailable(
     hits: readonly Hit[],

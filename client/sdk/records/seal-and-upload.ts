@@ -71,7 +71,10 @@ export interface UploadRecord {
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
-  /** Set by `resourceRecord`. While `month` equals it, the filing rule applies; any other month is obeyed. */
+  /**
+   * Set by `resourceRecord`. While `month` equals it, the filing rule applies. Any other `month` is used as
+   * given.
+   */
   readonly derivedMonth?: string;
   /** Between 1 and 64 search keywords. `*` is added automatically. */
   readonly keywords: readonly string[];
@@ -160,7 +163,7 @@ interface PreparedRecord {
   readonly record: QueuedRecord;
   /** The category's kits first, then those of the labels. */
   readonly kits: readonly WriterKit[];
-  /** The same keywords for each of the kits in turn. */
+  /** The record's keywords, repeated for each kit in order. */
   readonly keywords: readonly LaneKeyword[];
 }
 
@@ -270,7 +273,7 @@ export class Uploader {
       for (const batch of batches) {
         const sealed = await this.#seal(patient, batch, { positions, onSealed }, options);
         const stored = this.#store(patient, sealed, options);
-        // The failure is thrown when this batch's turn comes. Until then it must not count as an unhandled
+        // The failure is thrown later, when this batch is awaited. Until then, prevent an unhandled
         // rejection.
         stored.catch(() => undefined);
         const anchored = last.then(async () => {

@@ -10,7 +10,7 @@ interface KeywordEntry {
   readonly n: number;
 }
 
-/** No keyword begins with this: `normaliseKeyword` folds capitals. */
+/** No real keyword can begin with this prefix, because `normaliseKeyword` converts to lower case. */
 const PREFIX = 'ORIGIN ';
 /** ASCII characters in one entry; with the prefix they fit a keyword's 256 bytes. */
 const PIECE_LENGTH = 240;

@@ -20,7 +20,7 @@ export function padAndSortTags(
   random: (length: number) => Uint8Array,
 ): Uint8Array[] {
   const isListed = tags.some(({ keyword }) => keyword === LISTING_KEYWORD);
-  // A part's marker stays short, so that it looks like the padding that it replaces.
+  // The marker tag of a file part stays short, so that it is indistinguishable from padding.
   const isWhole = (keyword: string): boolean =>
     isIndexed || (isListed ? keyword === LISTING_KEYWORD : keyword !== FILE_PART_KEYWORD);
   const shown = tags.map(({ keyword, tag }) => (isWhole(keyword) ? tag : tag.slice(0, SHORT_TAG_BYTES)));

@@ -1,4 +1,7 @@
-/** Predicts the state that a write will read, so that one request proves it all. A wrong prediction only costs requests. */
+/**
+ * Predicts the state that a write will read, so that one request proves all of it. A wrong prediction only
+ * causes extra requests.
+ */
 import { fromHex } from '#crypto';
 import { readerKeys, stateKeys } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
@@ -27,7 +30,7 @@ export class WritePrefetcher {
     given: CallOptions,
     write: (keyring: VaultKeyring, options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    // Values that the caller has cached may be from before a revocation.
+    // Bypass the caller's cache, whose values may be from before a revocation.
     const { known: _, ...fresh } = given;
     return await this.#connection.state.usingSnapshot(this.#predict(patient), fresh, async (snapshot) => {
       const options = withSnapshot(fresh, snapshot);

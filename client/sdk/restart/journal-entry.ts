@@ -29,7 +29,7 @@ export interface JournalEntry extends Position {
   readonly records?: readonly JournalRecord[];
   /** Some of its records were missing at the last check. */
   readonly hasLosses?: boolean;
-  /** A restart undid this revocation, and it is in force again. */
+  /** True if a restart undid this revocation and the client has resubmitted it. */
   readonly isRepeated?: true;
 }
 
@@ -100,7 +100,7 @@ function titleOf(bytes: Uint8Array): string {
       .what.slice(0, TITLE_LENGTH_MAX)
       .toWellFormed();
   } catch {
-    // A record must be saved even if it is not JSON or valid FHIR.
+    // Ignore parse errors: a record must be saved even if it is not JSON or valid FHIR.
     return '';
   }
 }

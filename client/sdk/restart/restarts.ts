@@ -53,7 +53,10 @@ export interface RestartReport {
    * Changes that must be made again if they are still wanted, including revocations that were not repeated.
    */
   readonly toRedo: readonly UndoneChange[];
-  /** True if this device saved more in that period than its journal still lists. */
+  /**
+   * True if the lists may be incomplete because the journal no longer has all of this device's writes from
+   * that period.
+   */
   readonly isTruncated: boolean;
 }
 
@@ -134,7 +137,7 @@ export class Restarts {
     return await findLostRecords(this.#connection, recordIds, options);
   }
 
-  /** The unavailable records in this person's lanes, apart from those that are known. */
+  /** Scans this person's lanes for unavailable records that are not in `known`. */
   async #scan(known: readonly LostRecord[], options: CallOptions): Promise<LostRecord[]> {
     const connection = this.#connection;
     const { id } = connection.keys;
@@ -181,7 +184,8 @@ export class Restarts {
       const mayBeReplaced = entry.body['provisional'] === true && !isUndone(entry);
       const found = (entry.records ?? []).flatMap((record) => {
         const reason = reasons.next().value;
-        // The record that describes a file is saved after its parts, and is reported in their place.
+        // Do not report a file's parts. The record that describes the file is saved after them, and is
+        // reported instead.
         const isExplained = reason === 'undone' && (mayBeReplaced || record.isFilePart === true);
         return reason === undefined || isExplained ? [] : lostRecord(entry, record, reason);
       });

@@ -9,7 +9,7 @@ import type { JournalEntry } from './journal-entry.ts';
 import { inspectRevocation, isJobChange, isOpposite } from './revocations.ts';
 import type { WriteJournal } from './write-journal.ts';
 
-/** Pause after a failed attempt, so that a network that cannot commit does not delay every read. */
+/** Backoff after a failed attempt, so that a network that cannot commit does not delay every read. */
 const RETRY_MS = 30_000;
 
 /** Resubmits the revocations and erasures that a restart has undone. */
@@ -34,7 +34,7 @@ export class RevocationRepeater {
     return await this.#queue.run(() => this.#runOnce(term, options));
   }
 
-  /** Like `run`, on behalf of an unrelated call, which must not fail because of it. */
+  /** Like `run`, but never throws, because it runs on behalf of an unrelated call. */
   async attempt(term: number, { signal }: CallOptions): Promise<boolean> {
     if (term <= this.#doneTerm) return false;
     return await this.#queue.run(async () => {

@@ -102,7 +102,7 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect({ person }, { connection: { state }, keptHeight, options }) {
       const found = await state.entry(STATE.person, person, options);
       const heights = found?.status === 'active' ? [found.decidedHeight ?? 0] : [];
-      // The encrypted reason was lost in the disaster.
+      // Resend without a reason, because the encrypted reason was lost in the rollback.
       return verdictOn({ person, reason: null }, heights, keptHeight);
     },
   },
@@ -137,7 +137,8 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
       const period = runningPeriods(care, header?.time ?? 0).find(({ team }) => equalBytes(team, body.team));
       if (!body.bar) return verdictOn(body, period ? [period.height] : [], keptHeight);
       if (care.barred.some((team) => equalBytes(team, body.team))) return 'in-force';
-      // A card or a referral would not have lifted the bar.
+      // Only the patient's own consent lifts a bar, so care that began by card or referral does not supersede
+      // it.
       return period?.ground === 'patient' && period.height > keptHeight ? 'superseded' : body;
     },
   },
@@ -209,7 +210,8 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect({ patient, records }, { connection: { state }, keptHeight, options }) {
       const found = await state.entries(STATE.record, records, options);
       const left = found.filter(({ erasedHeight }) => erasedHeight === null);
-      // An imported record has the same id when it is imported again.
+      // Erase only records from before the restart. A record that was imported again afterwards has the same
+      // id, and must stay.
       const kept = left.filter(({ height }) => height <= keptHeight).map(({ id }) => id);
       if (kept.length > 0) return { patient, records: kept };
       return left.length > 0 ? 'superseded' : 'in-force';
@@ -220,7 +222,8 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     async inspect(body, { connection, keptHeight, options }) {
       const person = await connection.state.entry(STATE.person, body.patient, options);
       if (person === undefined || person.status === 'revoked') return 'in-force';
-      // Nobody has agreed to erase the records written since the restart.
+      // Do not repeat the erasure if records were written since the restart, because nobody has agreed to
+      // erase those.
       return (await isWrittenSince(connection, body.patient, keptHeight + 1, options)) ? 'superseded' : body;
     },
   },

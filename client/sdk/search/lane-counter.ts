@@ -29,7 +29,10 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { LaneLog } from './lane-log.ts';
 import type { PatientLog } from './patient-log.ts';
 
-/** A streaming device writes hundreds of records a day. A longer lane than this is queried instead of fetched. */
+/**
+ * Maximum length of a device's lane that is fetched. A streaming device writes hundreds of records a day, so
+ * a longer lane is queried instead.
+ */
 export const DEVICE_RECORDS_MAX = 2_000;
 
 /**
@@ -59,7 +62,7 @@ export const laneStateKeys = (patient: Uint8Array, writer: Uint8Array): Uint8Arr
 export class LaneCounter {
   readonly #state: ProvenState;
   readonly #likely = new WeakMap<PatientLog, readonly Uint8Array[]>();
-  /** Whether the last answer showed that charts have heads. */
+  /** Whether the last response showed that the ledger keeps chart heads. */
   #hasHeads = true;
 
   constructor(state: ProvenState) {
@@ -124,7 +127,9 @@ export class LaneCounter {
   }
 }
 
-/** The values that one count has proven, and the oldest block that they come from. */
+/**
+ * The values proven while counting the lanes once, and the height of the oldest block that they come from.
+ */
 class Answers {
   readonly #state: ProvenState;
   readonly #options: CallOptions;

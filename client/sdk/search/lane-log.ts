@@ -66,7 +66,9 @@ export class LaneLog {
   #tags = new TagTable();
   /** The ranges that have not been fetched yet. Each is filled from its end. */
   #missing: SequenceRange[] = [];
-  /** The ranges of replaced records. They are empty, as the anchor after each proves. */
+  /**
+   * The ranges of replaced records. They hold no records, which the anchor that follows each range proves.
+   */
   readonly #skipped: SequenceRange[] = [];
   #length = 0;
   #provisional = NOTHING_PROVISIONAL;
@@ -79,7 +81,7 @@ export class LaneLog {
   static restore(saved: SavedLane): LaneLog {
     const lane = new LaneLog(saved.writer, saved.isDevice);
     for (const record of saved.records) lane.records[record.sequence] = record;
-    // The copy is aligned, which the decoder's view may not be.
+    // Copy the bytes, because the decoder's view may not be aligned for an `Int32Array`.
     lane.#tags = TagTable.from(new Int32Array(Uint8Array.from(saved.tags).buffer));
     lane.#missing = saved.missing;
     lane.#skipped.push(...saved.passedOver);

@@ -1,6 +1,6 @@
 /**
- * The state of a search for the length of a gapless row. Positions below `low` are used, and those from
- * `high` on are free.
+ * The state of a search for the length of a sequence without gaps. Positions below `low` are used, and those
+ * from `high` on are free.
  */
 export interface LengthProbe {
   low: number;

@@ -110,7 +110,10 @@ export class WrittenCompartments {
    */
   readonly #steady = new Map<string, { readonly generation: number; readonly serial: number }>();
 
-  /** @param isPartial the seeds are only of some categories, so most records are listed by none of them */
+  /**
+   * @param isPartial true if the seeds cover only some categories, so that most records are not expected to
+   * match any of them
+   */
   constructor(seeds: readonly SearchSeed[], isPartial = false) {
     this.#isPartial = isPartial;
     this.#seeds = seeds;
@@ -118,8 +121,8 @@ export class WrittenCompartments {
   }
 
   /**
-   * Compares the seeds and not their names: a search of an empty record uses a draft seed, which the first
-   * generation may not keep.
+   * Whether this object was built for these seeds. It compares their bytes and not their names, because a
+   * search of an empty record uses a draft seed that the first generation may not keep.
    */
   isFor(seeds: readonly SearchSeed[]): boolean {
     return this.#seeds.every(({ seed }, i) => seeds[i] !== undefined && equalBytes(seed, seeds[i].seed));
@@ -148,8 +151,8 @@ export class WrittenCompartments {
       const seeds = this.#seedsOf(new Set([serial]));
       const group = sequences.flatMap((sequence) => records[sequence] ?? []);
       const found = known.filter(({ sequence }) => serialOf(sequence) === serial);
-      // A record may also carry a label that has no known lane yet. That lane has the same month, so always
-      // search that month.
+      // A record may also have a label whose lane is not known yet. That lane is in the same month as the
+      // record, so always search that month.
       const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
       this.#matchLane(lane, written, seeds, [...new Set(months)], open);
       for (const { sequence } of found) open.delete(sequence);
@@ -201,7 +204,8 @@ export class WrittenCompartments {
     this.#recent.set(lane.tags, recent);
     const { positions, isWhole } = recent;
     if (positions === 0) return { matches: [], isWhole };
-    // A keyword's position is never higher than that of its record's listing tag.
+    // Probing `positions` positions is enough, because a keyword's position never exceeds that of its
+    // record's listing tag.
     const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
       lookUpTagRowsUpTo(keywordKeys, tags, positions);
     const matches = findLaneMatches(recent, lane.tags, terms, look).filter(
@@ -250,7 +254,10 @@ export class WrittenCompartments {
     );
   }
 
-  /** Tries other generations for the rest: records from a renewal that left out some categories, and unmarked parts of files. */
+  /**
+   * Tries the other generations for the records that are still unmatched: records from a renewal that skipped
+   * some categories, and file parts without a marker.
+   */
   #matchOtherGenerations(
     lane: LaneHistory,
     open: ReadonlySet<number>,
@@ -313,8 +320,8 @@ export class WrittenCompartments {
   }
 
   /**
-   * A renewal increments a category's generation by at most one, so a matching count means that none has
-   * skipped it since.
+   * Records that a category has been part of every renewal since this seed. A renewal increments a category's
+   * generation by at most one, so a record that confirms the inferred serial proves this.
    */
   #noteSteady({ category, generation, serial = 0 }: SearchSeed): void {
     const known = this.#steady.get(category);

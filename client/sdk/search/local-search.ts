@@ -23,8 +23,8 @@ import { searchRemotely, toSearchHit } from './remote-search.ts';
 import { compartmentText, generationText } from './search-compartments.ts';
 
 /**
- * The limits on a first look's fetch from each writer. They are needed because an import makes years of
- * records recent.
+ * Limits on how much of each writer's lane a first look fetches. The record limit is needed because an import
+ * anchors years of history at once.
  */
 const NEWEST_MS = 62 * DAY_MS;
 const NEWEST_RECORDS = 256;
@@ -148,7 +148,7 @@ async function searchRecentLog(
     for (const lane of log.lanes.values()) {
       const first = lane.since(sinceMs);
       if (first === lane.length) continue;
-      // A fully fetched lane needs no guesses about its months.
+      // If the whole lane has been fetched, its months are known exactly and need not be estimated.
       const recent =
         lane.known === lane.length && !isFiledNow
           ? { matches: findLaneMatches(lanesOf(lane), lane.tags, terms), isWhole: true }
@@ -162,7 +162,8 @@ async function searchRecentLog(
   };
   const window = { sinceMs, records: isFirstLook ? NEWEST_RECORDS : Number.POSITIVE_INFINITY };
   const logs = patientLogCacheFor(connection);
-  // A record that is filed under an earlier month, as after an import, is only found with the beginning of its lane.
+  // Retry with whole lanes if necessary. A record that is filed under an earlier month, such as an imported
+  // one, can only be found once the start of its lane has been fetched.
   return (
     (await logs.read(patient, options, look, window)) ??
     (await logs.read(patient, options, look, { ...window, isLaneWhole: true }))
@@ -211,7 +212,10 @@ function inOrderOf(seeds: readonly SearchSeed[] | undefined, hits: readonly Hit[
   return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** One record can be found in several compartments; its first category names it, with its latest month. */
+/**
+ * Deduplicates hits. If a record was found in several compartments, keeps the hit with its first category and
+ * the latest month in that category.
+ */
 function distinct(hits: readonly Hit[]): Hit[] {
   const unique = new Map<string, Hit>();
   for (const hit of hits) {
@@ -222,7 +226,10 @@ function distinct(hits: readonly Hit[]): Hit[] {
   return [...unique.values()];
 }
 
-/** The lanes to search for a writer: those of the named compartments, or all in which she has written. */
+/**
+ * The lanes to search for a writer: those of the named compartments, or else all in which the writer has
+ * written.
+ */
 function lanesFor({
   task: { compartments, seeds = [] },
   written,

@@ -38,7 +38,8 @@ export class LogBatcher {
       const answers = expectList(decode(bytes, LOG_ANSWER_BYTES_MAX), texts.length, texts.length, 'logs');
       return texts.map((text, i) => [text, answers[i]]);
     } catch {
-      // Earlier releases lack the route. Any other failure is reported when the query is sent separately.
+      // Nodes of earlier releases do not have this endpoint. Any other failure is reported when the query is
+      // sent separately.
       return [];
     }
   }

@@ -10,9 +10,9 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { PatientLog, SavedLog } from './patient-log.ts';
 
 const FORMAT = 1;
-/** Fewer new records than this are cheaper to fetch again than to store. */
+/** Minimum number of new records for saving a log. Fewer are cheaper to fetch again than to store. */
 const UNSAVED_RECORDS_MIN = 64;
-/** About 80,000 records. A longer log is fetched again in each session. */
+/** Maximum size of a stored log, about 80,000 records. A longer log is fetched again in each session. */
 const LOG_BYTES_MAX = 32 * 1024 * 1024;
 
 /** The cache takes small entries, so a log is stored in parts. The digest detects parts from different saves. */

@@ -31,7 +31,10 @@ export class PatientLog {
   height = 0;
   /** Every writer who anchored at or after this block time is in `lanes` or `streams`. With 0, all writers are. */
   countedFromMs = Number.POSITIVE_INFINITY;
-  /** The chart's head names the writer of every anchor after this block time that is not counted. Undefined without heads. */
+  /**
+   * The block time up to which the lanes are counted. The chart head names the writers of all later anchors.
+   * Undefined if the ledger keeps no chart heads.
+   */
   countedThroughMs: number | undefined;
   readonly #byId = new Map<string, { readonly writer: Uint8Array; readonly record: LogRecord }>();
   #indexedSize = 0;

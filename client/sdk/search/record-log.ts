@@ -90,8 +90,8 @@ export class PatientLogCache {
       await this.#store.restore(log, options);
       await this.#counter.count(log, fromMs, options);
     };
-    // Join only a count that has not started. A running one, or one from cached values, may predate a write
-    // that the caller knows of.
+    // Share only a count that has not started yet. A running count, or one from cached values, may miss a
+    // write that the caller knows about.
     const join = (): Promise<void> => {
       if (options.known !== undefined) return counts.run(() => countFrom(sinceMs));
       if (reading.next !== undefined) {
@@ -173,8 +173,8 @@ export class PatientLogCache {
     reach: LogWindow,
     options: CallOptions,
   ): Promise<void> {
-    // Shortest first: a response may fill up before the last range, and no lane's newest records should wait
-    // for another lane.
+    // Request the shortest ranges first. A response may fill up before the last range, and a long lane must
+    // not delay the newest records of the others.
     const missing = lanes
       .flatMap((lane) => lane.missing(reach))
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));

@@ -53,7 +53,7 @@ interface ProbedLane extends WrittenLane, LengthProbe {
 interface LaneQuery {
   readonly patient: Uint8Array;
   readonly writers: readonly Uint8Array[];
-  /** All the caller's seeds. With fewer, the totals could not reach the ledger's counts. */
+  /** All of the caller's seeds. With only some of them, the totals could not match the ledger's counts. */
   readonly seeds: readonly SearchSeed[];
 }
 

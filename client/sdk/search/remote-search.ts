@@ -25,7 +25,10 @@ import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 const PAGE_FIRST = 4;
 const PAGE_MAX = 64;
 const QUERY_SIZES = [64, 128, 256, STATE_KEYS_MAX] as const;
-/** Keywords of a file's parts and manifest hold a random id, and only the index has them. */
+/**
+ * Matches the keywords of a file's parts and manifest. They contain a random id, and can only be looked up in
+ * the index.
+ */
 const FILE_KEYWORD = /^file(?:-manifest)?:[\da-f]+$/;
 const KEY_BYTES = 32;
 /**
@@ -240,7 +243,8 @@ async function readPage(
   const keys = wanted.flatMap(({ lane, tag, known }) =>
     known === undefined && !lane.isHidden ? [stateKeys.index(patient, lane.writer, tag)] : [],
   );
-  // Send no request at all, because the number of requests would reveal how many records have a hidden word.
+  // Skip the request if every lane is hidden, because the number of requests would reveal how many records
+  // have a hidden word.
   const proven =
     keys.length === 0 && lanes.every(({ isHidden }) => isHidden)
       ? undefined

@@ -32,6 +32,7 @@ export async function isWrittenSince(
   );
   const newest = writers.flatMap((writer) => readLane(lanes.get, patient, writer)?.lastRecord ?? []);
   const { get } = await state.read(newest.map(stateKeys.record), options);
-  // A missing record has just been replaced by a newer one.
+  // If a lane's last record is missing, it has just been replaced by a newer one, so count it as a recent
+  // write.
   return newest.some((id) => (readRecord(get, id)?.height ?? height) >= height);
 }

@@ -28,8 +28,8 @@ export interface Hit {
   /** The newer version, if there is one. */
   readonly amendedBy: Uint8Array | null;
   /**
-   * Set on a clinician's record whose newer versions are all the patient's or a guardian's. It is still current. The value
-   * names the newest of those versions.
+   * Set on a clinician's record whose newer versions were all written by the patient or a guardian. The
+   * clinician's record is still current, and this field identifies the newest of those versions.
    */
   readonly upheld?:
     | { readonly recordId: Uint8Array; readonly header: CID; readonly isErased: boolean }
@@ -88,7 +88,7 @@ export interface SearchInit {
   readonly held?: readonly SearchSeed[];
   /** Inaccessible records from before this block do not make the search incomplete. */
   readonly completeFromHeight?: number;
-  /** For a delegate: whether a record of the log may be in a compartment that is missing from the grant. */
+  /** For a delegate: whether a record in the log may be in a compartment that the grant does not include. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
   /**
    * Keywords that must all match. Text is split by `searchTermsOf`. `*` lists everything, and `8867-4>=100`
@@ -110,8 +110,9 @@ export interface SearchInit {
    */
   readonly isFiledNow?: boolean;
   /**
-   * Does not wait for the whole log, whose newest part is fetched first. It searches the fetched part, and is
-   * `complete` if nothing can be missing. A search of all months needs `sinceMs` for this.
+   * Returns early instead of waiting for the whole log, whose newest part is fetched first. Only the fetched
+   * part is searched, and the result is `complete` if nothing can be missing. To use this in a search of all
+   * months, also set `sinceMs`.
    */
   readonly isFirstLook?: boolean;
   /** See `SearchResult.matched`. Default: the connection's setting. */

@@ -49,7 +49,8 @@ export function findLaneMatches(
   for (const alternatives of terms) {
     const rows = alternatives.map((keyword) => look(keywordKeysOf(left, keyword), tags));
     const lanes: number[] = [];
-    // Lanes that lack one term are skipped for the next. Few lanes have any match.
+    // Drop the lanes that do not match this term, so that later terms are looked up in fewer lanes. Most
+    // lanes have no match.
     found = found.flatMap(({ compartment, sequences }, lane) => {
       const met = new Set(rows.flatMap((row) => row.get(lane) ?? []));
       const both = sequences?.filter((one) => met.has(one)) ?? [...met];

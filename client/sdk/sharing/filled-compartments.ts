@@ -1,7 +1,8 @@
 /**
- * Finds which compartments hold a record, by the first listing tag of each writer. The hits of a search cannot tell: a hit
- * names only one of its record's compartments, and erased records have none. Tags outlast an erasure, so readers who make
- * the parts of one grant at different times, with or without a log, get the same answer.
+ * Finds the non-empty compartments by looking up each writer's first listing tag. Search hits cannot be used
+ * for this: a hit names only one of its record's compartments, and erased records have no hit. Tags survive
+ * an erasure, so readers who create the parts of one grant at different times, with or without a log, get the
+ * same result.
  */
 import { concatBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
 import { keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf, wordsOf } from '#crypto/words';
@@ -23,7 +24,7 @@ interface FilledQuery {
 
 interface FilledCompartments {
   readonly filled: ReadonlySet<SearchCompartment>;
-  /** The other compartments were empty in this block. */
+  /** The height at which all other compartments were empty. */
   readonly height: number;
 }
 
@@ -83,7 +84,8 @@ async function readLog(
     if (isLogUnavailable(error)) return undefined;
     throw error;
   }
-  // A record can be sealed under another generation than its anchor names. A search finds out which.
+  // A record may be encrypted under a different generation than its anchor states, so run a search to find
+  // the actual one.
   const keyring = keyrings.remembered(patient);
   const categories = keyring.seeds.map(({ category }) => category);
   const seeds = searchSeedsFor(keyring, categories, keyrings.kitSerial(patient));

@@ -84,11 +84,11 @@ export async function usableGrants(
   return grants.filter((grant) => stateOf(grant) === 'running');
 }
 
-/** The part that gives a share its state: one that was not revoked, if there is any. */
+/** The part that determines a share's state: one that was not revoked, if there is any. */
 export const leadingPart = (head: Grant, parts: readonly Grant[]): Grant =>
   parts.find(({ revokedHeight }) => revokedHeight === null) ?? head;
 
-/** The parts of one share have the same parties and the same end. */
+/** Whether two grants can be parts of one share, which requires the same parties and the same expiry. */
 export const mayBeOneShare = (a: Grant, b: Grant): boolean =>
   a.expiresAtMs === b.expiresAtMs &&
   (['patient', 'issuer', 'delegate'] as const).every((party) => equalBytes(a[party], b[party]));

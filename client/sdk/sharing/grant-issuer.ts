@@ -53,7 +53,7 @@ import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { followState } from '../ledger/follow-state.ts';
 
-/** The purpose whose grants follow new generations unless the issuer says otherwise. */
+/** The treatment purpose. By default, only grants with this purpose are extended to new key generations. */
 export const TREATMENT = 'TREAT';
 /**
  * Maximum number of compartments in one running part of a share. A sealed condition has room for that many
@@ -166,7 +166,8 @@ export class GrantIssuer {
       });
     // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
     keywords.push(encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight));
-    // The keywords are full only with the longest letter, in a later part of a share.
+    // Skip the round size if the keyword list is full. That only happens with the longest letter, in a later
+    // part of a share.
     if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
@@ -229,7 +230,7 @@ export class GrantIssuer {
     try {
       await this.#records.upload({ patient, records }, options);
     } catch (error) {
-      // A record that has no room for another writer can still be shared.
+      // Ignore the limit on writers: a record that has reached it can still be shared.
       if (!isLedgerRefusal(error, 'too-many-writers')) throw error;
     }
   }
@@ -306,8 +307,7 @@ export class GrantIssuer {
         {
           patient,
           delegate,
-          // A part with nothing to add repeats a compartment, so that every round looks the same to the
-          // nodes.
+          // If a part has no new compartments, repeat one, so that all rounds look the same to the nodes.
           names: names.length > 0 ? names : round.slice(0, 1),
           padTo: size,
           threshold: (_, members) => reshareThreshold(this.#connection.genesis, grant, members),
@@ -336,7 +336,8 @@ export class GrantIssuer {
   }
 
   /**
-   * The compartments of one round; none if it is better left to another reader or a later attempt.
+   * Returns the compartments of one round, or none if another reader or a later attempt should create the
+   * round.
    * @throws ClientError `record-invalid` when no seed opens the condition
    */
   async #round(

@@ -22,7 +22,7 @@ import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage, parseRoundSize } from 
 import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 
-/** One grant on the ledger with its opened terms. */
+/** One grant on the ledger with its decrypted terms. */
 export interface GrantPart {
   readonly grant: Grant;
   readonly terms: GrantTerms;
@@ -150,8 +150,8 @@ export class ReceivedGrants {
 }
 
 /**
- * Whether the first round has as many compartments as its issuer listed, and every finished round has each category and
- * month of the first, one generation further than the round before.
+ * Whether the rounds are complete. The first round must have as many compartments as its issuer listed. Every
+ * later finished round must have the same categories and months, one generation after the previous round.
  */
 function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound: number): boolean {
   const namesIn = (round: number): CompartmentName[] =>

@@ -215,7 +215,7 @@ function boxOfNote(block: Uint8Array, reader: Uint8Array): Uint8Array | undefine
   try {
     return findBox(block, reader);
   } catch {
-    // A note for one person is the box itself.
+    // A note with a single recipient is stored as a bare box, not as a list of boxes.
     return block;
   }
 }

@@ -115,7 +115,7 @@ export class Sharing {
     return { ...submitted, request: submitted.hash };
   }
 
-  /** The people who answer for a patient while she has no keys of her own. */
+  /** The people who answer access requests for a patient who has no keys of her own. */
   async #answerersFor(patient: Uint8Array, options: CallOptions): Promise<Person[]> {
     const { state } = this.#connection;
     const ids = await followState(
@@ -323,7 +323,7 @@ export class Sharing {
     if (!found) throw new ClientError('not-found', { what: 'grant', id: toHex(grantId) });
     for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
     const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
-    // Preparing a write starts a new generation, which excludes the delegate.
+    // Run an empty write. Its preparation starts a new key generation, which excludes the delegate.
     const prefetcher = new WritePrefetcher(this.#connection, this.#keyrings);
     return await prefetcher
       .run(found.patient, options, async () => revoked)

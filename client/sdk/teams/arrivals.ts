@@ -4,8 +4,8 @@ import type { ArrivalNotes } from './arrival-notes.ts';
 import type { RosterEntries } from './roster-entries.ts';
 
 /**
- * A person whom the hospital's systems have put on a team's ward, and who is not in the team's care under
- * that number.
+ * A person whom the hospital's systems have assigned to a team's ward, and who is not yet in the team's care
+ * under that patient number.
  */
 export interface Arrival {
   /** An id chosen by the server that lists the arrival. */
@@ -33,7 +33,7 @@ export interface Arrival {
 export interface ArrivalList {
   /** The newest first. */
   readonly arrivals: Arrival[];
-  /** Older arrivals for whom the list has no room. */
+  /** The number of older arrivals that did not fit in the list. */
   readonly omitted: number;
   /**
    * When the server posted the list, by the server's clock. Null if there is no list, which does not mean

@@ -24,12 +24,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 interface Bar {
   readonly patient: Uint8Array;
   readonly team: Uint8Array;
-  /** The patient's periods before the bar. */
+  /** The patient's care periods before the team was barred. */
   readonly periods: readonly CarePeriod[];
   readonly submitted: Submitted;
 }
 
-/** Call this when a bar is committed. */
+/** Call this once the transaction that bars a team is committed. */
 export async function finishBar(connection: Connection, bar: Bar, options: CallOptions): Promise<void> {
   const { state, submission } = connection;
   const { patient, team, periods, submitted } = bar;

@@ -123,7 +123,7 @@ export class BoxUnlocker {
       if (key instanceof ClientError) for (const one of same) outages.set(one, key);
       else keys.set(name, key);
     }
-    // The nodes open the first lock of the emergency service's boxes.
+    // The emergency service's boxes need no key on this client, because the nodes open their first lock too.
     const asked = batch.filter(
       (one) => keys.get(keyName(one)) !== undefined || equalBytes(one.entry.reader, EMERGENCY_READER),
     );

@@ -48,7 +48,10 @@ export interface EnrolInit {
   readonly emergency: boolean;
   /** From `identities.check` with the sender's own id, so that a second enrolment is detected. */
   readonly identifiers?: readonly Uint8Array[];
-  /** 32 random bytes. Pass the same again to finish an enrolment that was interrupted, without creating a second patient. */
+  /**
+   * 32 random bytes. Pass the same bytes again to finish an interrupted enrolment without creating a second
+   * patient.
+   */
   readonly cardRoot?: Uint8Array;
 }
 
@@ -154,8 +157,8 @@ export class Cards {
       }),
       options,
     );
-    // A desk outside the team cannot search for the name. It writes nothing else, so any earlier write must
-    // be the name.
+    // Front-desk staff outside the team cannot search for the name. They write nothing else, so any earlier
+    // write must have been the name.
     if (hasWritten && !isCarer) return;
     if (!(isCarer || isDesk) || (await this.#keyrings.loadToSeal(patient, options)).seeds.length === 0)
       throw errorFor('enrolment-unfinished');

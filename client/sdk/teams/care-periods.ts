@@ -126,7 +126,8 @@ export class CarePeriods {
       withConsent(this.#connection, card, 'care.open', body),
       options,
     );
-    // A receptionist must search for the name now or never. A member can find it later, on opening the chart.
+    // A receptionist has the keys only during the admission, and so must search for the name now. A team
+    // member can find it later, on opening the chart.
     const enterName = (records: Records): Promise<void> =>
       this.#roster.enterIfMissing(team, patient, { records, maySearch: isReceptionist }, options);
     if (isReceptionist) {

@@ -93,7 +93,7 @@ async function placeCopies(
   previousOf: ReadonlyMap<string, Uint8Array | null>,
   options: CallOptions,
 ): Promise<Map<string, Pick<UploadRecord, 'nonce' | 'amends'>>> {
-  // The oldest generation gives the same nonces after the keys have changed.
+  // Derive the nonces from the oldest generation, so that they stay the same after a key change.
   const key = keyrings.compartments(survivor, ['administrative'], ['all']).at(-1);
   if (key === undefined) throw errorFor('survivor-locked');
   const places = await followState(

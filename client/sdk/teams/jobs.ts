@@ -60,7 +60,10 @@ export const receptionistsWithoutKey = (get: Get, { id, keyNumber }: Team): Pers
     return isPresent(get, one) && person?.status === 'active' ? person : [];
   });
 
-/** The reason why the ledger refused to close an alert, if it is the sender's job; otherwise `error` itself. */
+/**
+ * Replaces the ledger's refusal to close an alert with a clearer error if the sender's job is the cause.
+ * Otherwise returns `error` unchanged.
+ */
 export async function explainByJob(
   { keys, state }: Connection,
   patient: Uint8Array,

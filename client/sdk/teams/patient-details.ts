@@ -64,7 +64,10 @@ export interface DetailsSource {
   readonly maySearch: boolean;
 }
 
-/** Opens a patient's personal details, with the usual audit lines. Without a registration, an imported Patient counts. */
+/**
+ * Opens a patient's personal details, and writes the usual audit lines. If the record has no Patient resource
+ * from her registration, an imported Patient resource is used instead.
+ */
 export async function readDetails(
   source: DetailsSource,
   patient: Uint8Array,

@@ -43,7 +43,10 @@ export async function passKeysToTeam(
   }
 }
 
-/** Runs the part of an enrolment that needs the patient's first keys. They stay after a failure, so that a retry can finish. */
+/**
+ * Runs the part of an enrolment that needs the patient's first keys, and then drops them if the caller is a
+ * receptionist. After a failure the keys are kept, so that a retry can finish.
+ */
 export async function forgettingAfterEnrolment(
   connection: Connection,
   keyrings: Keyrings,

@@ -109,9 +109,10 @@ export class RosterEntries {
   }
 
   /**
-   * Writes an entry under the newest roster key. An entry has only one lock, so none is written while that key may be in
-   * the hands of somebody who has left.
-   * @throws ClientError `no-access` (`roster-key`) until a lead has renewed the key and given it to this person
+   * Writes an entry under the newest roster key. That key is an entry's only protection, so nothing is
+   * written while somebody who has left may still hold it.
+   * @throws ClientError `no-access` (`roster-key`) until a lead has renewed the key and given it to this
+   * person
    */
   async write(team: Uint8Array, { patient, details }: KnownPatient, options: CallOptions): Promise<void> {
     const { backend, blocks, chainId, submission } = this.#connection;
@@ -189,7 +190,10 @@ export class RosterEntries {
     }
   }
 
-  /** Opens a patient's personal details only if the team lacks her entry and can take one. Like `update`, it never fails. */
+  /**
+   * Writes a patient's roster entry if it is missing and the roster is writable. Only then are her personal
+   * details opened. Like `update`, it never throws.
+   */
   async enterIfMissing(
     team: Uint8Array,
     patient: Uint8Array,

@@ -38,7 +38,7 @@ export function wasEnrolledForStay(get: Get, patient: Uint8Array): boolean {
   return first !== undefined && STATE.auditDetail.read(get, first.transaction)?.act === 'person.enrol-stay';
 }
 
-/** The latest end of a stay that begins now. */
+/** The latest allowed end time of a stay that begins now. */
 export const latestStayEnd = async ({ state }: Connection, options: CallOptions): Promise<number> =>
   ((await state.read([STATE.rules.key()], options)).header?.time ?? 0) + CARE_LIFETIME_MS_MAX;
 

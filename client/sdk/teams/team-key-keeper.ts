@@ -40,7 +40,7 @@ export interface TeamKeyStatus {
 }
 
 interface Roster extends TeamRoster {
-  /** Whether the rules in force let every member repair. */
+  /** Whether the rules in force let any member repair the team's keys, not only a lead. */
   readonly hasRepairs: boolean;
   /** An active receptionist lacks the newest key of the roster. */
   readonly lacksRosterKey: boolean;

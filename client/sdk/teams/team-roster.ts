@@ -37,7 +37,8 @@ export function readTeamRoster(
   const team = readTeam(get, id);
   const members = presentMembers(get, team);
   const key = team && readTeamKey(get, id, team.keyNumber);
-  // Account keys and recoveries are read in one step, so keys that a recovery installed cannot pass for a member's.
+  // Read account keys and recoveries in one step, so that keys installed by a recovery cannot be mistaken for
+  // a member's keys.
   const people = uniqueIds([...members.map(({ person }) => person), ...added]).flatMap((one) => {
     const keysChanged = readFormerKeys(get, one).at(-1)?.untilHeight ?? -1;
     const hasBox = key?.boxes.some((box) => equalBytes(box.person, one)) === true;
@@ -51,7 +52,7 @@ export function readTeamRoster(
     team.isKeyOutdated ||
     members.length < team.members.length ||
     key.boxes.length + people.length > TEAM_BOXES_MAX ||
-    // A restart from a backup forgets the members who got the key in the lost blocks.
+    // After a restart from a backup, the ledger no longer shows which members got the key in the lost blocks.
     restarts.some(({ height }) => key.height <= height) ||
     people.some((one) => one.hasBox && (one.keysChanged >= key.height || one.status !== 'active'));
   return { team, members, people, needsNewKey };

@@ -122,7 +122,10 @@ async function unlockWith(
   return secrets.map((secret, item) => secret ?? openItem(proven.honest, item));
 }
 
-/** No proof covers w, but t answers include an honest node's. */
+/**
+ * Returns the distinct candidates for w. No proof covers w, but at least one of the t answers comes from an
+ * honest node.
+ */
 function innerKeysOf(
   { items }: KeyRequest,
   answers: readonly Answer[],
@@ -158,7 +161,8 @@ function collectAnswers(
 }
 
 /**
- * Reports a node's first false answer on the ledger. A failed report must not keep a carer from the record.
+ * Reports a node's first false answer on the ledger. A failed report must not block a carer's access to the
+ * record.
  */
 async function reportFalseAnswers(
   { evidence, submission }: Connection,

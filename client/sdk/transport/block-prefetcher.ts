@@ -6,7 +6,7 @@ import { mapConcurrently, REQUESTS_CONCURRENT } from './concurrency.ts';
 import type { NodeHttpClient } from './http-client.ts';
 import { chunks } from '../collections.ts';
 
-/** Largest block of the network (1 MiB): a longer answer is not read. */
+/** Maximum block size in the network (1 MiB). A longer response is rejected. */
 export const FETCHED_BLOCK_BYTES_MAX = 1024 * 1024;
 /** A response holds up to one megabyte, plus one last block that may exceed it. */
 const ANSWER_BYTES_MAX = 2 * FETCHED_BLOCK_BYTES_MAX + 1024;
@@ -21,7 +21,7 @@ type BlocksByLink = ReadonlyMap<string, Uint8Array | undefined>;
 export class BlockPrefetcher {
   readonly #api: NodeHttpClient;
   readonly #batches = new ReadBatcher((links, options) => this.#readAll([...links], options));
-  /** Nodes of the first release lack the route. */
+  /** True if the node does not have the batch endpoint, as in the first release. */
   #isUnsupported = false;
 
   constructor(api: NodeHttpClient) {
@@ -42,7 +42,7 @@ export class BlockPrefetcher {
     return async (link, options) => {
       const window = windows.get(link);
       if (window === undefined || this.#isUnsupported) return undefined;
-      // A window is freed with its last link.
+      // A window's memory is freed once its last link has been read.
       windows.delete(link);
       window.blocks ??= this.#batches.read(window.links, options);
       return (await window.blocks).get(link);

@@ -2,8 +2,8 @@ import type { Header } from '#consensus';
 import { ClientError, type ClientFacts } from '#node/api';
 
 /**
- * Long enough to commit a block despite one failed proposer, and short enough that a user is not left
- * waiting.
+ * The default request timeout. It is long enough to commit a block despite one failed proposer, and short
+ * enough that a user is not left waiting.
  */
 export const CALL_TIMEOUT_MS = 30_000;
 

@@ -11,7 +11,7 @@ import {
 import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
 import { withRetry } from './retry.ts';
 
-/** Largest JSON answer that is read: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
+/** Maximum size of a JSON response: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
 export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 /** How long a call waits for a node that is rate-limiting it. */
 const RATE_LIMIT_WAIT_MS_MAX = 60_000;
@@ -21,7 +21,9 @@ const REQUEST_TIMEOUT = 408;
 const UNREACHABLE_STATUSES: ReadonlySet<number> = new Set([REQUEST_TIMEOUT, 502, 503, 504]);
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
-/** `renewing` signs in (again) once when the node wants a session; `no-session` sends no token at all. */
+/**
+ * `renewing` signs in and retries once if the node requires a session; `no-session` sends no token at all.
+ */
 export type SessionUse = 'renewing' | 'no-renewal' | 'no-session';
 
 interface ApiRequest {
@@ -47,7 +49,8 @@ export class NodeHttpClient {
 
   constructor(baseUrl: string, fetchFunction?: typeof fetch) {
     this.#base = `${baseUrl.replace(/\/+$/, '')}${API_PREFIX}`;
-    // Wrapped, because a browser's fetch refuses to be called as a method of something else.
+    // Wrap `fetch`, because browsers throw "Illegal invocation" if it is called as a method of another
+    // object.
     this.#fetch = fetchFunction ?? ((input, init) => globalThis.fetch(input, init));
   }
 
@@ -91,7 +94,7 @@ export class NodeHttpClient {
     return parseAnswer(schema, parseJson(bytes), request.path.split('/')[1] ?? '');
   }
 
-  /** The body of a successful answer, at most `bytesMax` bytes. @throws ClientError */
+  /** Returns the body of a successful response, up to `bytesMax` bytes. @throws ClientError */
   async bytes(
     request: ApiRequest,
     bytesMax: number,
@@ -103,7 +106,7 @@ export class NodeHttpClient {
       if (options.patienceMs === undefined) return await send();
     } catch (error) {
       if (use !== 'renewing' || !isRateLimited(error)) throw error;
-      // Many records can exceed the node's rate limit. Its response says when to retry.
+      // Reading or writing many records can exceed the node's rate limit. The response says when to retry.
       const { onProgress: _, ...quiet } = options;
       return await withRetry({ ...quiet, patienceMs: RATE_LIMIT_WAIT_MS_MAX }, send, isRateLimited);
     }
@@ -158,7 +161,8 @@ export class NodeHttpClient {
         await sleep(0);
         return await this.#fetch(url, whole);
       });
-      // The node gave up on a connection that this busy client had opened but not used yet (RFC 9110, 15.5.9).
+      // The node timed out a connection that this client had opened but was too busy to use (RFC 9110,
+      // 15.5.9).
       if (response.status === REQUEST_TIMEOUT) {
         await response.body?.cancel();
         response = await this.#fetch(url, whole);

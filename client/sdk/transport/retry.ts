@@ -17,7 +17,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'sessions-full',
 ]);
 
-/** Whether a retry can help: the node is unreachable, busy or cut off from the others. */
+/** Whether a retry can help: the node is unreachable, busy or disconnected from the other nodes. */
 export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   if (error.code === 'unreachable' || error.code === 'timed-out') return true;

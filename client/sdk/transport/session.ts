@@ -11,7 +11,9 @@ export interface SignInOptions extends CallOptions {
   readonly toObject?: boolean;
 }
 
-/** Challenges are short. A longer one could trick this client into signing something else. */
+/**
+ * Maximum length of a sign-in challenge. A longer one could trick this client into signing something else.
+ */
 const CHALLENGE_BYTES_MAX = 64;
 
 /** The session of one person at one node; the token stays in memory. */

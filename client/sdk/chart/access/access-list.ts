@@ -47,7 +47,7 @@ export type AccessObstacle = 'not-started' | 'no-keys' | 'suspended' | 'left' | 
 /** One person's access on one ground. A person with several grounds is listed once for each. */
 export interface PersonAccess {
   readonly person: Uint8Array;
-  /** The scope that this ground currently lets the person read. `full` also allows writing. */
+  /** The scope that the person can currently read on this ground. `full` also allows writing. */
   readonly reads: Scope | null;
   readonly obstacle: AccessObstacle | null;
 }
@@ -175,8 +175,8 @@ function inactivityOf({ get, patient, moment }: AccessQuestion, person: Uint8Arr
 }
 
 /**
- * The access of a doctor in charge, a covering doctor or a guardian. `without` is the obstacle if the ground
- * does not apply.
+ * Describes the access of a doctor in charge, a covering doctor or a guardian. `without` is the obstacle to
+ * report if `ground` does not currently apply.
  */
 function appointeeAccess(
   question: AccessQuestion,

@@ -48,7 +48,7 @@ export class EndingRights {
     this.#rules = rulesAt(get, moment.height + 1);
   }
 
-  /** Who can end an access that anybody with the right `act` may end, as may `party` itself. */
+  /** Returns who can end an access. The caller can if she has the right `act` or is `party`. */
   by(act: Act, party?: Uint8Array): WhoCanEnd {
     return this.#own.acts.has(act) || this.#isCaller(party) ? 'caller' : 'key-holder';
   }

@@ -24,7 +24,10 @@ export interface EntryCopy {
   readonly kind: 'version' | 'file' | 'original' | 'summary' | 'duplicate';
 }
 
-/** A copy that was found. A shared one also holds other facts, or belongs to another entry too. */
+/**
+ * A copy of an entry. `isShared` is true if it also contains other clinical data or belongs to another entry
+ * too.
+ */
 export type FoundCopy = EntryCopy & { readonly isShared: boolean };
 
 export const copiesOf = (hits: readonly Hit[], kind: EntryCopy['kind'], isShared = false): FoundCopy[] =>
@@ -78,8 +81,8 @@ export async function readChains(
 }
 
 /**
- * The emergency summaries from a block onwards. A summary does not say which records its text came from, so all that
- * were written after an entry count as quoting it.
+ * Finds the emergency summaries written since a block. A summary does not list its source records, so every
+ * summary that was written after an entry is assumed to quote it.
  */
 export async function findSummaries(
   records: ChartRecords,

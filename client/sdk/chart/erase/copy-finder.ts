@@ -183,7 +183,7 @@ export class CopyFinder {
 /** The attachments of a record whose contents may be in other records. */
 function attachmentsOf(record: OpenedRecord): Attachment[] {
   const resource = parseRecordResource(record);
-  // A summary only quotes the attachments of other entries.
+  // Skip Bundles: an emergency summary only refers to attachments that belong to other entries.
   const pending: unknown[] = resource?.resourceType === 'Bundle' ? [] : [resource];
   const urls: string[] = [];
   for (const value of pending) {

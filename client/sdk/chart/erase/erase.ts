@@ -23,7 +23,10 @@ import {
 } from './plan.ts';
 import { isPatientOrGuardian, withRights } from './rights.ts';
 
-/** Further rounds erase summaries that another program wrote during the erasure. */
+/**
+ * Maximum number of erasure rounds. Extra rounds remove summaries that another program wrote during the
+ * erasure.
+ */
 const ROUNDS_MAX = 3;
 
 /** The result of `chart.erase`. Nothing is left if it is `complete` and both `waiting` and `kept` are empty. */
@@ -56,7 +59,7 @@ export async function eraseEntry(
   if (options.dryRun) return resultOf(plan, { ...schedule(plan.copies), kept: [], submitted: undefined });
   const unavailable = plan.gaps.flatMap((gap) => (gap.reason === 'unavailable' ? gap.records : []));
   if (unavailable.length > 0 && !options.ignoreUnavailable) {
-    // Retry the records to throw the node's own error. If they are available again, the plan is out of date.
+    // Open the records again to throw the node's original error. If that succeeds, the plan is out of date.
     await records.open(unavailable, options);
     throw new ClientError('contended', { what: 'erasure' });
   }
@@ -118,7 +121,8 @@ export async function carryOut(
       const summaries = await findSummaries(records, plan.quotedSince, options);
       const added = replacement ? summaries.filter(({ id }) => !seen.has(toHex(id))) : [];
       copies = await withRights(client, patient, added, options);
-      // See `planEntryErasure`: completing a request starts no new one.
+      // A call that only completes existing erasure requests must not create new ones; see
+      // `planEntryErasure`.
       if (!outcome.erased.some(isVersion)) copies = copies.filter(({ isDue }) => isDue);
     }
     outcome.kept.push(...copies);

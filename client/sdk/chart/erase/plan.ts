@@ -42,7 +42,7 @@ export interface ErasurePlan {
    */
   readonly copies: readonly PlannedCopy[];
   readonly kept: readonly EntryCopy[];
-  /** The block from which summaries may quote the records; infinity if none does. */
+  /** The first block whose emergency summaries may quote the records; infinity if no summary does. */
   readonly quotedSince: number;
   readonly gaps: readonly ChartGap[];
   readonly leavesTrace?: boolean;
@@ -62,7 +62,7 @@ export async function planEntryErasure(
   const history =
     last &&
     (await readHistory(records, last.id, options).catch((error: unknown) => {
-      // A record that the caller cannot read has only the versions that the ledger shows.
+      // If the caller cannot read the record, rely on the versions that the ledger links to.
       if (error instanceof ClientError && ['not-found', 'no-access', 'record-invalid'].includes(error.code))
         return undefined;
       throw error;

@@ -44,7 +44,10 @@ export async function isPatientOrGuardian(
   );
 }
 
-/** Adds the right of a patient or guardian to each record, and leaves out those that are already erased. */
+/**
+ * Adds the caller's erasure right, as patient or guardian, to each record. Records that are already erased
+ * are omitted.
+ */
 export async function withRights<T extends { readonly id: Uint8Array }>(
   client: PhrClient,
   patient: Uint8Array,

@@ -1,4 +1,4 @@
-/** The formats of an export. Each reads the selected records from the spool, one at a time. */
+/** Writes an export in each supported format, reading the selected records from the spool one at a time. */
 import { toHex } from '#crypto';
 import {
   bundleOf,
@@ -99,7 +99,10 @@ export class ChartExport implements Completeness {
       yield { fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() };
   }
 
-  /** Yields resources that stand alone, for NDJSON. One that would be misread without its origin is wrapped in a Bundle. */
+  /**
+   * Yields self-contained resources for NDJSON. A resource that would be misread without its provenance is
+   * wrapped in a Bundle.
+   */
   async *standaloneEntries(): AsyncGenerator<ExportEntry> {
     const { linker } = await this.#survey();
     for await (const record of this.records()) yield* exportEntriesOf(record).map((one) => linker.line(one));

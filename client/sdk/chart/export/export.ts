@@ -35,8 +35,8 @@ export async function exportChart(
   if (Object.keys(scope).some((name) => name !== 'categories' && name !== 'months'))
     throw new ClientError('input-invalid', { what: 'an export is narrowed only by categories and months' });
   checkQuery(scope);
-  // The state cache saves a study from listing all its grants for each patient. The later steps write, so
-  // they cannot use it.
+  // With the state cache, a study's export does not list all its grants again for each patient. The later
+  // steps write to the ledger, so they cannot use the cache.
   await checkShare(context, { ...options, ...(known && { known }) });
   const selection = emergency
     ? selectEmergency(await readEmergency(client, emergency, options), scope)

@@ -23,7 +23,7 @@ import type { ExportSpool } from './spool.ts';
 /** The part of a chart to export. By default it is all that the reader can open. */
 export type ExportScope = Pick<ChartQuery, 'categories' | 'months'>;
 
-/** The current records of a scope, which have all been opened. */
+/** The records selected for an export: the current versions in its scope, all of them already decrypted. */
 export interface Selection extends Completeness {
   readonly hits: readonly Hit[];
   readonly load: (hit: Hit) => RecordContent;
@@ -91,7 +91,10 @@ export async function selectCurrent(
   };
 }
 
-/** The entries of an emergency summary, under the URLs by which they refer to each other, and what was written since. */
+/**
+ * Selects the entries of an emergency summary, keeping the URLs by which they refer to each other, and the
+ * records written since.
+ */
 export function selectEmergency(reading: EmergencyReading, scope: ExportScope): Selection {
   const { records, complete, missing } = searchEmergency(reading, scope);
   const urls = new Map<unknown, string>([...reading.urls].map(([url, resource]) => [resource, url]));

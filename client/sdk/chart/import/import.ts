@@ -26,7 +26,9 @@ import { choosePeople, findPeopleInFiles } from './people.ts';
 import { emptyReport, type ImportReport } from './report.ts';
 import { ImportRun } from './run.ts';
 
-/** How to read a file. `zone`, `units` and the other answers resolve ambiguities in a table. */
+/**
+ * Options for parsing a file. `zone`, `units` and the other `ImportAnswers` resolve ambiguities in a table.
+ */
 export interface ImportReadOptions
   extends
     ImportAnswers,
@@ -34,7 +36,7 @@ export interface ImportReadOptions
     Omit<CallOptions, 'onProgress' | 'known'> {
   /** The file's name, which is shown as the source of its records. Default: the name of a `File`. */
   readonly name?: string;
-  /** Whose records to import, by their id or name in the file. Default: only the patient's. */
+  /** The people whose records to import, by their id or name in the file. Default: only the patient. */
   readonly people?: readonly string[];
 }
 
@@ -69,8 +71,8 @@ export interface ImportProgress {
   /** The progress of the current batch of records. */
   readonly step?: Progress;
   /**
-   * Progress of the documents, which are stored after the records: the current one's name, and the bytes of
-   * all of them.
+   * Progress of the documents, which are stored after the records: the current document's name, and byte
+   * counts across all documents.
    */
   readonly documents?: { readonly name: string; readonly done: number; readonly total: number };
 }
@@ -122,13 +124,13 @@ export async function importIntoChart(
     };
     onProgress?.({ report, bytesStored: report.bytesRead });
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
-    // Write the patient's own Patient resource first. Otherwise doctors would mistake the file's Patient for
-    // her, and her own allergies for somebody else's.
+    // Write the patient's own Patient resource first. Otherwise doctors would take the file's Patient
+    // resource to be the chart's owner, and her own allergies to be somebody else's.
     if (taken.some(({ isOther }) => isOther === true)) await writeOwnerOnce(client, patient, call);
     await new ImportRun({ client, patient, journal, report }, options).run(file);
     return report;
   } catch (error) {
-    // The parsers throw the signal's own reason.
+    // On abort, the parsers throw the signal's reason. Convert it to the SDK's error.
     throwIfAborted(call);
     throw error;
   } finally {
@@ -149,7 +151,8 @@ export async function previewImport(
     file = await (await toImportSource(input, options.name)).open({ ...options, subject, loadLocalCodes });
   } catch (error) {
     if (!(error instanceof RecordsError) || error.code !== 'too-large') throw error;
-    // Only archives and folders are measured before they are read. The overview names the limit.
+    // Only archives and folders are checked for size before they are read. Report the exceeded limit in the
+    // overview.
     return { ...new ImportOverviewBuilder('').view('zip'), failure: importFailure(error) };
   }
   return await buildImportOverview(file, subject, {

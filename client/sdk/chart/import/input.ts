@@ -103,7 +103,7 @@ async function sort({ files }: ImportFolder): Promise<SortedFolder> {
   if (files.length > FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
   return await sortFolder(
     files
-      // A checkpoint needs the same order each time.
+      // Sort by path, because resuming from a checkpoint needs the same order each time.
       .toSorted((a, b) => (a.path < b.path ? -1 : 1))
       .map(({ path, file }) => seekableFolderFile(path, toFileSource(file), file.lastModified)),
   );

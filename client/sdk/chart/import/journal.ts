@@ -78,7 +78,7 @@ export async function readLastImport(journal: ImportJournal): Promise<LastImport
 export interface JournalWriter {
   /** True if the file's last import was undone, so importing it again must restore the erased records. */
   readonly wasUndone: boolean;
-  /** A checkpoint from before an undo would skip the records that were erased. */
+  /** False after an undo: resuming from an earlier checkpoint would skip the records that the undo erased. */
   readonly canResume: boolean;
   /** Whether the journal's last import is this one. A repeated import that stores nothing is not recorded. */
   hasBegun(): boolean;

@@ -9,7 +9,10 @@ import {
   type Resource,
 } from '#client/clinical';
 
-/** Files from devices and apps are about their owner, and name nobody. */
+/**
+ * Export formats of devices and apps. These files name no patient and are assumed to be about the chart's
+ * owner.
+ */
 const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
 const ACCOUNT_ID = /^[0-9a-f]{64}$/;
 

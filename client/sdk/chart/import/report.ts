@@ -17,7 +17,7 @@ import type { UploadedRecord } from '../../records/seal-and-upload.ts';
  */
 export interface ImportReport {
   format: ImportFormat;
-  /** False while the import can be resumed. */
+  /** False if the import is unfinished and can be resumed. */
   isDone: boolean;
   /** Records and documents that this import stored. */
   stored: number;
@@ -25,7 +25,7 @@ export interface ImportReport {
   alreadyPresent: number;
   /** Older records that are now marked as entered in error, because the file deletes or retracts them. */
   withdrawn: number;
-  /** Repeats within the file. */
+  /** The number of duplicate records within the file. */
   duplicates: number;
   /** Records and values that were not imported. `skipped` says why. */
   rejected: number;
@@ -33,7 +33,7 @@ export interface ImportReport {
   rejectedByCode: Partial<Record<RejectCode, number>>;
   /** The first rejected and repeated items, in the order in which they were read. */
   skipped: (SkippedImportItem | { readonly line: number; readonly code: 'duplicate' })[];
-  /** The number of further such items. */
+  /** The number of rejected and duplicate items that did not fit in `skipped`. */
   unlisted: number;
   /** The first documents that were stored, each with its file's id in hex. */
   documents: (DocumentPreview & { file: string })[];
@@ -51,9 +51,12 @@ export interface ImportReport {
   bytesRead: number;
   /** The newest block with a stored record, or null. */
   height: number | null;
-  /** The fewest institutions that hold any of the stored records, or null. */
+  /** The lowest number of institutions that hold a copy of any stored record, or null. */
   holders: number | null;
-  /** Whether `chart.undoImport` would undo this import. A repeat that stored nothing leaves the earlier one to undo. */
+  /**
+   * Whether `chart.undoImport` would undo this import. If a repeated import stored nothing, an undo applies
+   * to the earlier import instead.
+   */
   canUndo: boolean;
   /** The reason why the file could not be read to its end. The records before that point are stored. */
   failure?: NonNullable<ImportOverview['failure']>;

@@ -33,7 +33,7 @@ import { countSettled, countSkipped, countStored, LISTED_MAX, type ImportReport 
 /** A batch spans several anchors, so that one can be sealed while another is committed. */
 const BATCH_RECORDS = 256;
 const BATCH_BYTES = 8 * 1024 * 1024;
-/** Bounds a batch in a file whose lines are mostly skipped. */
+/** Maximum number of items read per batch. It bounds a batch when most of a file's lines are skipped. */
 const BATCH_ITEMS = 16 * BATCH_RECORDS;
 /** Maximum attempts for a batch that another run of the same writer is storing concurrently. */
 const ATTEMPTS_MAX = 4;
@@ -61,7 +61,7 @@ export class ImportRun {
     this.#readability = Object.assign(new Readability(), state.report.readability);
   }
 
-  /** @throws RecordsError if the file breaks off, after storing what came before */
+  /** @throws RecordsError if the file is truncated or corrupt, after storing the records before that point */
   async run({ items, documents }: OpenedFile): Promise<void> {
     const { journal, report } = this.#state;
     await this.#countUnconfirmed();
@@ -86,7 +86,7 @@ export class ImportRun {
     for (const [i, id] of ids.entries()) if (entries[i]) countStored(report, id, entries[i]);
   }
 
-  /** @returns the fault that ended the file early, if any */
+  /** @returns the error that stopped parsing early, if any */
   async #storeItems(items: AsyncIterator<ImportItem>): Promise<RecordsError | undefined> {
     for (;;) {
       const { batch, isLast, fault } = await readBatch(items);
@@ -116,7 +116,7 @@ export class ImportRun {
       const versions = await prepareWithdrawals(client, patient, items, this.#call);
       await this.#send('withdrawn', versions, () => void (report.withdrawn += 1), this.#call);
     }
-    // Counted together with the checkpoint, so that a resumed import counts nothing twice.
+    // Update the counts together with the checkpoint, so that a resumed import counts nothing twice.
     this.#countItems([...items, ...withoutFile]);
     countSettled(report, 'records', records.length);
     report.checkpoint = last.checkpoint;

@@ -94,7 +94,7 @@ async function eraseSummaries(
   const { client, patient, records } = context;
   const { carryOut, findSummaries } = await loadErasure();
   const summaries = await findSummaries(records, quotedSince, options);
-  // This refresh also erases them, unless an earlier process erased the records.
+  // This refresh also erases the old summaries, unless the records were erased by an earlier process.
   await client.emergencies.refresh(patient, options);
   const copies = await withRights(client, patient, summaries, options);
   const { waiting, kept } = await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);

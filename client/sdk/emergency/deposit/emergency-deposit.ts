@@ -67,7 +67,7 @@ async function renewDeposit(
   const { patient } = sharing;
   if (keyrings.kitSerial(patient) !== serial || !(await mayRenewDeposit(connection, held, options)))
     return undefined;
-  // Move the records first, or the new deposit would briefly open an empty compartment.
+  // Move the records first, or the new deposit would briefly give access to an empty compartment.
   const written = await moveToNewestGeneration(parts, patient, options);
   const threshold = await currentDepositThreshold(connection, sharing, options);
   const body = await createEmergencyDeposit(parts, { patient, threshold }, options);

@@ -114,7 +114,7 @@ export class SeedListLoader {
       seal === keys.seal &&
       keyring.boxes.includes(linkOf(entry)) &&
       (keyring.seeds.length > 0 || this.#kits.has(linkOf(entry)));
-    // Keys from before a restart have the same names as the new ones.
+    // Discard seeds from before a key restart, because their names collide with those of the new seeds.
     if (restartHeight > 0 && boxes.length > 0 && !boxes.some(({ entry }) => isKnown(entry)))
       keyring.seeds = [];
 
@@ -146,8 +146,8 @@ export class SeedListLoader {
       .filter((one) => isInState(one) && (isTrusted || one !== newest || one.opened === undefined))
       .map(({ entry }) => linkOf(entry));
     const serial = serialOf(accepted);
-    // A device never falls back to older kits: anchors name this serial, and people who have left hold the
-    // older keys.
+    // A device uses only the kits of the current serial. Its anchors state that serial, and people who have
+    // lost access still hold the older keys.
     const current = newestFirst.filter(({ entry }) => (entry.kitSerial ?? 0) === serial);
     // Kits from somebody in charge come last and so take priority, because a departing doctor may have
     // planted invalid ones.
@@ -165,8 +165,8 @@ export class SeedListLoader {
   }
 
   /**
-   * Whether the box has the newest seed of every category. A seed that it lacks was planted on this client
-   * only.
+   * Whether the box contains the newest seed of every category. If it lacks one, that seed was given only to
+   * this client, and other readers do not have it.
    */
   #hasAllNewest(keyring: VaultKeyring, { opened }: AcceptedBox): boolean {
     if (opened === undefined) return true;
