@@ -115,8 +115,8 @@ export function toHex(bytes: Uint8Array): string {
     hexLetters[2 * i] = HEX_LETTERS[byte >> 4] ?? 0;
     hexLetters[2 * i + 1] = HEX_LETTERS[byte & 15] ?? 0;
   }
-  // Build the string in one call. A string concatenated letter by letter must be flattened when it is first
-  // compared.
+  // Build the string in one call. A string concatenated character by character must be flattened when it is
+  // first compared.
   return String.fromCharCode.apply(undefined, hexLetters);
 }
 

@@ -26,7 +26,7 @@ export interface Compartment {
   readonly a: Uint8Array;
   /** A = a*G. */
   readonly A: Uint8Array;
-  /** The second lock. */
+  /** The symmetric key that is needed in addition to `a` to open a record (the "second lock"). */
   readonly kappa: Uint8Array;
   /** The search key. */
   readonly ix: Uint8Array;

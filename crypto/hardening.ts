@@ -73,8 +73,9 @@ export function secretsOfHardening({ tag }: Hardening): AccountSecrets {
 }
 
 /**
- * Masks the 32 bytes of a tag with its passphrase, or unmasks them (SCHEME 7). There is deliberately no salt: two devices
- * with different masks of one tag would confirm a guess. Never throws.
+ * Masks the 32 bytes of a tag with its passphrase, or unmasks them (SCHEME 7). There is deliberately no salt:
+ * if two devices stored different masks of one tag, comparing them would confirm a passphrase guess. Never
+ * throws.
  */
 export function maskHardening(
   { key }: Pick<AccountSecrets, 'key'>,

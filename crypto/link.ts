@@ -42,7 +42,10 @@ export function matchesDigest(cid: CID, digestBytes: Uint8Array): boolean {
   return isLink(cid) && equalBytes(cid.multihash.digest, digestBytes);
 }
 
-/** Parses the canonical base32 text of a link, at most 128 letters (SCHEME 1); throws CryptoError('encoding'). */
+/**
+ * Parses the canonical base32 text of a link, at most 128 characters (SCHEME 1); throws
+ * CryptoError('encoding').
+ */
 export function parseLink(text: string): CID {
   let cid: CID;
   try {

@@ -10,15 +10,15 @@ const OUTER_PAD = 0x5c5c5c5c;
 
 const block = new Int32Array(BLOCK_WORDS);
 const prepared = new Int32Array(64);
-/** Reused by `messageOf`: allocating a schedule costs more than computing it. */
+/** Buffers that `messageOf` reuses, because allocating a message schedule costs more than computing it. */
 const schedules: Int32Array[] = [];
 const inner = new Int32Array(KEY_WORDS);
 const outer = new Int32Array(KEY_WORDS);
 
 /**
  * The PRF of SCHEME 1 for one message under many keys. `keys` and the result hold 8 big-endian words for each
- * key. The output equals that of `prf`, but the message is prepared only once, because a local search tries
- * every month of a lifetime. Never throws.
+ * key. The output equals that of `prf`, but the message is prepared only once, because a local search derives
+ * keys for every month of a patient's life. Never throws.
  */
 export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly Uint8Array[]): Int32Array {
   const message = messageOf(frame(utf8(tag), ...parts));

@@ -5,9 +5,9 @@ import { normaliseKeyword } from './search.ts';
 import { wordsOf } from './sha256-words.ts';
 
 /**
- * The keys and tags of SCHEME 3 and 6 for many lanes at once, as 8 big-endian words each, for a local search
- * of every month of a lifetime. Other code uses `deriveCompartment`, `laneIndexKey`, `keywordKey` and
- * `searchTag`, which give the same bytes.
+ * Derives the keys and tags of SCHEME 3 and 6 for many lanes at once, as 8 big-endian words each. A local
+ * search uses this to try every month of a patient's life. Other code uses `deriveCompartment`,
+ * `laneIndexKey`, `keywordKey` and `searchTag`, which give the same bytes.
  */
 
 /** The number of words in a key, and in each result of `searchTagsOf`, whose first four words are the tag. */

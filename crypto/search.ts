@@ -36,8 +36,8 @@ const PASSES_MAX = 8;
 
 const RENAMED_PREFIXES = PREFIX_ALIASES.flatMap(([alias, prefix]) => (alias === prefix ? [] : alias));
 /**
- * Matches the keywords that `fold` leaves unchanged, as it does most: printable ASCII without capitals,
- * spaces, `|` or a renamed prefix.
+ * Matches keywords that `fold` would leave unchanged, which is most of them: printable ASCII without
+ * capitals, spaces, `|` or a renamed prefix.
  */
 const ALREADY_NORMAL = new RegExp(
   `^(?!(?:${RENAMED_PREFIXES.join('|')}):)[!-@[-{}~]{1,${KEYWORD_BYTES_MAX}}$`,
@@ -64,7 +64,10 @@ export function normaliseKeyword(text: string): string {
   return keyword;
 }
 
-/** One pass. It case-folds two letters, because lower-casing alone would separate `STRASSE` from `Straße`. */
+/**
+ * One normalisation pass. It also case-folds `ß` and `ς`, because lower-casing alone would keep `STRASSE` and
+ * `Straße` distinct.
+ */
 function fold(text: string): string {
   const folded = text
     .normalize('NFKC')

@@ -98,7 +98,10 @@ export function checkTransaction(
 /** The transactions that a proposer chose for a block, the result of executing them, and those that were refused. */
 export interface Selection extends Applied {
   readonly chosen: DecodedTransaction[];
-  /** `nonce-ahead` is not final: the transaction is waiting for an earlier one from the same sender. */
+  /**
+   * The transactions that were refused. `nonce-ahead` is not final: such a transaction is waiting for an
+   * earlier one from the same sender.
+   */
   readonly refused: { readonly transaction: DecodedTransaction; readonly refusal: Refusal }[];
 }
 

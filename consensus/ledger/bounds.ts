@@ -106,7 +106,7 @@ export const REQUESTERS_MAX = 256;
 export const LATE_REPORT_GENERATIONS = 16;
 /** Maximum number of generations that a patient's teams may start within `GENERATION_AGE_MS`. */
 export const TEAM_STARTS_MAX = 32;
-/** The age from which a discharge or a departure makes a generation stale. */
+/** The minimum age of a key generation at which a discharge or a departure from a team requires a new one. */
 export const GENERATION_AGE_MS = DAY_MS;
 /** How long the front desk may write to the record of a patient whom it has just enrolled. */
 export const ENROLMENT_WINDOW_MS = HOUR_MS;

@@ -30,7 +30,7 @@ import {
   type TeamStaff,
 } from './schema/index.ts';
 
-/** A reader with two locks, and the keys to which its next box must be sealed. */
+/** A reader whose key boxes have two locks, and the keys to which its next box must be sealed. */
 export interface LockedReader extends LockedBoxReader {
   readonly keyNumber: number;
   readonly networkKeyNumber: number;
@@ -47,7 +47,10 @@ export const isSameId = (id: Uint8Array | null | undefined, other: Uint8Array): 
 export const runningPeriods = ({ periods }: PatientCare, timeMs: number): CarePeriod[] =>
   periods.filter(({ untilMs }) => untilMs === null || timeMs < untilMs);
 
-/** Administrators can recover an account, so a recovery ends the membership until a lead adds the person again. */
+/**
+ * Whether a person's team membership is still valid. Administrators can recover an account, so a recovery
+ * ends the membership until a lead adds the person again.
+ */
 export const isPresent = (
   get: Get,
   { person, sinceHeight }: Pick<TeamMember, 'person' | 'sinceHeight'>,

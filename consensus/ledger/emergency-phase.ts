@@ -19,8 +19,8 @@ import {
 } from './schema/index.ts';
 
 /**
- * `waiting`: not countersigned yet. `lapsed`: never countersigned, so it never opened. `open`: nodes release their
- * parts. `over`: ended, or expired by block time.
+ * `waiting`: not countersigned yet. `lapsed`: not countersigned in time, so it never opened. `open`: nodes
+ * release their key shares. `over`: ended, or expired by block time.
  */
 export type EmergencyPhase = 'waiting' | 'lapsed' | 'open' | 'over';
 

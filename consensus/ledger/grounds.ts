@@ -38,7 +38,7 @@ export interface PositionQuery {
   readonly timeMs: number;
   readonly person?: Uint8Array;
   readonly isWanted?: (ground: Ground) => boolean;
-  /** Whether the cover named by this person is still valid. */
+  /** Whether cover that this person appointed is still valid. */
   readonly backsCover?: (id: Uint8Array) => boolean;
 }
 

@@ -53,8 +53,8 @@ export function readSchedule(get: Get): Schedule {
 }
 
 /**
- * The epoch that decides `height`. A state after block b knows it for every height up to b + CHANGE_DELAY_HEIGHTS.
- * Throws LedgerError('state-malformed').
+ * The epoch whose validators decide `height`. The state after block b has the answer for every height up to b
+ * + CHANGE_DELAY_HEIGHTS. Throws LedgerError('state-malformed').
  */
 export function epochAt(get: Get, height: number): Epoch {
   const { last, before } = readSchedule(get);
@@ -98,8 +98,8 @@ export function isMemberAt(get: Get, height: number, institution: Uint8Array): b
 }
 
 /**
- * The minimum threshold of a grant among `n` institutions. It keeps the distance from the quorum that the genesis
- * chose: if the genesis chose the quorum, the result is the quorum of `n`.
+ * The minimum threshold of a grant among `n` institutions. It differs from the quorum of `n` by as much as
+ * the genesis minimum differs from the genesis quorum.
  */
 export function grantThresholdLeast(genesis: Genesis, n: number): number {
   const distance = genesis.parameters.grantThresholdMin - quorum(genesis.institutions.length);
@@ -107,8 +107,8 @@ export function grantThresholdLeast(genesis: Genesis, n: number): number {
 }
 
 /**
- * The threshold for shares that move from `before` institutions to `after` institutions. As far as possible, it keeps
- * the distance from the minimum that the issuer chose.
+ * The new threshold when shares move from `before` institutions to `after` institutions. As far as possible,
+ * it exceeds the minimum by the same margin that the issuer chose.
  */
 export function thresholdAmong(genesis: Genesis, threshold: number, before: number, after: number): number {
   const least = grantThresholdLeast(genesis, after);

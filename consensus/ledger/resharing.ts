@@ -31,7 +31,10 @@ export function lockOf(held: Held): Uint8Array | undefined {
   return isGrant(held) ? undefined : held.lock;
 }
 
-/** The threshold after re-sharing among `members` holders. It keeps its distance from the minimum. */
+/**
+ * The threshold after re-sharing among `members` holders. It exceeds the minimum threshold by the same margin
+ * as before.
+ */
 export function reshareThreshold(genesis: Genesis, held: Held, members: number): number {
   const newThreshold = thresholdAmong(genesis, held.threshold, held.shares.length, members);
   return isGrant(held) ? newThreshold : Math.min(members, Math.max(DEPOSIT_THRESHOLD_LEAST, newThreshold));

@@ -14,9 +14,10 @@ export interface SyncRequest {
 }
 
 /**
- * Decides which peer to ask for blocks, and whether this node is too far behind to vote. Peers' heights are unverified
- * claims. One claim makes this node ask for proof, but it abstains only if f+1 voters of its height make the claim, so
- * that one of them is honest. Peers keep their numbers when the set of voters changes.
+ * Decides which peer to ask for blocks, and whether this node is too far behind to vote. Peers' heights are
+ * unverified claims. One claim is enough to request blocks, but this node abstains only if f+1 of its current
+ * voters make the claim, so that at least one of them is honest. Peers keep their numbers when the set of
+ * voters changes.
  */
 export class CatchUp {
   /** Claimed heights by peer number; 0 if a peer has made no claim. */
@@ -28,7 +29,8 @@ export class CatchUp {
   /** The request in flight. */
   #asked: { readonly validator: number; readonly atMs: number } | undefined;
   /**
-   * The peer to try first. It follows the last one asked, so a slow peer delays this node only once in each rotation.
+   * The peer to try first. Peers are asked in round-robin order, so a slow peer delays this node only once in
+   * each rotation.
    */
   #cursor = 0;
   /** When each peer last failed. */

@@ -390,8 +390,8 @@ export class PbftCore<B> {
   }
 
   /**
-   * Resends this node's messages. A returning validator also gets its own votes, as it may have restarted from an older
-   * disk.
+   * Resends this node's messages. A validator that reconnects also gets its own votes back, as it may have
+   * restarted from an older backup.
    */
   #repeatTo(to: number | 'all'): void {
     const peerVotes = to === 'all' ? [] : this.#at.ballots.of(to);

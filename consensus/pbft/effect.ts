@@ -18,7 +18,10 @@ export type Event<B> =
   | { readonly kind: 'work' }
   | { readonly kind: 'timeout'; readonly height: number; readonly round: number }
   | { readonly kind: 'resend'; readonly height: number; readonly round: number; readonly count: number }
-  /** A silent validator is back. This node's last messages are resent to it alone. */
+  /**
+   * A validator that was silent is reachable again. This node's last messages are resent only to that
+   * validator.
+   */
   | { readonly kind: 'returned'; readonly validator: number }
   | {
       readonly kind: 'built';

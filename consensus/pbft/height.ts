@@ -28,7 +28,7 @@ export class Height<B> {
   built: { readonly round: number; readonly block: Proposal<B> } | undefined;
   /** The round for which a build was requested. Only one runs at a time. */
   building = -1;
-  /** Round whose timer was armed. */
+  /** The last round for which the timer was started. */
   armed = -1;
   readonly missing = new Set<BlockHash>();
   readonly accused = new Set<number>();

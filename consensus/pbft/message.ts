@@ -67,7 +67,7 @@ export type Ballot = UnverifiedBallot & Verified;
 export type RoundChange<B> = UnverifiedRoundChange<B> & Verified;
 export type Message<B> = PrePrepare<B> | Ballot | RoundChange<B>;
 
-/** What a validator is about to sign: a message whose vote has no signature yet. */
+/** A message that a validator is about to sign. Its vote has no signature yet. */
 export type Draft<B> =
   | (Omit<UnverifiedPrePrepare<B>, 'vote'> & { readonly vote: Vote })
   | (Omit<UnverifiedBallot, 'vote'> & { readonly vote: Vote })

@@ -6,7 +6,10 @@ import type { Group, GroupTerm } from './backend.ts';
 
 const IDENTITY = new Uint8Array(32);
 
-/** A coefficient up to this many bits is cheaper as additions than as one constant-time multiplication. */
+/**
+ * Coefficients of up to this many bits use double-and-add, which is cheaper for them than one constant-time
+ * multiplication.
+ */
 const CHAIN_BITS_MAX = 6;
 
 function isElement(bytes: Uint8Array): boolean {

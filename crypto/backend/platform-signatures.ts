@@ -33,5 +33,5 @@ export async function goodSignatures(checks: readonly SignatureCheck[]): Promise
 const importKey = async (publicKey: Uint8Array): Promise<CryptoKey> =>
   await crypto.subtle.importKey('raw', own(publicKey), 'Ed25519', false, ['verify']);
 
-/** Web Crypto does not accept views of memory that may be shared. */
+/** Copies the bytes, because Web Crypto does not accept views of memory that may be shared. */
 const own = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => Uint8Array.from(bytes);

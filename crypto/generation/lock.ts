@@ -1,7 +1,8 @@
 /**
- * The format that key boxes share: 32 secret bytes under an X-Wing key, as `mark | salt | ciphertext | masked secret` (SCHEME 11).
- * The randomness comes from the secret and the public salt, so everybody who has the secret can check a box. That is safe
- * only for a random secret: never lock anything guessable in this way.
+ * The common format of key boxes: 32 secret bytes encrypted under an X-Wing key, as `mark | salt | ciphertext
+ * | masked secret` (SCHEME 11). The encryption randomness is derived from the secret and the public salt, so
+ * everybody who has the secret can verify a box. That is safe only for a random secret: never use this format
+ * for anything guessable.
  */
 import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
 import { openedCapsule } from '../backend/platform-capsule.ts';

@@ -1,6 +1,7 @@
 /**
- * Key boxes and supplements begin with the id of the patient or team that they belong to (SCHEME 11). Anybody can link any
- * block, but nobody can change its bytes, so this mark tells nodes whose erasure deletes it.
+ * Key boxes and supplements begin with an owner mark: the id of the patient or team that they belong to
+ * (SCHEME 11). Nodes use it to decide which blocks to delete when that owner is erased. They cannot rely on
+ * links for this, because anybody can link any block, whereas nobody can change a block's bytes.
  */
 import { concatBytes, equalBytes, utf8 } from '../bytes.ts';
 

@@ -13,7 +13,10 @@ export const RECIPIENT_BOX_BYTES = PADDED_BYTES + 80;
 interface RecipientKey {
   /** The 32-byte seed of the category `demographics`. */
   readonly seed: Uint8Array;
-  /** The id of the account that reports the disclosure. Nobody else can reuse its box. */
+  /**
+   * The id of the account that reports the disclosure. The box is bound to it, so no other account can reuse
+   * the box.
+   */
   readonly sender: Uint8Array;
 }
 

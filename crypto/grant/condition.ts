@@ -1,6 +1,6 @@
 /**
- * The condition of a running grant, sealed for whoever holds the patient's seeds (SCHEME 5). They need it to extend the grant
- * to a later generation. Its length says nothing about its content.
+ * The condition of a running grant, encrypted for the holders of the patient's seeds (SCHEME 5). They need it
+ * to extend the grant to a later generation. It is padded, so its length reveals nothing about its content.
  */
 import type { Backend } from '../backend/backend.ts';
 import { CryptoError } from '../crypto-error.ts';
@@ -10,7 +10,7 @@ import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
 import { expectList, expectMap, expectText } from '../shape.ts';
 
 const PADDED_BYTES = 16 * 1024;
-/** Enough for a grant that is not running, which has at most 64 compartments. */
+/** The smaller padded size, which fits a grant that is not running and so has at most 64 compartments. */
 const SHORT_PADDED_BYTES = 4 * 1024;
 const OVERHEAD_BYTES = 80;
 const BOX_BYTES = PADDED_BYTES + OVERHEAD_BYTES;

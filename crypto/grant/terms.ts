@@ -21,8 +21,8 @@ const GRANT_KEYWORD_BYTES_MAX = 256;
 const TERMS_FIXED_BYTES = 6 * 1024;
 const TERMS_COMPARTMENT_BYTES = 320;
 /**
- * The padding that the limits always leave. A CBOR string of 256 to 65,535 bytes has a head 2 bytes longer
- * than an empty one.
+ * The minimum padding that remains when the terms are at their size limits. A CBOR string of 256 to 65,535
+ * bytes has a head 2 bytes longer than an empty one.
  */
 const TERMS_PADDING_BYTES_MIN = 512;
 const TERMS_BYTES_MAX = TERMS_FIXED_BYTES + GRANT_REKEYS_MAX * TERMS_COMPARTMENT_BYTES;

@@ -62,7 +62,7 @@ export interface WrapRootInit {
 
 /**
  * Wraps a 32-byte root under a passphrase (SCHEME 7): Argon2id (19 MiB, t=2, p=1; RFC 9106) or scrypt
- * (N=2^17, r=8, p=1), then XChaCha20-Poly1305 with a key commitment. It takes about a second of one core, and
+ * (N=2^17, r=8, p=1), then XChaCha20-Poly1305 with a key commitment. It takes about a second of CPU time, and
  * the result has at most 512 bytes. Throws CryptoError('key-invalid' | 'input-invalid').
  */
 export async function wrapRoot(init: WrapRootInit): Promise<Uint8Array> {

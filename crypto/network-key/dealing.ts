@@ -47,7 +47,7 @@ export function dealNewKey(
   init: Omit<DealSubSharesInit, 'shares' | 'lock'>,
 ): SubDealing & { readonly lock: Hash; readonly proof: Uint8Array } {
   const { owner, epoch, dealer } = init;
-  // The dealer's secret key hedges against a weak generator.
+  // Mix in the dealer's secret key, as a hedge against a weak random number generator.
   const seed = kdf(
     DOMAIN.networkSecret,
     concatBytes(backend.random(32), dealer.secretKey),

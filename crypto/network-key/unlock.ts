@@ -1,6 +1,6 @@
 /**
- * A node's answer to a key request (SCHEME 12): its share applied to every capsule, with one batched proof. Answers must
- * travel sealed, because t of them remove the network's lock for anybody.
+ * A node's answer to a key request (SCHEME 12): its share applied to every capsule, with one batched proof.
+ * Answers must be encrypted in transit, because anybody who has t of them can remove the network's lock.
  */
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import type { Backend } from '../backend/backend.ts';

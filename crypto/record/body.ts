@@ -118,7 +118,7 @@ export async function sealBody(
   let [filled, bodyLength, index] = [0, 0, 0];
   // The chunks of a block are sealed concurrently, because Web Crypto works on other threads.
   let sealing: Promise<unknown>[] = [];
-  // One block is hashed and handed over while the next one is sealed.
+  // One block is hashed and passed to `put` while the next one is sealed.
   let handing: Promise<void> = Promise.resolve();
   const hand = async (
     full: Uint8Array,

@@ -51,9 +51,9 @@ function openOneSlot(
 }
 
 /**
- * Whether this key (a 32-byte scalar or element) opens a slot of the header, without reading the body. This
- * is the optimistic reader's check: a result of false after combining means that a conversion was invalid
- * (SCHEME 5). Throws only on a platform failure, never a CryptoError.
+ * Whether this key (a 32-byte scalar or element) opens a slot of the header, without reading the body. A
+ * reader can use it to check combined conversions without verifying their proofs: false means that one was
+ * invalid (SCHEME 5). Throws only on a platform failure, never a CryptoError.
  */
 export function canOpen(backend: Backend, header: RecordHeader, key: OpeningKey): boolean {
   return openSlot(backend, header, key) !== undefined;
@@ -113,7 +113,8 @@ export async function openRecord(backend: Backend, init: OpenRecordInit): Promis
   let plaintext: Uint8Array = new Uint8Array(0);
   let length = 0;
   for await (const piece of openRecordStream(backend, { ...init, reuse: true })) {
-    // Allocate only now: the first piece shows that the first block is as long as the header says.
+    // Allocate only after the first piece, which confirms that the first block is as long as the header
+    // claims.
     if (length === 0) plaintext = new Uint8Array(paddedLength(init.header.bodyLength));
     plaintext.set(piece, length);
     length += piece.length;

@@ -54,7 +54,7 @@ export interface SealReleaseInit {
   readonly holder: { readonly id: Uint8Array; readonly index: number; readonly secretKey: Uint8Array };
   /** The holder's part: its share of r, for an emergency its share of b, and z. */
   readonly part: HeldPart;
-  /** The block that r and z open. */
+  /** The encrypted secret, which r and z decrypt. */
   readonly sealed: Uint8Array;
   readonly context: ReleaseContext;
   /** X-Wing key of the requester, 1216 bytes. */
@@ -81,7 +81,10 @@ export interface Release {
   readonly conversions: readonly Conversion[];
 }
 
-/** The access request of one capsule: a release is a conversion under the sharing's id and rekey 0. */
+/**
+ * The conversion context for one capsule. A release is treated as a conversion under the sharing's id and
+ * rekey 0.
+ */
 export function releaseConversionContext(
   context: ReleaseContext,
   capsule: ReleaseCapsule,

@@ -20,7 +20,7 @@ export class Folder {
   /** The subtrees that need a new page. The first `#written` of them are done. */
   readonly #changed: Tree[] = [];
   #written = 0;
-  /** Numbers of the existing pages that are reused. */
+  /** The numbers of the existing pages that are reused. */
   readonly #kept = new Set<number>();
 
   /** The root page, once all pages are written; null for the empty tree. */
@@ -85,7 +85,7 @@ export class Folder {
   }
 
   #bytesOf(tree: Tree): Uint8Array {
-    // `changedPage` has already built these bytes.
+    // Reuse the page that `changedPage` has already serialized.
     if (tree instanceof PagePart && tree.isWhole && !tree.page.hasPages) return tree.page.bytes;
     const content = new PageContent();
     this.#gather(tree, layerOf(tree), content);
@@ -97,8 +97,7 @@ export class Folder {
     if (hasPage(tree, layer)) content.add(this.#store(tree));
     else if (tree instanceof Leaf) content.add(tree);
     else if (tree instanceof PagePart) {
-      // The part comes from a page of this layer or a higher one, so its ends can be copied without splitting or
-      // inlining any.
+      // The part comes from a page of this layer or a higher one, so its items can be copied as they are.
       tree.stored = undefined;
       for (const number of tree.page.numbers(tree.from, tree.to)) this.#kept.add(number);
       content.add(tree);

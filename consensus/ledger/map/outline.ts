@@ -21,11 +21,14 @@ export interface Piece {
 export type Outline = readonly (number | readonly [root: Uint8Array, from: Uint8Array])[];
 
 export interface PieceContent {
-  /** Roughly its size in bytes. */
+  /** The piece's approximate size in bytes. */
   readonly weight: number;
   /** The piece's rows, sorted by key. */
   rows(): StateChange[];
-  /** Descends until a piece weighs at most `weightMax` or lies `depthMax` branches deep, so it names at most 2^depthMax pieces. */
+  /**
+   * Returns the piece's outline. It splits the piece until each part weighs at most `weightMax` or is
+   * `depthMax` branches deep, so it lists at most 2^depthMax pieces.
+   */
   outline(weightMax: number, depthMax: number): Outline;
 }
 
@@ -50,9 +53,9 @@ export function findPiece({ tree }: LedgerState, { root, from }: Piece): PieceCo
 }
 
 /**
- * Verifies the outline of a piece and returns its pieces in order of key. Their ranges cover the parent's exactly; that each
- * range holds its rows is for the caller to check.
- * @throws ConsensusError `malformed` unless the outline leads to the parent's root
+ * Verifies the outline of a piece and returns its pieces in key order. Their ranges cover the parent's range
+ * exactly. The caller must check that each piece's rows lie within its range.
+ * @throws ConsensusError `malformed` unless the outline hashes to the parent's root
  */
 export function piecesOf(outline: unknown, parent: Piece, piecesMax: number): Piece[] {
   const items = asArray(outline, 1, 2 * piecesMax, 'outline').values();

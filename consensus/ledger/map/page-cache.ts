@@ -31,8 +31,8 @@ export class PageCache implements PageSource {
     if (young !== undefined) return young;
     const old = this.#old.get(number);
     const found = old ?? new Page(this, this.#store.read(number, mark));
-    // Pages are read into large shared buffers. Copy a long-lived page, or it would keep its whole buffer alive,
-    // uncounted.
+    // Pages are read into large shared buffers. Copy a long-lived page, or it would keep its whole buffer
+    // alive without counting towards the cache size.
     const isStaying = old !== undefined || found.hasPages;
     const isShared = found.bytes.buffer.byteLength > found.bytes.length;
     const page = isStaying && isShared ? new Page(this, found.bytes.slice()) : found;

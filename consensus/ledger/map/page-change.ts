@@ -4,15 +4,15 @@ import { bitOf, END_BYTES, KEY_BITS, Leaf, PAGE_WEIGHT_MAX, type Change } from '
 import { hashBranch, setWords, zeroWords, type Words } from './tree-hash.ts';
 
 /**
- * Fast path for the commonest change in a large state: sets one key within a range of a page's ends, by copying their
- * bytes and rehashing only the branches above the key. Returns undefined if the change is a removal or changes nothing,
- * if the page has child pages, or if the result does not fit into a page.
+ * Fast path for the most common change in a large state: sets one key within a range of a page's items, by
+ * copying their bytes and rehashing only the branches above the key. Returns undefined if the change is a
+ * removal or changes nothing, if the page has child pages, or if the result does not fit into a page.
  */
 export function changedPage({ page, from, to }: Ends, { key, value }: Change): Page | undefined {
   if (value === null || page.hasPages) return undefined;
   const apart = page.difference(page.beside(key, from, to, KEY_BITS).from, key);
-  // A new key goes directly before or after the subtree whose keys share a longer prefix with each other than
-  // with the new key.
+  // Find the subtree from which the key branches off, at bit `apart`. A new key is inserted directly before
+  // or after that subtree.
   const beside = page.beside(key, from, to, apart);
   const isPresent = apart === KEY_BITS;
   if (isPresent && page.value(beside.from) === value) return undefined;
@@ -35,7 +35,10 @@ export function changedPage({ page, from, to }: Ends, { key, value }: Change): P
 const above = zeroWords();
 const other = zeroWords();
 
-/** Rehashes the branches over the ends [from, to) that lie on the path to `leaf`, which is at index `end`. */
+/**
+ * Recomputes the branch hashes from a changed `leaf`, which is the page's item at index `end`, up to the root
+ * of the subtree of items [from, to). Returns the hash of that root.
+ */
 function hashAbove(writer: PageWriter, page: Page, from: number, to: number, end: number, leaf: Leaf): Words {
   if (to - from === 1) return leaf;
   const bit = page.branchBit(from, to);

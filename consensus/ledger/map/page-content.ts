@@ -17,7 +17,7 @@ export class PageContent {
     this.#pieces.push(piece);
   }
 
-  /** Adds the branch whose children meet between the last piece and the next. */
+  /** Adds the hash of the branch that separates the last piece from the next one. */
   join(branch: Words): void {
     this.#joints.push(branch);
   }

@@ -4,7 +4,7 @@ import type { Ends } from './page-writer.ts';
 import { Branch, Folded, Leaf, type Change } from './tree.ts';
 import { setWords, zeroWords } from './tree-hash.ts';
 
-/** The subtree that is formed by a range of a page's ends. */
+/** The subtree formed by a range of a page's items. */
 export class PagePart extends Folded {
   readonly from: number;
   readonly to: number;
@@ -131,14 +131,14 @@ export class StoredPage extends Folded {
   }
 }
 
-/** The child page that an end refers to. */
+/** Returns the child page that the item at index `end` refers to. */
 export function below(page: Page, end: number): StoredPage {
   const stored = new StoredPage(page.source, page.numberOf(end), page.weightOf(end), page.key(end));
   setWords(stored, page.bytes, page.payloadAt(end) + 16);
   return stored;
 }
 
-/** The subtree over the ends [from, to) of a page. */
+/** Returns the subtree formed by a page's items [from, to). */
 function subtree(page: Page, from: number, to: number): Leaf | Folded {
   if (to - from > 1) return new PagePart(page, from, to);
   return page.isPage(from) ? below(page, from) : new Leaf(page.key(from), page.value(from));

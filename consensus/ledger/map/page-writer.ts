@@ -2,7 +2,7 @@ import { HAS_PAGES, PAGE_HEAD_BYTES, REFERENCE_BYTES, type Page } from './page.t
 import { END_BYTES, KEY_BYTES, type Leaf } from './tree.ts';
 import type { Words } from './tree-hash.ts';
 
-/** The ends [from, to) of a page, with the hashes of the branches between them. */
+/** A page's items [from, to), with the hashes of the branches between them. */
 export interface Ends {
   readonly page: Page;
   readonly from: number;
@@ -26,7 +26,7 @@ export class PageWriter {
   readonly #keys: number;
   readonly #hashes: number;
   readonly #payloads: number;
-  /** The number of ends written so far, and the offset of the next payload. */
+  /** The number of items written so far, and the offset of the next payload. */
   #size = 0;
   #payload: number;
 
@@ -54,7 +54,10 @@ export class PageWriter {
     this.#ended(this.#payload + REFERENCE_BYTES, 1);
   }
 
-  /** Copies a range of another page's ends, with one copy each for the keys, the hashes and the payloads. */
+  /**
+   * Copies a range of another page's items, with one bulk copy each for the keys, the hashes and the
+   * payloads.
+   */
   ends({ page, from, to }: Ends): void {
     if (from === to) return;
     const { bytes } = this;
@@ -66,12 +69,12 @@ export class PageWriter {
       this.#ended(shift + page.payloadAt(end + 1), page.isPage(end) ? 1 : 0);
   }
 
-  /** Writes the hash of the branch whose children meet after `middle` ends. */
+  /** Writes the hash of the branch that separates the first `middle` items from the following ones. */
   branch(hash: Words, middle = this.#size): void {
     this.#words(hash, this.#hashes + 32 * (middle - 1));
   }
 
-  /** @param payloadEnd where the payload of the next end begins */
+  /** @param payloadEnd the offset at which the next item's payload begins */
   #ended(payloadEnd: number, isPage: 0 | 1): void {
     this.#payload = payloadEnd;
     this.#view.setUint32(PAGE_HEAD_BYTES + 4 * this.#size, ((this.#payload - this.#payloads) << 1) | isPage);

@@ -1,12 +1,13 @@
 import { bitOf, bytesToText, END_BYTES, KEY_BITS, KEY_BYTES } from './tree.ts';
 
 /**
- * A page is part of the tree as one byte string. It holds its ends, sorted by key, and the hashes of the branches
- * between them. An end is either a key with its value, or a reference to a child page with one of that page's keys.
- * Each branch corresponds to the gap between two adjacent ends where its children meet, so no pointers are needed.
- * Numbers are big-endian.
+ * A page is a part of the tree, serialized as one byte string. It holds items (`end` in the code), sorted by
+ * key, and the hashes of the branches between them. An item is either a key with its value, or a reference to
+ * a child page with one of that page's keys. Each branch corresponds to the gap between the two adjacent
+ * items where its left subtree ends and its right subtree begins, so no pointers are needed. Numbers are
+ * big-endian.
  *
- *   page   = n, or n + 2^31 if any end is a page (4) | n x (end of the payload << 1 | is a page) (4) | n x key (32) | n-1 x hash (32) | payloads
+ *   page   = n, or n + 2^31 if any item is a page (4) | n x (end of the payload << 1 | is a page) (4) | n x key (32) | n-1 x hash (32) | payloads
  *   payload = value, or number of the page (8, float) | weight (8, float) | hash (32)
  */
 export const PAGE_HEAD_BYTES = 4;
@@ -23,9 +24,9 @@ export interface PageSource {
 export class Page {
   readonly source: PageSource;
   readonly bytes: Uint8Array;
-  /** The number of ends. */
+  /** The number of items. */
   readonly size: number;
-  /** Whether any end refers to a child page. */
+  /** Whether any item refers to a child page. */
   readonly hasPages: boolean;
   readonly #view: DataView;
 
@@ -38,17 +39,19 @@ export class Page {
     this.size = ends % HAS_PAGES;
   }
 
-  /** The offset of an end's key. */
+  /** The byte offset of an item's key. */
   keyAt(end: number): number {
     return PAGE_HEAD_BYTES + 4 * this.size + KEY_BYTES * end;
   }
 
-  /** The offset of the hash of the branch whose children meet after this end. */
+  /** The byte offset of the hash of the branch that separates this item from the next. */
   hashAt(end: number): number {
     return PAGE_HEAD_BYTES + (4 + KEY_BYTES) * this.size + 32 * end;
   }
 
-  /** The offset of an end's payload. For `size`, it is the offset just after the last payload. */
+  /**
+   * The byte offset of an item's payload. For the index `size`, it is the offset just after the last payload.
+   */
   payloadAt(end: number): number {
     const first = PAGE_HEAD_BYTES + END_BYTES * this.size - 32;
     return end === 0 ? first : first + (this.#view.getUint32(PAGE_HEAD_BYTES + 4 * (end - 1)) >>> 1);
@@ -66,12 +69,12 @@ export class Page {
     return bytesToText(this.bytes.subarray(this.payloadAt(end), this.payloadAt(end + 1)));
   }
 
-  /** The number of the child page that an end refers to. */
+  /** The number of the child page that an item refers to. */
   numberOf(end: number): number {
     return this.#view.getFloat64(this.payloadAt(end));
   }
 
-  /** The weight of the subtree that an end refers to. */
+  /** The weight of the subtree that an item refers to. */
   weightOf(end: number): number {
     return this.#view.getFloat64(this.payloadAt(end) + 8);
   }
@@ -84,7 +87,7 @@ export class Page {
     return sum;
   }
 
-  /** The numbers of the child pages that the ends [from, to) refer to. */
+  /** The numbers of the child pages that the items [from, to) refer to. */
   numbers(from: number, to: number): number[] {
     const numbers: number[] = [];
     for (let end = from; this.hasPages && end < to; end++)
@@ -92,7 +95,7 @@ export class Page {
     return numbers;
   }
 
-  /** Looks up a key whose path leads into the ends [from, to). */
+  /** Looks up a key in the subtree of items [from, to). */
   find(key: string, from: number, to: number): string | undefined {
     const end = this.beside(key, from, to, KEY_BITS).from;
     if (this.isPage(end)) {
@@ -103,8 +106,8 @@ export class Page {
   }
 
   /**
-   * Follows a key's path through the ends [from, to), and returns the range at the first branch on bit `bitsMax` or
-   * later.
+   * Descends along a key's path through the items [from, to) until it reaches a single item or a branch on
+   * bit `bitsMax` or later. Returns the range of items in that subtree.
    */
   beside(key: string, from: number, to: number, bitsMax: number): { from: number; to: number } {
     let [low, high] = [from, to];
@@ -118,7 +121,7 @@ export class Page {
     return { from: low, to: high };
   }
 
-  /** The first bit in which an end's key differs from `key`; KEY_BITS if they are equal. */
+  /** The first bit in which an item's key differs from `key`; KEY_BITS if they are equal. */
   difference(end: number, key: string): number {
     const at = this.keyAt(end);
     for (let i = 0; i < KEY_BYTES; i++) {
@@ -128,7 +131,9 @@ export class Page {
     return KEY_BITS;
   }
 
-  /** The first bit in which the keys of the ends [from, to) differ. The range must have at least two ends. */
+  /**
+   * The first bit in which the keys of the items [from, to) differ. The range must have at least two items.
+   */
   branchBit(from: number, to: number): number {
     const { bytes } = this;
     const [first, last] = [this.keyAt(from), this.keyAt(to - 1)];
@@ -137,7 +142,7 @@ export class Page {
     return 8 * i + Math.clz32((bytes[first + i] as number) ^ (bytes[last + i] as number)) - 24;
   }
 
-  /** The first end in [from, to) whose key has the branching bit set. */
+  /** The index of the first item in [from, to) whose key has the branching bit set. */
   middle(from: number, to: number, bit: number): number {
     const [byte, mask] = [this.keyAt(0) + (bit >> 3), 0x80 >> (bit & 7)];
     let [low, high] = [from + 1, to - 1];

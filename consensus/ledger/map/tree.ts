@@ -49,7 +49,7 @@ export class Branch {
   readonly bit: number;
   readonly left: Tree;
   readonly right: Tree;
-  /** One of the subtree's keys. It has the prefix that all of them share. */
+  /** Any one of the subtree's keys, which supplies the prefix that they all share. */
   readonly sample: string;
   #weight = 0;
   /** The page that stores this subtree, if any. */
@@ -190,7 +190,7 @@ function updateRange(
     const updated = updateRange(opened, changes, from, to, same);
     return updated === opened ? tree : updated;
   }
-  // Most branches split on the bit right after their parent's, so their sample need not be loaded.
+  // Most branches split on the bit right after their parent's, so their `sample` key need not be loaded.
   const apart = tree.bit === same ? same : firstApart(tree.sample, changes, from, to);
   if (apart >= tree.bit) {
     const middle = splitAt(changes, from, to, tree.bit);

@@ -51,8 +51,8 @@ export const readCustodians = (get: Get, patient: Id): Id[] =>
 
 /**
  * Doctors who were readers until their assignment was ended by administrators, or by an account that
- * administrators recovered. They can still object on the patient's behalf at `timeMs`, so that removing them
- * first gains nothing.
+ * administrators recovered. They can still object on the patient's behalf at `timeMs`, so that administrators
+ * cannot silence them by removing them.
  */
 export const readDismissed = (get: Get, patient: Id, timeMs: number): { doctor: Id; untilMs: number }[] =>
   (ASSIGNMENT_STATE.dismissed.read(get, patient)?.doctors ?? []).filter(({ untilMs }) => timeMs < untilMs);

@@ -25,7 +25,10 @@ export const AUDIT_STATE = {
     /** The action that a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
     action: orNull(oneOfOrUnknown([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
-  /** A transaction's actual kind (or `care.wake`), for when its audit lines show the nearest older kind. */
+  /**
+   * The actual kind of a transaction (or `care.wake`) whose audit lines show a fallback kind for older
+   * clients.
+   */
   auditDetail: at<[transaction: Id]>('audit-detail', 1).holds(128, { act: textShape(1, 64) }),
   /** The shares that a bar revoked, or the duplicates that were erased with a patient. Nodes delete their blocks. */
   endedWith: at<[transaction: Id]>('ended-with', 1).holds(4 * SMALL, {
@@ -37,7 +40,7 @@ export const AUDIT_STATE = {
 export type AuditLine = Given<EntryOf<typeof AUDIT_STATE.audit>>;
 export const readAudit = AUDIT_STATE.audit.read;
 
-/** Acts that are not kinds of their own, with the kind that their audit lines carry. */
+/** Actions that have no transaction kind of their own, mapped to the kind that their audit lines show. */
 export const AUDIT_ACTS = { 'care.wake': 'care.extend' } as const;
 
 const DETAILED_KINDS: ReadonlySet<string> = new Set([

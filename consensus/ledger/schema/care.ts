@@ -189,7 +189,10 @@ export const CARE_STATE = {
    * during a care period.
    */
   dormantTeam: at<[patient: Id]>('dormant-team', 1).holdsId(),
-  /** Grounds of running periods that a longer or wider referral or emergency has outranked. */
+  /**
+   * Fallback grounds of running care periods, which were superseded by a longer or wider referral or
+   * emergency.
+   */
   otherGrounds: at<[patient: Id]>('other-grounds', 1).holds(16 * SMALL * OTHER_GROUNDS_MAX, {
     periods: listShape(periodShape, 1, CARE_PERIODS_MAX * OTHER_GROUNDS_MAX),
   }),

@@ -30,7 +30,7 @@ const depositFields = {
   commitments: listShape(commitmentsShape, 1, 2),
   /** H(sharing id, z). */
   lock: idShape,
-  /** The block that r and z open. */
+  /** A link to the encrypted secret, which r and z decrypt (SCHEME 7). */
   sealed: linkShape,
 };
 const share = { body: { ...depositFields, shares: boxesShape }, about: itsPatient };

@@ -52,7 +52,7 @@ const grantFields = {
 };
 const sealedFields = { shares: boxesShape, terms: linkShape, termsCommitment: idShape };
 const runningFields = {
-  /** What is shared, sealed to the patient's readers in a block of one fixed size. */
+  /** The grant's scope, sealed to the patient's readers in a fixed-size block. */
   condition: linkShape,
   /** The serial of the newest generation that the first round covers. */
   serial: countShape,

@@ -27,14 +27,14 @@ export const LISTS = [
   'teams-of',
   // A team's patients. A patient whose period has expired stays listed until their care entry next changes.
   'team-patients',
-  // Joint acts that waited for a second sender at an institution. CONSORTIUM's list has those that need an outside
-  // administrator.
+  // Joint acts that were listed at an institution to wait for a second sender. CONSORTIUM's list has the acts
+  // that need an outside administrator.
   'joint-acts-at',
   'emergencies-of',
   // Emergencies that an institution's doctors requested, for its administrators to countersign.
   'emergencies-at',
-  // Emergencies of an institution's patients that were requested by outside doctors, for it to review. CONSORTIUM's
-  // list has those with no such institution, which any other member may review.
+  // Emergencies that outside doctors requested for an institution's patients, which that institution reviews.
+  // CONSORTIUM's list has the emergencies within a single institution, which any other member may review.
   'emergencies-about',
   'evidence-of',
   // Every institution that was ever a member, by share index. CONSORTIUM owns this list, `proposals` and `held`.

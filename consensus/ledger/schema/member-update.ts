@@ -33,7 +33,10 @@ import { RULES } from './rule-versions.ts';
 
 const { validatorKey, sealKey } = nodeFields;
 
-/** Printable ASCII, so that characters are bytes and the institution's entry stays within its size. */
+/**
+ * Printable ASCII only, so that each character is one byte and the institution's entry stays within its size
+ * limit.
+ */
 const asciiShape =
   (lengthMax: number): Shape<string> =>
   (value, field) => {

@@ -49,7 +49,10 @@ export const MEMBERSHIP_KINDS = {
 export type MembershipAdmitBody = BodyOf<(typeof MEMBERSHIP_KINDS)['membership.admit']>;
 export type MembershipRemoveBody = BodyOf<(typeof MEMBERSHIP_KINDS)['membership.remove']>;
 
-/** A set of institutions and the first height that it decides. Epoch 0 is the genesis, from height 1. */
+/**
+ * An epoch: a set of institutions, and the first height at which they are the validators. Epoch 0 is the
+ * genesis set, from height 1.
+ */
 const epochFields = {
   /** The number of changes since the genesis. */
   number: countShape,

@@ -23,8 +23,8 @@ export const RESTART_KINDS = {
       height: heightShape,
       hash: idShape,
       /**
-       * Id of the vote journal of the sender's node, so that an old approval cannot let a node vote after it
-       * has lost that journal.
+       * The id of the vote journal on the sender's node, so that an old approval cannot let the node vote
+       * after it has lost that journal.
        */
       journal: idShape,
     },

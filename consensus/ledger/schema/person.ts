@@ -77,7 +77,7 @@ export const PERSON_KINDS = {
   'person.phone': kind({
     by: ['doctor', 'administrator'],
     since: RULES.phones,
-    /** A block that anybody who is signed in can read; null withdraws the number. */
+    /** `phone` links a block that any signed-in user can read. Null withdraws the number. */
     body: { phone: linkOrNull },
     about: ({ sender }: Sent) => sender,
   }),

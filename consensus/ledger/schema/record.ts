@@ -63,8 +63,9 @@ export const RECORD_KINDS = {
       /** Marks a device's records as provisional: its next regular anchor may replace them. */
       provisional: oneOf([true]),
       /**
-       * All provisional records of this lane, each with the full tag under which it is indexed. This anchor's records
-       * hold their readings. If the field is absent, the provisional records become permanent.
+       * All provisional records of this lane, each with the full tag under which it is indexed. This anchor's
+       * records replace them and contain their readings. If the field is absent, the provisional records
+       * become permanent.
        */
       replaces: listShape(objectShape({ record: idShape, tag: wholeTagShape }), 1, PROVISIONAL_RECORDS_MAX),
       /** Positions in `records` of those with an urgent value. Clients send it only with the patient's consent. */

@@ -67,7 +67,10 @@ export const TEAM_KINDS = {
       /** The number of the key in the boxes: the next key if `key` is given, or else the current one. */
       keyNumber: countShape,
       key: orNull(objectShape(keyFields)),
-      /** The team's revision that the lead saw, so that a late change cannot bring back somebody who was removed. */
+      /**
+       * The team's revision as the lead last saw it, so that a delayed change cannot re-add somebody who was
+       * removed.
+       */
       revision: countShape,
       members: listShape(
         objectShape({ person: idShape, signKey: idShape, isLead: booleanShape, box: linkShape }),

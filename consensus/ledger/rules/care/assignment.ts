@@ -142,7 +142,8 @@ function noteDismissal(run: Run, assignment: Assignment): void {
   if (isImposed) {
     if (!hadKeys(run, assignment)) return;
     if (doctors.length === CUSTODIANS_MAX) {
-      // A restarted account can create readers, so it could fill the list with doctors whom it controls.
+      // With a full list, refuse the dismissal if the account restarted its keys. Such an account can add
+      // readers, so it could have filled the list with doctors whom it controls.
       require(readRestartHeight(state.get, patient) === 0, 'too-many-custodians', { max: CUSTODIANS_MAX });
       return;
     }

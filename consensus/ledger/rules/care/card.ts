@@ -23,7 +23,7 @@ import { identify, putPerson } from '../people/person.ts';
 import { may, objectors, standingOf } from '../rights.ts';
 import { refuse, require, requirePatient, type Outcome, type Rule, type Run } from '../rule.ts';
 
-/** A point of small order, under which no signature verifies. */
+/** A placeholder public key: a point of small order, under which no signature verifies. */
 const NO_KEY = new Uint8Array(32);
 
 const enrolAtHome: Rule<'person.enrol'> = (run, { body }) => enrol(run, body, null);
@@ -91,7 +91,8 @@ const setCard: Rule<'card.set'> = (run, transaction) => {
       standingOf(run, patient, person.id).grounds.includes('home-doctor');
     require(!standingOf(run, patient, patient).hasKeys, 'not-permitted');
     const first = completeJointAct(run, transaction, home, [isHomeDoctor, administratorOf(home)]);
-    // The first sender of a card generated its secret. The hold restarts when the card takes effect.
+    // Put the card on hold if an administrator sent it first, because the first sender generated its secret.
+    // The hold starts again when the card takes effect.
     const isFromOffice = first
       ? STATE.cardHold.read(state.get, id) !== undefined
       : run.sender.role === 'administrator';
@@ -104,8 +105,8 @@ const setCard: Rule<'card.set'> = (run, transaction) => {
 };
 
 /**
- * An administrator who has seen a card could use it to admit the patient to a team, so the patient's doctors
- * get time to block it.
+ * Blocks admissions with a card for a while. An administrator who has seen the card could use it to admit the
+ * patient to a team, so the patient's doctors get time to block it.
  */
 function holdCard({ state, context, rules }: Run, card: Uint8Array): void {
   if (rules >= RULES.cardHolds)
@@ -124,8 +125,8 @@ const blockCard: Rule<'card.block'> = (run, { body: { patient, card } }) => {
 };
 
 /**
- * The old card may be in the wrong hands, so its consent lapses, and extending care then needs another
- * institution's approval.
+ * Replaces or removes a patient's card. The old card may be in the wrong hands, so its consent lapses, and
+ * extending care then needs another institution's approval.
  */
 function replaceCard(run: Run, patient: Uint8Array, card: Uint8Array | null): void {
   const care = readCare(run.state.get, patient);

@@ -65,8 +65,8 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
       after: context.timeMs,
       latest: latestMs,
     });
-  // Require keys, or the ward could be locked out at night. After a card scan, the ward gets them from the
-  // card's box.
+  // Require key boxes for the team, so that it can read the record as soon as its care begins. After a card
+  // scan, the team gets the keys from the card's box instead.
   require(authority.ground === 'card' || body.locked.length > 0, 'readers-changed');
   require(body.locked.every(({ reader }) => equalBytes(reader, team.id)), 'readers-changed');
 
@@ -274,8 +274,8 @@ const endCare: Rule<'care.end'> = (run, { body }) => {
   updateCare(run, patient, { periods, barred, ...(bar && { starts: { count: 0, sinceMs: 0 } }) });
   if (!bar) return outcome(run, body);
   if (isSameId(STATE.dormantTeam.read(state.get, patient), team)) {
-    // Barring the dormant team needs this right, because if nobody else holds keys, losing the card would
-    // then lose the record.
+    // Barring the dormant team needs the `choose-care` right. If nobody else holds keys, the card is then the
+    // only way to open the record.
     require(acts.has('choose-care'), 'home-team-needed');
     endDormancy(run, patient);
   }

@@ -164,8 +164,8 @@ const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
     after: context.timeMs,
   });
   require(equalBytes(guardian.keys.sign, body.guardianKey), 'keys-invalid');
-  // With a recovery open, the guardian's account could change hands between this consent and the delivery of
-  // the keys.
+  // Refuse during an open recovery, which could transfer the guardian's account to somebody else between this
+  // consent and the delivery of the keys.
   require(readRecovery(state.get, guardian.id)?.status !== 'open', 'recovery-open');
   if (isRenewal) {
     const { confirmedHeight: _, ...terms } = renewal;

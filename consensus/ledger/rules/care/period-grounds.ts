@@ -28,7 +28,10 @@ function putOthers({ state }: Run, patient: Uint8Array, periods: CarePeriod[]): 
   else if (STATE.otherGrounds.read(state.get, patient)) state.remove(STATE.otherGrounds.key(patient));
 }
 
-/** Stores a ground that `shown` has outranked. The patient's own consent is never dropped to make room. */
+/**
+ * Stores a ground that the stronger ground `shown` has replaced, as a fallback. The patient's own consent is
+ * never evicted from the list.
+ */
 export function keepGround(run: Run, patient: Uint8Array, outranked: CarePeriod, shown: CarePeriod): void {
   if (!isDerived(shown)) return;
   const isOfTeam = ({ team }: CarePeriod): boolean => equalBytes(team, shown.team);

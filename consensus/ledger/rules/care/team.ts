@@ -165,7 +165,8 @@ const removeMember: Rule<'team.remove'> = (run, { body }) => {
 };
 
 /**
- * A removed doctor can still object for a while, so that removing the doctor before a takeover gains nothing.
+ * Lets a removed doctor keep the right to object for a while, so that administrators cannot silence the
+ * doctor before taking over a patient's account.
  */
 function noteFormerDoctor({ state, context, rules }: Run, team: Uint8Array, member: TeamMember): void {
   if (rules < RULES.oneModelOfCare || !isPresent(state.get, member)) return;
@@ -185,7 +186,8 @@ const linkKey: Rule<'team.link'> = (run, { body: { number, keyNumber, box, ...bo
   const { state, sender } = run;
   const team = teamOf(run, body.team);
   require(findMember(state.get, team.id, sender.id) !== undefined, 'not-in-team');
-  // Somebody who has left may hold an outdated key, and must not gain earlier ones through it.
+  // Require a key that is not outdated. A former member may hold an outdated key, and must not reach earlier
+  // keys through the link.
   require(keyNumber === team.keyNumber && !team.isKeyOutdated, 'team-key-outdated');
   require(number > 0 && number < keyNumber, 'malformed', { field: 'number' });
   const others = (STATE.teamLinks.read(state.get, team.id, number)?.links ?? []).filter(
@@ -208,8 +210,8 @@ export function hasEnoughKeyHolders({ state }: Run, team: Team): boolean {
 }
 
 /**
- * Validates a new member. The member's root key must not be in a deposit, or the institutions could open both
- * locks.
+ * Validates a new member. The member's root key must not be in a recovery deposit, or the institutions could
+ * open both locks of the team's boxes.
  */
 function newMember({ state, context }: Run, home: Uint8Array, id: Uint8Array, isLead: boolean): TeamMember {
   const person = readPerson(state.get, id) ?? refuse('person-unknown', { person: toHex(id) });

@@ -70,8 +70,8 @@ function countTeamStart(run: Run, patient: Uint8Array, serial: number): void {
 }
 
 /**
- * Whether a new generation locks out a suspended person. Somebody who exhausts the limit and is then
- * suspended must not keep the newest keys.
+ * Whether a new generation excludes a suspended person. This bypasses the limit, so that somebody who
+ * exhausts the limit and is then suspended does not keep the newest keys.
  */
 const shutsOutSuspended = ({ state, rules }: Run, patient: Uint8Array, serial: number): boolean =>
   rules >= RULES.oneModelOfCare &&

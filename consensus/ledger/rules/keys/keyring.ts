@@ -178,7 +178,9 @@ function placeOf(sender: Uint8Array, patient: Uint8Array, recipient: Uint8Array)
   return equalBytes(sender, patient) ? 'patient' : 'custodian';
 }
 
-/** The serial stays the same or increases by one, so that nobody can exhaust the numbers. */
+/**
+ * Updates the kit serial. It can only stay the same or increase by one, so that nobody can exhaust the range.
+ */
 export function renewKits({ state, context }: Run, { patient, kitSerial }: KeyringBody): void {
   if (kitSerial === undefined) return;
   const current = readKitSerial(state.get, patient);

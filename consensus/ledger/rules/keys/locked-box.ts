@@ -46,7 +46,10 @@ export function storeLockedBoxes(
   STATE.lockedBoxes.write(state, patient, kitSerial, { ...stored, boxes });
 }
 
-/** Records that the sender has a generation's secret through a team. A full list makes the generation stale. */
+/**
+ * Records that the sender obtained a generation's secret through a team. Once the list is full, the
+ * generation counts as stale.
+ */
 export function noteRequester({ state, sender, context }: Run, patient: Uint8Array, serial: number): void {
   const { boxes, requesters } = readLockedBoxes(state.get, patient, serial);
   if (requesters.length === REQUESTERS_MAX || requesters.some(({ person }) => equalBytes(person, sender.id)))

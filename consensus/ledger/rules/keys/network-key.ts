@@ -107,7 +107,10 @@ const confirmKey: Rule<'key.confirm'> = (run, { body }) => {
   return OUTCOME;
 };
 
-/** A member whose removal or new key is already decided does not count, because `requireKeyHolders` never saw these shares. */
+/**
+ * Whether enough members have confirmed. A member whose removal or key replacement is already decided does
+ * not count, because `requireKeyHolders` checked that change before these shares existed.
+ */
 function isEnough({ state }: Run, { members }: Epoch, confirmedBy: readonly Uint8Array[]): boolean {
   const staying = readSchedule(state.get).last.members.map(({ validatorKey }) => validatorKey);
   const counted = members.filter(

@@ -166,7 +166,7 @@ function settle(run: Run, held: Held, epoch: Epoch, updated: Resharing, chosen: 
   for (const id of updated.deals) trim(run, id, chosen);
 }
 
-/** Shrinks a finished deal. Its entry stays, so that nodes know which boxes to delete. */
+/** Removes a finished deal's bulky fields. Its entry stays, so that nodes know which boxes to delete. */
 function trim(run: Run, id: Uint8Array, chosen: readonly Uint8Array[] = []): void {
   const deal = dealOf(run, id);
   const isChosen = chosen.some((other) => equalBytes(other, id));

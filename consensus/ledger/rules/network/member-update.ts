@@ -67,15 +67,16 @@ const proposeUpdate: Rule<'membership.update'> = (run, { body }) => {
 export function voteOnUpdate(run: Run, update: MemberUpdate): Outcome {
   const voices = votesWith(run, update);
   const own = voices.filter(({ institution }) => equalBytes(institution, run.sender.home));
-  // An institution can create any number of administrators, and must not be able to overfill the entry.
+  // Limit the votes per institution. It can create any number of administrators, and must not be able to
+  // exceed the entry's size limit.
   require(own.length <= ADMINISTRATORS_MAX, 'already-decided-by-sender');
   return put(run, { ...update, voices });
 }
 
 /**
  * Any active administrator of the member can stop an update, and so can its proposer. A suspended
- * administrator's account may be stolen, or a colleague may have suspended it to silence it. Such an
- * objection therefore only removes the colleague's right to agree alone.
+ * administrator cannot: the account may be stolen. But a colleague may also have suspended it to silence it,
+ * so its objection still means that one vote is no longer enough for the member's agreement.
  */
 const objectToUpdate: Rule<'membership.object'> = (run, { body }) => {
   const { sender } = run;
@@ -181,7 +182,8 @@ function appoint(run: Run, member: InstitutionEntry, change: MemberChange<'admin
  */
 function replaceNodeKey(run: Run, member: InstitutionEntry, change: MemberChange<'node-key'>): void {
   const { state, context, sender } = run;
-  // The member chooses when to finish, because its node is cut off until its operator installs the key.
+  // Only the member itself may finish the update, because its node is then disconnected until its operator
+  // installs the new key.
   require(equalBytes(sender.home, member.id), 'other-institution');
   const { last } = readSchedule(state.get);
   require(last.fromHeight <= context.height, 'change-scheduled', { fromHeight: last.fromHeight });

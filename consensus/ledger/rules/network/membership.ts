@@ -37,7 +37,8 @@ const OUTCOME: Outcome = { patient: null, audit: null };
 const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   const applicant = applicantOf(body);
   const institution = applicantId(applicant);
-  // Every grant has a share for each member, so one unusable key would block them all.
+  // Check the seal key. Every grant seals a share to each member, so one unusable key would block all new
+  // grants.
   if (run.rules >= RULES.usableMemberKeys) require(isSealPublicKey(applicant.sealKey), 'keys-invalid');
   requireNewInstitution(run, applicant);
   requireNewAdministrators(run.state, applicant);

@@ -16,7 +16,7 @@ const enrolDeviceFor: Rule<'device.enrol-for'> = (run, { body }) => {
   return enrol(run, patient, body.keys);
 };
 
-/** A device does not register, so its nonces start at 0. */
+/** Creates a device's entry. A device sends no registration, so its nonces start at 0. */
 function enrol(run: Run, patient: Person, keys: PublicKeys): Outcome {
   const { state, context } = run;
   const id = personIdOf(keys);

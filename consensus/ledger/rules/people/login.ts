@@ -2,7 +2,10 @@ import { equalBytes, toHex } from '#crypto';
 import { readLogin, readPerson, STATE } from '../../schema/index.ts';
 import { refuse, require, type Rule } from '../rule.ts';
 
-/** An account's owner cannot replace or remove its link, since that would bypass the provider's control. */
+/**
+ * Links an account to a login. The account's owner cannot replace or remove the link, since that would bypass
+ * the provider's control.
+ */
 const link: Rule<'login.link'> = ({ state, sender }, { body }) => {
   require(readLogin(state.get, sender.id) === undefined, 'wrong-status', { status: 'linked' });
   STATE.login.write(state, sender.id, body.login);

@@ -75,8 +75,8 @@ const receivePerson: Rule<'person.receive'> = (run, { body }) => {
 };
 
 /**
- * The home institution stops a move that was requested with a stolen key by suspending the account. @throws
- * Refused
+ * Requires an active patient, so that the home institution can stop a move that was requested with a stolen
+ * key by suspending the account. @throws Refused
  */
 function requireActivePatient(run: Run, id: Uint8Array): Person {
   const patient = requirePatient(run, id);

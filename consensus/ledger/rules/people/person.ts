@@ -103,7 +103,7 @@ const refusePerson: Rule<'person.refuse'> = (run, { body }) => {
   return decide(run, person, body, 'refused', person.approvals);
 };
 
-/** A single administrator can revoke rights. */
+/** Suspends an account. One administrator is enough, because a suspension only removes rights. */
 const suspend: Rule<'person.suspend'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['active']);
   return { ...decide(run, person, body, 'suspended', []), persons: objectors(run, person.id) };

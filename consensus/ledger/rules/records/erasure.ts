@@ -42,7 +42,8 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   }
   for (const record of found)
     STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
-  // The emergency summary and the checkpoint may quote an erased record, and the summary may be one itself.
+  // Invalidate the summary's confirmation and the checkpoint. Either may refer to an erased record, and the
+  // summary itself may have been erased.
   if (readSummaryCoverage(state.get, patient) !== undefined) state.remove(STATE.summaryCoverage.key(patient));
   if (readCheckpoint(state.get, patient) !== undefined) state.remove(STATE.checkpoint.key(patient));
   return { patient, persons: found.map(({ writer }) => writer), audit: { records } };

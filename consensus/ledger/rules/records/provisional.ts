@@ -12,10 +12,10 @@ import {
 import { allDistinct, require, type Run } from '../rule.ts';
 
 /**
- * Handles a device's provisional records, which are always at the end of its lane. Its next regular anchor either
- * replaces all of them, naming each, or makes them permanent. So watching a patient live leaves nothing extra in the
- * state, and regular records are never removed. Each sequence of search tags loses only its end, and continues from
- * there.
+ * Handles a device's provisional records, which are always at the end of its lane. The device's next regular
+ * anchor either names and replaces all of them, or makes them permanent. Live monitoring therefore leaves no
+ * extra entries in the state, and regular records are never removed. A replacement removes only the last tags
+ * of each keyword, and numbering continues from there.
  * @param next the sequence number of the first record of `body`
  */
 export function settleProvisional(run: Run, body: AnchorBody, next: number): void {

@@ -149,7 +149,8 @@ function anchor(
 }
 
 /**
- * Versions form a single chain. Amending a record that was already amended is refused, so the writer can reconsider.
+ * Marks a record as amended. Versions form a single chain, so a second amendment of the same record is
+ * refused and its writer can review the newer version.
  */
 function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Array): void {
   const { state, sender } = run;

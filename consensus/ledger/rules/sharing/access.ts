@@ -85,8 +85,8 @@ function activeGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
 }
 
 /**
- * A patient or custodian reports opening, searching, exporting or printing records. They need no proxy, so
- * this is self-reported.
+ * A patient or custodian reports opening, searching, exporting or printing records. They read with their own
+ * keys and need no proxy, so the ledger relies on their client's report.
  */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
   const { state, rules } = run;

@@ -228,7 +228,7 @@ const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   putGrant(run, id, extension);
   STATE.extended.write(state, id, root.id);
   putRunning(run, root, { ...running, extensions: [...running.extensions, id] });
-  // Each round gets a single audit line.
+  // Only the first part of each round adds an audit line.
   return { patient, persons: [delegate], audit: part === 0 ? { subject: delegate, grant: root.id } : null };
 };
 
