@@ -70,7 +70,7 @@ export async function countOutboxEntries(store: OfflineStore): Promise<number> {
 }
 
 /**
- * * Writes that survive an outage. An entry is sealed into `ConnectionInit.offlineStore` before it is sent,
+ * Writes that survive an outage. An entry is sealed into `ConnectionInit.offlineStore` before it is sent,
  * and leaves when the ledger proves its records or its writer discards it. Its record ids are fixed from the
  * start and the ledger takes each id once, so any number of attempts by any number of processes store it
  * once. Each attempt encrypts it again for the patient, under her newest keys.

@@ -216,7 +216,7 @@ export class People {
   }
 
   /**
-   * * Suspends an account, as an administrator of its institution. Only its owner can read the reason. From
+   * Suspends an account, as an administrator of its institution. Only its owner can read the reason. From
    * rules version 5 on, a suspended patient's care continues. Before that, nobody can write to her record or
    * open it in an emergency.
    */

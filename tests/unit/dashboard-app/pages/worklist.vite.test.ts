@@ -1,4 +1,4 @@
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { HEART_RATE, measure } from '#client/clinical';
 import { Icon, Panel } from '../../../../dashboard/app/design/index.ts';
 import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
@@ -12,6 +12,9 @@ import {
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
 import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 import { NO_WORK } from '../../../../dashboard/app/worker/alerts/scan-chart.ts';
+
+// The real module reads the browser's address when it loads.
+vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
 
 beforeAll(loadStaffTexts);
 
