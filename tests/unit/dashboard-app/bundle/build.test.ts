@@ -18,7 +18,15 @@ afterEach(() => {
 function treeWith(files: Record<string, string>): string {
   const root = mkdtempSync(join(tmpdir(), 'phr-inputs-'));
   directories.push(root);
-  for (const path of ['dashboard/app', 'base', 'crypto', 'consensus', 'node/api', 'client/sdk', 'client/clinical'])
+  for (const path of [
+    'dashboard/app',
+    'base',
+    'crypto',
+    'consensus',
+    'node/api',
+    'client/sdk',
+    'client/clinical',
+  ])
     mkdirSync(join(root, path), { recursive: true });
   const names = ['build', 'build-chunks', 'assets', 'build-manifest'];
   const builder = Object.fromEntries(names.map((name) => [`dashboard/${name}.ts`, '']));
