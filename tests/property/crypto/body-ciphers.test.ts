@@ -7,7 +7,7 @@ const dek = bytesOf('dek');
 const native = nativeBackend.bodies!;
 
 describe('the body ciphers of Web Crypto and of OpenSSL', () => {
-  it("give the same bytes, open each other's output, and reject a wrong position or a flipped bit", async () => {
+  it("produce the same bytes, decrypt each other's output, and reject a wrong position or a flipped bit", async () => {
     const [web, node] = [await createChunkCipher(dek), await native.chunkCipher(dek)];
     await fc.assert(
       fc.asyncProperty(

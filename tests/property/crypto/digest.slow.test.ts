@@ -10,7 +10,7 @@ import { fc } from '../../seeded.ts';
 const parts = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 });
 const vector = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'));
 
-describe('the SHA-256 of a node', () => {
+describe("the node's SHA-256 implementation", () => {
   beforeAll(async () => void (await createNativeBackend()));
   afterAll(() => useSha256(nobleSha256));
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { normaliseKeyword } from '#crypto';
 import { fc } from '../../seeded.ts';
 
-it('gives ASCII keywords the same form with and without the shortcut', () => {
+it('normalises ASCII keywords identically with and without the fast path', () => {
   const prefix = fc.constantFrom(
     'x',
     'sct:',

@@ -101,7 +101,7 @@ describe('the fast CBOR codec', () => {
     expect(taken).toBeGreaterThan(100);
   });
 
-  it('handles every integer length, and its own limits', () => {
+  it("handles integers of every length, and values at the fast codec's limits", () => {
     for (const edge of [0, 23, 24, 0xff, 0x100, 0xffff, 0x1_0000, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1])
       expect(agrees(plainCbor.encode(edge) ?? new Uint8Array(0)), String(edge)).toBe(true);
     const deep = Array.from({ length: 100 }).reduce<unknown>((inner) => [inner], 1);
@@ -120,7 +120,7 @@ describe('the fast CBOR codec', () => {
       expect(plainCbor.decode(fromHex(hex)), hex).toBeUndefined();
   });
 
-  it('returns copies, even from a Buffer, and is unaffected by a value that encodes another while it is read', () => {
+  it('returns copies, even from a Buffer, and is safe to call re-entrantly while it reads a value', () => {
     const bytes = Buffer.from(dagCbor.encode([new Uint8Array(3)]));
     const value = plainCbor.decode(bytes);
     bytes.fill(0xff);

@@ -81,7 +81,7 @@ describe('thresholds', () => {
     );
   });
 
-  it('any threshold and any subset of proxies in any order give the owner’s element', async () => {
+  it('any threshold-sized subset of proxies, in any order, reconstructs the owner’s group element', async () => {
     const header = headerOf(await sealFor([laboratory], new Uint8Array(8)));
     const E = header.slots[0]!.E;
     const owner = nativeBackend.group.multiply(laboratory.a, E);
@@ -158,7 +158,7 @@ describe('decoders', () => {
     );
   });
 
-  it('open nothing from random bytes, and always give the same error', async () => {
+  it('fail to decrypt random bytes, always with the same error', async () => {
     const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
     const failed = { code: 'open-failed', message: 'open-failed' };
     await fc.assert(

@@ -72,7 +72,7 @@ function play(steps: Step[]) {
 }
 
 describe('the ledger', () => {
-  test('gives the same roots again, on another backend and from a restored state', () => {
+  test('computes the same state roots when replayed, on another backend and from a restored state', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), fc.nat(), (steps, cut) => {
         const { chain, start, blocks } = play(steps);
@@ -92,7 +92,7 @@ describe('the ledger', () => {
     );
   });
 
-  test('changes given to storage rebuild the state exactly', () => {
+  test('the changes passed to storage are enough to rebuild the state exactly', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const { chain, start, blocks } = play(steps);
@@ -148,7 +148,7 @@ describe('the ledger', () => {
     );
   });
 
-  test('never throws on a transaction’s content, and never applies one that was changed after signing', () => {
+  test('never throws on a malformed transaction, and never applies one that was modified after signing', () => {
     const chain = standardConsortium();
     const wire = chain.sign('alice', 'record.anchor', chain.anchor('alice', 'maria', { fuzzed: ['x', 'y'] }));
     fc.assert(

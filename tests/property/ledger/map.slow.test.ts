@@ -106,7 +106,7 @@ describe('proofs', () => {
     );
   });
 
-  test('of the empty state show every key as absent', () => {
+  test('prove that every key is absent from the empty state', () => {
     const empty = new LedgerState(null);
     const k = new Uint8Array(32);
     expect(verifyProof(empty.root, empty.prove([k]), [k]).get(toHex(k))).toBeUndefined();
@@ -134,7 +134,7 @@ describe('proofs', () => {
     );
   });
 
-  test('for one set of keys give no false answer about another key', () => {
+  test('cannot be reused to prove a false claim about a key that was not requested', () => {
     fc.assert(
       fc.property(populated, ({ state, map, keys }) => {
         const [asked, ...others] = keys;
@@ -175,7 +175,7 @@ describe('proofs', () => {
     );
   });
 
-  test('of absence cannot be assembled from real parts of the tree', () => {
+  test('a false proof of absence cannot be assembled from real parts of the tree', () => {
     // Every well-formed proof with the right root is a pruning of the same tree. Try every pruning: a present
     // key either has its value or is not covered, and is never shown as absent.
     const rows = Array.from({ length: 8 }, (_, i): [Uint8Array, Uint8Array] => {
@@ -193,7 +193,7 @@ describe('proofs', () => {
     }
   });
 
-  test('a leaf that proves another key absent does not prove its own key', () => {
+  test('a leaf included to prove another key absent is not accepted as proof of its own key', () => {
     const present = new Uint8Array(32);
     const absent = new Uint8Array(32).fill(1);
     const state = new LedgerState(null).with([[present, Uint8Array.of(5)]]);
@@ -202,7 +202,7 @@ describe('proofs', () => {
     expect(() => verifyProof(state.root, proof, [present])).toThrow('coverage');
   });
 
-  test('that are random bytes, too long, or for malformed keys are refused', () => {
+  test('a proof is rejected if it is random bytes, too long, or for malformed keys', () => {
     const state = new LedgerState(null).with([[new Uint8Array(32), new Uint8Array(1)]]);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {

@@ -37,7 +37,7 @@ test('a branch’s hash matches the reference implementation, for every bit', ()
   }
 });
 
-test('large values are kept and hashed whole', () => {
+test('large values are stored and hashed in full', () => {
   const key = new Uint8Array(32).fill(7);
   const value = Uint8Array.from({ length: 300_000 }, (_, i) => (i * 31) & 0xff);
   const state = new LedgerState(null).with([[key, value]]);

@@ -88,7 +88,7 @@ test(
 );
 
 test(
-  'control: administrators get a second share from a member that does not object to their appointees',
+  'control: administrators obtain a second key share if a member does not object to the administrators they appoint for it',
   async () => {
     const office = await openOffice();
     await appointPuppets(office, 1, false);

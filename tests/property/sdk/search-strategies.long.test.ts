@@ -69,7 +69,7 @@ async function adopt(clinic: Clinic): Promise<void> {
   expect((await administrator.consortium.rules()).version).toBe(RULES_KNOWN);
 }
 
-test('on-device search and node queries find the same records, for any writer, time, keys and rules', async () => {
+test('on-device search and node-side search find the same records, for any writer, time, key generation and rules version', async () => {
   let mixed = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 5 }), fc.nat(4), async (steps, changesAt) => {

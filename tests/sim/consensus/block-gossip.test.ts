@@ -104,7 +104,7 @@ test('a committed block is forwarded without verifying it again, but not with a 
   expect(verify).toHaveBeenCalled();
 });
 
-test('early blocks are committed in order, and not forwarded while their validators are unknown', async () => {
+test('blocks that arrive early are committed in order, and not forwarded until their validator set is known', async () => {
   const { real, tell, height } = await isolated();
   expect([5, 4, 3, 2].map((at) => tell(real(at)))).toEqual(['ignore', 'ignore', 'ignore', 'accept']);
   expect(await height()).toBe(0);
@@ -112,7 +112,7 @@ test('early blocks are committed in order, and not forwarded while their validat
   expect(await height()).toBe(5);
 });
 
-test('a peer that floods with early blocks uses up only its own allowance', async () => {
+test('a peer that floods a node with future blocks fills only its own buffer quota', async () => {
   const { real, tell, certify, height } = await isolated();
   const forgery = certify(3, { signers: [1, 1, 1] });
   for (let i = 0; i < GOSSIP_HEIGHTS_MAX; i += 1) tell(forgery, 1);
@@ -121,7 +121,7 @@ test('a peer that floods with early blocks uses up only its own allowance', asyn
   expect(await height()).toBe(3);
 });
 
-test('a certificate counts only under the validators of its own height', async () => {
+test('a certificate is verified against the validator set of its own height', async () => {
   const { cluster, tell, certify } = await isolated();
   const next = cluster.validators.toReversed();
   cluster.validatorsAt = (height) => (height < 2 ? cluster.validators : next);
@@ -137,7 +137,7 @@ test('a conflicting block reaches the fork detector and is forwarded', async () 
   expect(forks).toEqual([1]);
 });
 
-test('blocks of a term before a restart are ignored', async () => {
+test('blocks from a term that preceded a network restart are ignored', async () => {
   const { real, tell, certify, height } = await isolated();
   expect(tell(certify(1, { round: NEXT_TERM }))).toBe('accept');
   expect(await height()).toBe(1);

@@ -11,20 +11,23 @@ const EACH = Math.ceil(SCHEDULES / Object.keys(SET_SCENARIOS).length);
 const PLANTED_SCHEDULES_MAX = 600;
 
 describe('validators that join and leave', () => {
-  test.each(Object.entries(SET_SCENARIOS))('%s: every invariant holds', (_, scenario) => {
-    let passed = 0;
-    for (let seed = SEED; seed < SEED + EACH; seed++) {
-      const { violation, height, settings } = runSchedule(seed, { settings: scenario(seed) });
-      if (violation !== undefined)
-        throw new Error(`${violation.message}; repeat with SIM_SEED=${seed} SIM_SCHEDULES=1`, {
-          cause: violation,
-        });
-      if (height >= (settings.sets?.at(-1)?.fromHeight ?? 0)) passed++;
-    }
-    process.stdout.write(`${EACH} schedules, ${passed} of them beyond the last change\n`);
-    // Check that enough schedules reach the change, since the others prove nothing.
-    expect(passed).toBeGreaterThan(EACH / 2);
-  });
+  test.each(Object.entries(SET_SCENARIOS))(
+    'keeps every invariant while the validator set changes: %s',
+    (_, scenario) => {
+      let passed = 0;
+      for (let seed = SEED; seed < SEED + EACH; seed++) {
+        const { violation, height, settings } = runSchedule(seed, { settings: scenario(seed) });
+        if (violation !== undefined)
+          throw new Error(`${violation.message}; repeat with SIM_SEED=${seed} SIM_SCHEDULES=1`, {
+            cause: violation,
+          });
+        if (height >= (settings.sets?.at(-1)?.fromHeight ?? 0)) passed++;
+      }
+      process.stdout.write(`${EACH} schedules, ${passed} of them beyond the last change\n`);
+      // Check that enough schedules reach the change, since the others prove nothing.
+      expect(passed).toBeGreaterThan(EACH / 2);
+    },
+  );
 });
 
 interface Planted {

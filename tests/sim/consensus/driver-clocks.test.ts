@@ -23,7 +23,7 @@ async function decides(cluster: DriverCluster, through: number, text: string): P
 
 describe('wrong clocks', () => {
   test.each([HOUR_MS, -HOUR_MS])(
-    'a node that is off by %d ms delays nobody for long, and reports it once',
+    'a node whose clock is off by %d ms causes no long delay, and reports the offset once',
     async (offMs) => {
       const cluster = await running(31);
       await cluster.run(3_000);
@@ -49,7 +49,7 @@ describe('wrong clocks', () => {
     expect(cluster.node(1).driver?.freshness().statements).toBe(4);
   });
 
-  test('a node whose clock is set back does not treat earlier statements as fresh', async () => {
+  test('a node whose clock is set back does not treat old head statements as fresh', async () => {
     const cluster = await running(33);
     cluster.clockAheadMs.set(0, HOUR_MS);
     await cluster.run(3_500);
@@ -79,7 +79,7 @@ describe('wrong clocks', () => {
   });
 });
 
-describe('the offset from the other clocks', () => {
+describe('the measured clock offset', () => {
   const offsets = (cluster: DriverCluster) =>
     cluster.nodes.map(({ driver }) => driver && Math.round(driver.status().othersAheadMs / 100) * 100 + 0);
 
@@ -93,7 +93,7 @@ describe('the offset from the other clocks', () => {
     ]);
   });
 
-  test('is not raised by a few late messages', async () => {
+  test('is not inflated by a few delayed messages', async () => {
     const cluster = await running(36);
     await cluster.run(6_000);
     cluster.heldBackMs = () => 900;
@@ -141,7 +141,7 @@ describe('clocks that jump', () => {
     await expectRecovery(cluster);
   });
 
-  test('without the guard, the same jump certifies a block from the future', async () => {
+  test('control: without the clock guard, the same jump gets a future-dated block certified', async () => {
     const cluster = await settled(41, (it) => ALL.forEach((index) => it.unguarded.add(index)));
     set(cluster, THREE, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(true);
@@ -153,14 +153,14 @@ describe('clocks that jump', () => {
     ['three nodes of a development network', THREE, (it) => (it.isDevnet = true)],
     ['three nodes, one of them on an earlier release', THREE, (it) => it.unguarded.add(1)],
     ['three nodes, two of them on an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
-  ])('a clock jump on %s does not count as agreement', async (_, nodes, prepare) => {
+  ])('a simultaneous clock jump on %s is not treated as agreement on the time', async (_, nodes, prepare) => {
     const cluster = await settled(42, prepare);
     set(cluster, nodes, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
     await expectRecovery(cluster);
   });
 
-  test('three nodes whose clocks jump one after another under load certify nothing from the future', async () => {
+  test('three nodes whose clocks jump one after another under load certify no future-dated block', async () => {
     const cluster = await settled(43);
     for (const index of THREE) {
       await makesBlock(cluster, 15);
@@ -170,7 +170,7 @@ describe('clocks that jump', () => {
     await expectRecovery(cluster);
   });
 
-  test('a quick series of small steps counts as one jump', async () => {
+  test('a quick series of small clock steps counts as one jump', async () => {
     const cluster = await settled(44);
     for (let step = 1; step <= 4; step++) {
       set(cluster, THREE, step * 20_000);
@@ -179,7 +179,7 @@ describe('clocks that jump', () => {
     expect(paused(cluster)).toEqual(THREE);
   });
 
-  test('a jump is measured in whole milliseconds, which the status and the file require', () => {
+  test('a clock jump is measured in whole milliseconds, as the status report and the stored file require', () => {
     const time = { nowMs: 0, monotonicMs: 0 };
     const guard = new ClockGuard({
       clock: { now: () => time.nowMs, monotonicMs: () => time.monotonicMs },
@@ -194,7 +194,7 @@ describe('clocks that jump', () => {
     expect([guard.isPaused(), guard.jump]).toEqual([true, { atMs: 7, byMs: HOUR_MS }]);
   });
 
-  test('restarting the paused nodes changes nothing', async () => {
+  test('nodes that paused after a clock jump stay paused when they are restarted', async () => {
     const cluster = await settled(45);
     set(cluster, THREE, YEAR_MS);
     await cluster.run(2_000);
@@ -205,7 +205,7 @@ describe('clocks that jump', () => {
     await expectRecovery(cluster);
   });
 
-  test('operators confirm a real jump, and the remaining nodes follow the voters', async () => {
+  test('blocks resume when operators confirm a real clock jump, and the other nodes follow', async () => {
     const cluster = await settled(46);
     set(cluster, ALL, HOUR_MS);
     await cluster.run(2_000);
@@ -246,7 +246,7 @@ describe('clocks that jump', () => {
   });
 
   test.each([[[]], [[3]]])(
-    'a development network survives a sleep, with the nodes %j stopped',
+    'a development network resumes after its machine sleeps, with nodes %j stopped',
     async (stopped) => {
       const cluster = await settled(49, (it) => (it.isDevnet = true));
       for (const index of stopped) cluster.kill(index);

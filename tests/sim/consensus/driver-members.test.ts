@@ -36,7 +36,7 @@ async function upTo(cluster: DriverCluster, height: number, through = 1): Promis
 }
 
 describe('the consensus driver while members change', () => {
-  test('a joining node follows and then votes, a leaving node votes and then follows, and blocks continue', async () => {
+  test('a joining node starts voting, a leaving node stops voting but still follows the chain, and blocks continue', async () => {
     const cluster = await changing(11);
     await upTo(cluster, 14);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1)).toBe(true);
@@ -69,7 +69,7 @@ describe('the consensus driver while members change', () => {
     expect(heights.some((slot) => Number(slot.split('/')[2]) > before)).toBe(true);
   });
 
-  test('the other four decide while the new member is down, and it joins later', async () => {
+  test('the other four validators commit blocks while the new member is down, and the new member catches up later', async () => {
     const cluster = await changing(13);
     cluster.kill(4);
     await upTo(cluster, 7);

@@ -74,8 +74,8 @@ async function recovers({ cluster, node, away }: Lost): Promise<void> {
   expect(votes).not.toEqual([]);
 }
 
-describe('a node that has lost its votes never contradicts them', () => {
-  test('when its whole data directory is gone', async () => {
+describe('double-sign protection after data loss', () => {
+  test('a node does not double-sign after losing its whole data directory', async () => {
     for (let seed = 0; seed < MOMENTS; seed++) {
       const lost = await forgetful(seed, (node) => {
         node.ledger.blocks = [];
@@ -88,7 +88,7 @@ describe('a node that has lost its votes never contradicts them', () => {
     }
   });
 
-  test('when its journal is gone and its ledger is an old copy', async () => {
+  test('a node does not double-sign when its journal is gone and its ledger is an old copy', async () => {
     for (let seed = 20; seed < 20 + MOMENTS; seed++) {
       await recovers(
         await forgetful(seed, (node, old) => {
@@ -99,7 +99,7 @@ describe('a node that has lost its votes never contradicts them', () => {
     }
   });
 
-  test('when its whole data directory is an old copy, because the others send its votes back', async () => {
+  test('a node does not double-sign when its data directory is an old copy, because peers send its votes back', async () => {
     for (let seed = 40; seed < 40 + MOMENTS; seed++) {
       const lost = await forgetful(seed, (node, old) => {
         node.ledger.blocks = [...old.blocks];
@@ -112,7 +112,7 @@ describe('a node that has lost its votes never contradicts them', () => {
     }
   });
 
-  test('when its journal alone is an old copy', async () => {
+  test('a node does not double-sign when only its journal is an old copy', async () => {
     for (let seed = 60; seed < 60 + MOMENTS; seed++) {
       await recovers(
         await forgetful(seed, (node, old) => {
@@ -122,7 +122,7 @@ describe('a node that has lost its votes never contradicts them', () => {
     }
   });
 
-  test('when its ledger alone is an old copy, even before it hears from any peer', async () => {
+  test('a node does not double-sign when only its ledger is an old copy, even before it hears from any peer', async () => {
     for (let seed = 80; seed < 80 + MOMENTS; seed++) {
       await recovers(
         await forgetful(seed, (node, old) => {
@@ -145,7 +145,7 @@ describe('a node that has lost its votes never contradicts them', () => {
 });
 
 describe('in a quiet network', () => {
-  test('blocks continue when the nodes lose their disks one at a time, each after all vote again', async () => {
+  test('blocks continue when the nodes lose their disks one at a time, each loss after all nodes are voting again', async () => {
     const cluster = new DriverCluster(backend, 4, 120);
     await cluster.startAll();
     await decide(cluster, 'first');

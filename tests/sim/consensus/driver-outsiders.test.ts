@@ -99,11 +99,11 @@ async function upTo(cluster: DriverCluster, height: number): Promise<void> {
 const live = (cluster: DriverCluster): number[] =>
   cluster.nodes.flatMap(({ driver }, index) => (driver === undefined ? [] : index));
 
-describe('validly signed votes', () => {
+describe('validly signed votes from non-members', () => {
   test.each([
     ['has left', (height: number) => height < 4, 3],
     ['has not joined', (height: number) => height > 9, 3],
-  ] as const)('of an institution that %s do not complete a quorum', async (_, isMember, before) => {
+  ] as const)('votes from an institution that %s do not complete a quorum', async (_, isMember, before) => {
     const cluster = await withKeyOfFirst(21, isMember);
     await upTo(cluster, before);
     // There are four validators and the quorum is three. Only two stay up.

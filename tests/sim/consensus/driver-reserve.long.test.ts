@@ -42,13 +42,13 @@ async function quick(n = 4, seed = 1): Promise<DriverCluster> {
   return cluster;
 }
 
-describe('the standby reserve', () => {
+describe('standby validators', () => {
   test.each([
     [3, [2]],
     [4, [3]],
     [7, [5, 6]],
   ] as const)(
-    'with %i validators consists of the nodes at turns %j, which get each block shortly afterwards',
+    'with %i validators, the nodes at proposer turns %j stand by and receive each block shortly after its commit',
     async (n, turns) => {
       const cluster = await quick(n);
       for (let i = 0; i < n; i++) {
@@ -66,13 +66,13 @@ describe('the standby reserve', () => {
     },
   );
 
-  test('is empty for a large block', async () => {
+  test('no validator stands by for a large block', async () => {
     const cluster = await quick();
     await decide(cluster, { bytes: STANDBY_BLOCK_BYTES_MAX });
     expect(silent(cluster)).toEqual([]);
   });
 
-  test('is empty when the latency between members is high', async () => {
+  test('no validator stands by when the latency between members is high', async () => {
     const cluster = await quick();
     cluster.heldBackMs = () => Math.ceil(STANDBY_TIMEOUT_MS / 2);
     await decide(cluster, { withinMs: 200 });
@@ -82,7 +82,7 @@ describe('the standby reserve', () => {
     }
   });
 
-  test('excludes a node where a client is waiting, and the next proposer', async () => {
+  test('neither the next proposer nor a node with a waiting client stands by', async () => {
     const cluster = await quick();
     const waitAt = (turn: number): void =>
       cluster.node(inTurn(cluster, 0)).driver?.notifyWork(cluster.keys(inTurn(cluster, turn)).id);
@@ -96,7 +96,7 @@ describe('the standby reserve', () => {
     expect(silent(cluster)).toEqual([]);
   });
 
-  test('replaces a validator that has just died within the same round, and causes no further delay while it is down', async () => {
+  test('a standby validator replaces a crashed one within the same round, and the outage causes no further delay', async () => {
     const cluster = await quick();
     const dead = inTurn(cluster, 2);
     const at = everybody(cluster).filter((index) => index !== dead);
@@ -116,7 +116,7 @@ describe('the standby reserve', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('gets the block even if its proposer dies after committing it', async () => {
+  test('a standby validator receives the block even if the proposer crashes after committing it', async () => {
     const cluster = await quick();
     const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 3)];
     cluster.cut = (from, to) => from === proposer && to === standby;
@@ -125,7 +125,7 @@ describe('the standby reserve', () => {
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 2_100)).toBe(true);
   });
 
-  test('keeps a block that arrives before its parent', async () => {
+  test('a standby validator buffers a block that arrives before its parent', async () => {
     const cluster = await quick(7);
     const [proposer, standby] = [inTurn(cluster, 0), inTurn(cluster, 6)];
     cluster.heldBackMs = (from, to) => (from === proposer && to === standby ? 20 : 0);
@@ -134,7 +134,7 @@ describe('the standby reserve', () => {
     expect([silent(cluster).includes(standby), cluster.codes]).toEqual([true, []]);
   });
 
-  test('gets the block from a proposer that timed out when the others did not', async () => {
+  test('a standby validator receives the block even if only the proposer timed out', async () => {
     const cluster = await quick();
     const proposer = inTurn(cluster, 0);
     const [one, other] = [inTurn(cluster, 1), inTurn(cluster, 2)];
@@ -147,7 +147,7 @@ describe('the standby reserve', () => {
   });
 
   test.each([4, 7])(
-    'does not affect agreement among %i validators under crashes, cut links and delays',
+    'standing by does not affect agreement among %i validators under crashes, cut links and delays',
     async (n) => {
       for (let seed = 1; seed <= 24 / n; seed++) {
         const cluster = await quick(n, seed);
@@ -177,7 +177,7 @@ describe('the standby reserve', () => {
   );
 });
 
-test('a node that fell too far behind to buffer the newest block’s votes fetches it without waiting for the next tick', async () => {
+test('a node too far behind to buffer the newest block’s votes fetches that block without waiting for the next tick', async () => {
   const cluster = await quick();
   const late = inTurn(cluster, 3);
   const at = everybody(cluster).filter((index) => index !== late);

@@ -39,7 +39,7 @@ describe('the consensus driver', () => {
     expect(cluster.carriedBytes.get('range')).toBeUndefined();
   });
 
-  test('yields to other tasks after each block while it catches up', async () => {
+  test('yields to the event loop after each block while it catches up', async () => {
     const cluster = await running(3);
     cluster.cut = (from, to) => from === 0 || to === 0;
     const heightOf = (index: number): number => cluster.node(index).ledger.blocks.length;
@@ -58,7 +58,7 @@ describe('the consensus driver', () => {
     expect([isBack, most]).toEqual([true, 1]);
   });
 
-  test('makes no blocks when there is nothing to decide, and still proves that its view is fresh', async () => {
+  test('produces no blocks while idle, and still proves that its view of the chain is fresh', async () => {
     const cluster = await running(2);
     await cluster.run(20_000);
     expect(cluster.heights()).toEqual([0, 0, 0, 0]);
@@ -69,7 +69,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(1).driver?.freshness().statements).toBe(3);
   });
 
-  test('makes no blocks when it is notified of work that no block can include', async () => {
+  test('produces no blocks when the only pending work cannot be included in a block', async () => {
     const cluster = await running(13);
     for (let i = 0; i < 20; i++) {
       cluster.node(i % 4).driver?.notifyWork();
@@ -92,7 +92,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(0).driver?.freshness().statements).toBe(4);
   });
 
-  test('decides although the proposer is silent', async () => {
+  test('commits a block even if the proposer is silent', async () => {
     const cluster = await running(3);
     cluster.kill(1); // This is the proposer of height 1, round 0.
     cluster.submit(2, 'one');
@@ -100,7 +100,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('commits nothing with two of four down, and resumes within seconds when one returns', async () => {
+  test('commits nothing while two of four validators are down, and resumes within seconds when one returns', async () => {
     const cluster = await running(4);
     cluster.submit(0, 'first');
     await cluster.until(() => cluster.heights().every((height) => height > 0));
@@ -115,7 +115,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('all nodes are killed at once at any moment, and none contradicts itself afterwards', async () => {
+  test('no node double-signs after all nodes are killed at once, at any moment', async () => {
     for (let moment = 0; moment < 40; moment++) {
       const cluster = await running(100 + moment);
       cluster.submit(moment % 4, 'before');
@@ -169,7 +169,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a forged chain from a peer is refused and the true one fetched from another', async () => {
+  test('a node rejects a forged chain from one peer and fetches the real chain from another', async () => {
     const cluster = await running(6);
     cluster.kill(0);
     cluster.submit(1, 'true');
@@ -248,7 +248,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('the journal of another node is refused', async () => {
+  test('a node refuses to use another node’s journal', async () => {
     const cluster = await running(8);
     cluster.kill(0);
     cluster.node(0).journal.durable = cluster.node(1).journal.durable;
@@ -277,7 +277,7 @@ describe('the consensus driver', () => {
     expect(cluster.heights()).toEqual([0, 1, 1, 1]);
   });
 
-  test('a single validator decides alone, before and after a restart', async () => {
+  test('a single validator commits blocks on its own, before and after a restart', async () => {
     const cluster = await running(12, 1);
     cluster.submit(0, 'one');
     expect(await cluster.until(() => cluster.heights()[0] === 1)).toBe(true);
@@ -288,7 +288,7 @@ describe('the consensus driver', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('garbage from a peer is dropped and changes nothing', async () => {
+  test('malformed messages from a peer are dropped and have no effect', async () => {
     const cluster = await running(11);
     const random = new Random(11);
     for (let i = 0; i < 300; i++) {

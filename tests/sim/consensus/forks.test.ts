@@ -47,7 +47,7 @@ function show(cluster: DriverCluster, item: CertifiedBytes, from: number, to: nu
   cluster.node(to).deliver?.(cluster.keys(from).id, bytes);
 }
 
-test('a second certified block of a height is reported once, with both blocks', async () => {
+test('a second certified block at the same height is reported once, with both blocks', async () => {
   const { cluster, forks } = await running(71);
   const other = another(cluster, 2, [0, 1, 3]);
   show(cluster, other, 3, 0);
@@ -62,7 +62,7 @@ test('a second certified block of a height is reported once, with both blocks', 
   expect(forks[0]).toHaveLength(1);
 });
 
-test('the same block again, or another with too few signatures, is not a fork', async () => {
+test('a repeated block, or a conflicting block with too few signatures, is not reported as a fork', async () => {
   const { cluster, forks } = await running(72);
   for (const height of [1, 2, 3]) show(cluster, cluster.node(1).ledger.blockAt(height)!, 1, 0);
   show(cluster, another(cluster, 2, [0, 1]), 3, 0);

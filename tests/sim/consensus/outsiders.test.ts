@@ -39,8 +39,8 @@ const run = (seed: number, sets: readonly SimSet[], faults: Faults = {}): Outcom
     settings: { ...BUSY, n: 5, sets, byzantine: new Map([[4, 'outsider']]) },
   });
 
-describe('validly signed votes and certificates of an institution', () => {
-  test.each(Object.entries(SCENARIOS))('%s break no invariant', (_, scenario) => {
+describe('validly signed votes and certificates from an outside institution', () => {
+  test.each(Object.entries(SCENARIOS))('votes from an institution %s break no invariant', (_, scenario) => {
     let met = 0;
     let counted = 0;
     for (let seed = SEED; seed < SEED + SCHEDULES / 3; seed++) {

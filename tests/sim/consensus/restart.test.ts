@@ -166,7 +166,7 @@ describe('after more disks are lost than the network tolerates', () => {
     expect(site.certifiedTwice()).not.toEqual([]);
   });
 
-  test('three empty nodes do not begin a new chain while the fourth is away', async () => {
+  test('three nodes with empty disks do not start a new chain while the fourth is offline', async () => {
     const site = new Site(4, 201);
     await site.work();
     site.cluster.kill(3);
@@ -238,7 +238,7 @@ describe('after more disks are lost than the network tolerates', () => {
   );
 
   test.each(seeds(600))(
-    'a restart is abandoned when a member returns with newer blocks (seed %i)',
+    'a network restart is abandoned when a member comes back online with newer blocks (seed %i)',
     async (seed) => {
       const site = new Site(4, seed);
       const { cluster, all } = site;
@@ -265,7 +265,7 @@ describe('after more disks are lost than the network tolerates', () => {
   );
 
   test.each([1, 8])(
-    'a member that was away with newer blocks stops, and can rejoin (%i blocks later)',
+    'a member that was offline with newer blocks halts, and can rejoin (%i blocks later)',
     async (later) => {
       const site = new Site(4, 500 + later);
       const { cluster } = site;

@@ -29,7 +29,7 @@ describe('a practice', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('creates a share that a nurse in another team extends to new keys', async () => {
+  it('can create a share that a nurse in another team later extends to new keys', async () => {
     using world = await World.open();
     await world.enrol();
     const grant = await world.share('gp', 'bob');
@@ -51,7 +51,7 @@ describe('a ward', () => {
     expect(await world.read('chief')).toMatchObject(everything('zqlatex'));
   });
 
-  it('can read while the patient is suspended, and so can a delegate', async () => {
+  it('can read the record while the patient is suspended, as can a delegate', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -76,7 +76,7 @@ describe('a card', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqletter'));
   });
 
-  it('stops working when a death is recorded, and so does emergency access', async () => {
+  it('stops working when the patient’s death is recorded, as does emergency access', async () => {
     using world = await World.open();
     await world.enrol();
     await world.close('gp', { reason: 'death', survivor: null });
@@ -109,7 +109,7 @@ describe('a wearable', () => {
     expect((await (await world.fresh('bob')).alerts.list({ grant })).alerts).toHaveLength(1);
   });
 
-  it('keeps a ward doctor’s limits after the discharge and a key change', async () => {
+  it('keeps the alert limits that a ward doctor set, after the discharge and a key change', async () => {
     using world = await World.open();
     await world.assign('alice');
     const watch = await world.device();
@@ -125,8 +125,8 @@ describe('a wearable', () => {
   });
 });
 
-describe('new keys', () => {
-  it('can be installed with a stored recovery key after one member has joined and another has left', async () => {
+describe('key changes', () => {
+  it('a stored recovery key can install new keys after one member has joined and another has left', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
     await (await world.as('pat')).recoveries.deposit({ passphrase: null });
@@ -136,7 +136,7 @@ describe('new keys', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('let an administrator read applications and name a guardian', async () => {
+  it('an administrator with new keys can read applications and appoint a guardian', async () => {
     using world = await World.open();
     await world.replaceAdministratorKeys(0, 0);
     await world.appoint('dad');
@@ -144,7 +144,7 @@ describe('new keys', () => {
     expect(await profiles.of(await people.find(world.patient))).toMatchObject({ given: 'pat' });
   });
 
-  it('open a new share, whether they were replaced or recovered', async () => {
+  it('a delegate can open a new share after replacing or recovering her keys', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
     await world.replaceKeys('bob');
@@ -155,7 +155,7 @@ describe('new keys', () => {
     }
   });
 
-  it('can share a study that was labelled under rules 3, after the vote and a card issue', async () => {
+  it('a patient with new keys can share records labelled for a study under rules 3, after a rules upgrade and a card issue', async () => {
     using world = await World.open(3);
     await world.write('pat', 'lab', 'zqresult');
     const pat = await world.as('pat');

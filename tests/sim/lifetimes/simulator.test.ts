@@ -18,7 +18,7 @@ async function failureOf(text: string, tamper?: (world: World) => void): Promise
 }
 
 describe('random lifetimes', () => {
-  it.each(seeds(byTier(5, 60)))('seed %i keeps every promise of the model', async (seed) => {
+  it.each(seeds(byTier(5, 60)))('the system matches the reference model for seed %i', async (seed) => {
     const { script, failure } = await play(drawScript(seed));
     expect(failure, `npm run lifetimes -- shrink '${formatScript(script)}'`).toBeUndefined();
   });
@@ -32,7 +32,7 @@ describe('scripts', () => {
     expect(formatScript(allowedPart(parseScript(text)))).toBe(text);
   });
 
-  it('cover every act and fault', () => {
+  it('cover every kind of action and fault', () => {
     const unused = new Set(FEATURES);
     for (let seed = 1; seed < 1000 && unused.size > 0; seed++)
       for (const { name, fault } of drawScript(seed).steps)
@@ -47,7 +47,7 @@ describe('scripts', () => {
 });
 
 describe('the model', () => {
-  it('knows the newest rules', () => expect(NEWEST_RULES).toBe(RULES_KNOWN));
+  it('supports the newest rules version', () => expect(NEWEST_RULES).toBe(RULES_KNOWN));
 
   it.each(['model', 'exposure', 'cast', 'entries'])('shares no code with the product in %s.ts', (name) => {
     const source = readFileSync(new URL(`${name}.ts`, import.meta.url), 'utf8');
@@ -67,11 +67,11 @@ const distortSearches =
     });
   };
 
-describe('the controls', () => {
+describe('the simulator’s self-checks', () => {
   const CARE = 'register; assign pat alice; write alice allergy';
   const loseEntries = distortSearches('alice', () => ({ tokens: [] }));
 
-  it('pass when nothing is wrong', async () => {
+  it('report no failure for a correct run', async () => {
     expect(await failureOf(`${CARE}; unassign office alice; write pat lab`)).toBeUndefined();
   });
 
@@ -93,7 +93,7 @@ describe('the controls', () => {
     expect(await failureOf(script, ignoreDismissal)).toBe('kept keys open a new entry');
   });
 
-  it('shrink a failure to the steps that matter', async () => {
+  it('shrink a failing script to the steps that cause the failure', async () => {
     const script = parseScript(
       'register; write pat lab; wait 20; assign pat alice ! lose-answer 1; assign pat carl',
     );

@@ -153,7 +153,7 @@ describe('canonical encodings', () => {
 describe('the transaction tree', () => {
   const transactions = Array.from({ length: 13 }, (_, i) => new Uint8Array([i]));
 
-  test('proves every transaction for every count, and only at its own index', () => {
+  test('proves the inclusion of every transaction for every tree size, and only at its own index', () => {
     for (let count = 1; count <= transactions.length; count++) {
       const list = transactions.slice(0, count);
       const root = txRootOf(list);
@@ -168,7 +168,7 @@ describe('the transaction tree', () => {
     }
   });
 
-  test('has no proof against the empty root, outside the list, or of another length', () => {
+  test('rejects a proof against the empty root, for an index out of range, or of the wrong length', () => {
     const path = transactionPath(transactions, 3);
     expect(rootFromTransactionPath(new Uint8Array([3]), 0, 0, [])).toBeUndefined();
     expect(rootFromTransactionPath(new Uint8Array([3]), 13, 13, path)).toBeUndefined();
@@ -176,7 +176,7 @@ describe('the transaction tree', () => {
     expect(() => transactionPath(transactions, 13)).toThrow(RangeError);
   });
 
-  test('a repeated last transaction gives another root', () => {
+  test('duplicating the last transaction changes the root', () => {
     const three = transactions.slice(0, 3);
     expect(txRootOf([...three, transactions[2]!])).not.toEqual(txRootOf(three));
   });

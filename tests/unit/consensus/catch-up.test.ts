@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 
 const FOUR = [0, 1, 2, 3];
 
-test('one liar makes a node ask for proof, but not abstain', () => {
+test('a single peer that claims a greater height makes a node request blocks, but not stop voting', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.claim(2, 1_000);
   expect(catchUp.isBehind()).toBe(false);
   expect(catchUp.next(0)).toEqual({ validator: 2, from: 1 });
 });
 
-test('a node abstains while f+1 others are beyond its height', () => {
+test('a node stops voting while f+1 peers report a greater height', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.claim(1, 2);
   catchUp.claim(2, 2);
@@ -30,7 +30,7 @@ test('only one request is in flight, and a timeout or a bad answer moves it to t
   expect(catchUp.next(SYNC_REQUEST_TIMEOUT_MS + 1)).toEqual({ validator: 1, from: 1 });
 });
 
-test('a slow peer that sends little is asked only in its turn', () => {
+test('a slow peer that sends few blocks is not asked more often than the other peers', () => {
   const catchUp = new CatchUp(0, FOUR);
   const slow = 2;
   let nowMs = 0;
@@ -79,7 +79,7 @@ test('a clock that was set back does not keep a node waiting for a peer that is 
   expect(catchUp.next(0)).toEqual({ validator: 2, from: 2 });
 });
 
-test('a node that is one block behind waits briefly before it asks', () => {
+test('a node that is one block behind waits briefly before requesting it', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.reached(7, 100);
   catchUp.claim(1, 8);

@@ -16,7 +16,7 @@ import {
 const timeout = (round: number) => ({ kind: 'timeout', height: HEIGHT, round }) as const;
 
 describe('the normal case', () => {
-  test('prepares a valid proposal, commits when a quorum prepared it, decides when a quorum committed it', () => {
+  test('sends a prepare for a valid proposal, a commit after a prepare quorum, and decides after a commit quorum', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'));
     expect(bench.said()).toEqual(['prepare 0 A']);
@@ -41,7 +41,7 @@ describe('the normal case', () => {
     expect(order).toEqual(['keep prepare', 'send prepare', 'lock', 'keep commit', 'send commit']);
   });
 
-  test('proposes in its turn as soon as there is work, and only then', () => {
+  test('proposes a block in its turn as soon as there is work, and never without work', () => {
     const bench = new Bench({ self: 0 });
     expect(bench.feed({ kind: 'start' })).toEqual([]);
     expect(bench.feed({ kind: 'work' }).map(({ kind }) => kind)).toContain('build');
@@ -50,34 +50,34 @@ describe('the normal case', () => {
   });
 });
 
-describe('refuses', () => {
-  test('a prepare from the wrong round', () => {
+describe('invalid messages', () => {
+  test('does not count prepares from the wrong round', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), prepare(0, 1, 'A'), prepare(1, 1, 'A'), prepare(2, 1, 'A'));
     expect(bench.said()).toEqual(['prepare 0 A']);
   });
 
-  test('prepares for another block', () => {
+  test('does not count prepares for another block', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), prepare(0, 0, 'B'), prepare(1, 0, 'B'), prepare(2, 0, 'B'));
     expect(bench.said()).toEqual(['prepare 0 A']);
   });
 
-  test('a second proposal in the same round, and reports the two as evidence', () => {
+  test('rejects a second proposal in the same round, and reports both proposals as evidence', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), proposal(0, 'B'));
     expect(bench.said()).toEqual(['prepare 0 A']);
     expect(bench.kinds()).toContain('evidence');
   });
 
-  test('an invalid block', () => {
+  test('does not prepare an invalid block', () => {
     const bench = new Bench();
     bench.invalid = ['A'];
     bench.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'), prepare(2, 0, 'A'));
     expect(bench.said()).toEqual([]);
   });
 
-  test('a block on another parent', () => {
+  test('does not prepare a block with the wrong parent', () => {
     const bench = new Bench();
     const event = proposal(0, 'A');
     if (event.kind !== 'message' || event.message.kind !== 'pre-prepare') throw new Error('not a proposal');
@@ -86,13 +86,13 @@ describe('refuses', () => {
     expect(bench.said()).toEqual([]);
   });
 
-  test('to combine commits of different rounds', () => {
+  test('does not combine commits from different rounds into a quorum', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), commit(0, 0, 'A'), commit(1, 1, 'A'), commit(2, 2, 'A'));
     expect(bench.kinds()).not.toContain('decided');
   });
 
-  test('a round change that claims a prepared block without valid proof', () => {
+  test('rejects a round change that claims a prepared block without valid proof', () => {
     const bench = new Bench({ self: 1 });
     const short = { round: 0, name: 'A', proof: prepares(0, 'A', [0, 1]) };
     const twice = { round: 0, name: 'A', proof: prepares(0, 'A', [0, 1, 1]) };
@@ -196,7 +196,7 @@ describe('rounds', () => {
     expect(bench.kinds()).toContain('decided');
   });
 
-  test('a proposer whose prepared body is missing fetches it and proposes nothing else', () => {
+  test('a proposer that lacks the prepared block’s body fetches it instead of proposing another block', () => {
     const bench = new Bench({ self: 1 });
     const proof = prepares(0, 'A', [0, 2, 3]);
     const claim = { round: 0, name: 'A', proof, body: false };
@@ -220,7 +220,7 @@ describe('rounds', () => {
 });
 
 describe('after a restart', () => {
-  test('it resends its stored messages and signs no others of the same kind and round', () => {
+  test('a node resends its stored messages and signs no others of the same kind and round', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     const after = new Bench({ records: before.journal });
@@ -230,7 +230,7 @@ describe('after a restart', () => {
     expect(after.said()).toEqual(['prepare 0 A', 'commit 0 A']);
   });
 
-  test('its round change carries the locked block', () => {
+  test('a node’s round change includes the block that it had locked', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'), prepare(0, 0, 'A'), prepare(1, 0, 'A'));
     const after = new Bench({ records: before.journal });
@@ -243,7 +243,7 @@ describe('after a restart', () => {
     });
   });
 
-  test('it ignores journal records of other heights', () => {
+  test('a node ignores journal records of other heights', () => {
     const before = new Bench();
     before.feed(proposal(0, 'A'));
     const after = new Bench({ records: before.journal, head: { height: HEIGHT, hash: 'A' as BlockHash } });
@@ -251,8 +251,8 @@ describe('after a restart', () => {
   });
 });
 
-describe('while it abstains', () => {
-  test('it signs nothing, but still follows the others’ decision', () => {
+describe('an abstaining node', () => {
+  test('signs nothing, but still follows the other validators’ decision', () => {
     const bench = new Bench();
     bench.feed(
       { kind: 'abstain', on: true },
@@ -266,7 +266,7 @@ describe('while it abstains', () => {
     expect(bench.kinds()).toContain('decided');
   });
 
-  test('it votes as soon as it stops abstaining', () => {
+  test('votes as soon as it stops abstaining', () => {
     const bench = new Bench();
     bench.feed({ kind: 'abstain', on: true }, proposal(0, 'A'), { kind: 'abstain', on: false });
     expect(bench.said()).toEqual(['prepare 0 A']);

@@ -48,7 +48,7 @@ const apply = (items: Uint8Array[], transactions: Uint8Array[] = []) =>
   applyTransactions(backend, chain.state, chain.context(), transactions, { reporter, items });
 
 describe('evidence that nodes put into a block', () => {
-  test('is recorded under the accused, with the proposer as reporter, before the transactions', () => {
+  test('is recorded against the accused node before the transactions run, with the proposer as reporter', () => {
     const item = twice('east');
     const applied = apply([item, twice('west')]);
     if (!applied.ok) throw new Error(applied.code);
@@ -88,7 +88,7 @@ describe('evidence that nodes put into a block', () => {
     expect(apply(items)).toMatchObject({ ok: true, state: { root: none.state.root } });
   });
 
-  test('accepts a false conversion as the transaction does, and refuses an honest one', async () => {
+  test('is accepted for a false proxy conversion and rejected for an honest one, like an evidence transaction', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const answer = await world.ask('east', access);

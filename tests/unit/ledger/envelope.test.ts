@@ -21,7 +21,7 @@ import { backend, Consortium, genesisOf, person, standardConsortium } from './co
 
 const report = { patient: person('maria').id, records: [], action: 'search' } as const;
 
-describe('the envelope of every transaction', () => {
+describe('transaction envelope validation', () => {
   test('refuses a replayed transaction', () => {
     const chain = standardConsortium();
     const wire = chain.sign('maria', 'access.report', report);
@@ -29,7 +29,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.apply(wire)).toBe('nonce-used');
   });
 
-  test('refuses the same transaction twice in one block, and the block with it', () => {
+  test('rejects a block that contains the same transaction twice', () => {
     const chain = standardConsortium();
     const wire = chain.sign('maria', 'access.report', report);
     const before = chain.state.root;
@@ -37,7 +37,7 @@ describe('the envelope of every transaction', () => {
     expect(chain.state.root).toEqual(before);
   });
 
-  test('refuses a transaction of another chain', () => {
+  test('refuses a transaction signed for another chain', () => {
     const chain = standardConsortium();
     const { chainId } = new Consortium(genesisOf('another'));
     expect(chain.send('maria', 'access.report', report, { chainId })).toBe('other-chain');
@@ -63,21 +63,21 @@ describe('the envelope of every transaction', () => {
     expect(standardConsortium().send('nobody', 'access.report', report)).toBe('sender-unknown');
   });
 
-  test('refuses a nonce that is used or ahead', () => {
+  test('refuses a nonce that was already used or is too high', () => {
     const chain = standardConsortium();
     const nonce = decodeTransaction(chain.sign('maria', 'access.report', report)).transaction.nonce;
     expect(chain.send('maria', 'access.report', report, { nonce: nonce - 1 })).toBe('nonce-used');
     expect(chain.send('maria', 'access.report', report, { nonce: nonce + 1 })).toBe('nonce-ahead');
   });
 
-  test('reports a forged signature before a nonce that is ahead', () => {
+  test('reports a forged signature rather than the nonce error when the nonce is also too high', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'access.report', report, { sender: person('maria').id, nonce: 50 })).toBe(
       'signature-invalid',
     );
   });
 
-  test('applies up to its expiry height, which must not be too far ahead', () => {
+  test('accepts a transaction up to its expiry height, and refuses an expiry too far in the future', () => {
     const chain = standardConsortium();
     const next = chain.height + 1;
     expect(chain.fork().send('maria', 'access.report', report, { expiresAtHeight: next - 1 })).toBe(
@@ -162,7 +162,7 @@ describe('the envelope of every transaction', () => {
 });
 
 describe('the verification cache', () => {
-  test('a transaction that passed is not verified again; one that failed is', () => {
+  test('does not verify a valid transaction twice, but verifies a failed one again', () => {
     const chain = standardConsortium();
     let verifications = 0;
     const signatures = { ...backend.signatures };
@@ -210,7 +210,7 @@ describe('the decoding cache', () => {
     for (let i = 0; i < 2; i++) expect(() => decoder.decode(wire.subarray(1))).toThrow(LedgerError);
   });
 
-  test('a peek uses the cache and adds nothing to it', () => {
+  test('peeking reads from the cache without adding to it', () => {
     const decoder = new TransactionDecoder();
     const wire = standardConsortium().sign('maria', 'access.report', report);
     const [peeked, decoded] = [decoder.peek(wire), decoder.decode(wire)];
@@ -233,7 +233,7 @@ describe('the decoding cache', () => {
     expect(again(a)).not.toBe(a);
   });
 
-  test('frees the space of a forgotten transaction, and decodes it again', () => {
+  test('frees the space of a removed transaction, and decodes it again when needed', () => {
     const chain = standardConsortium();
     const [a, b, c] = [1, 2, 3].map((nonce) => chain.sign('maria', 'access.report', report, { nonce }));
     const decoder = new TransactionDecoder(2 * a!.length);
@@ -245,7 +245,7 @@ describe('the decoding cache', () => {
     expect(decoder.decode(b!)).toEqual(second);
   });
 
-  test('gives a block the same state as uncached decoding does', () => {
+  test('produces the same state for a block as uncached decoding does', () => {
     const chain = standardConsortium();
     const decoder = new TransactionDecoder();
     const wire = chain.sign('maria', 'access.report', report);
@@ -272,7 +272,7 @@ describe('cached state entries', () => {
     return STATE.person.encode({ ...maria, id: new Uint8Array(32).fill(id), approvals });
   };
 
-  test('match uncached decoding, with one object for equal bytes and another for different bytes', () => {
+  test('match uncached decoding, and share one object only when their bytes are equal', () => {
     const bytes = entryOf(1);
     const first = STATE.person.decode(bytes);
     expect(STATE.person.decode(bytes.slice())).toBe(first);
@@ -289,7 +289,7 @@ describe('cached state entries', () => {
     expect(STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)])).approvals).toHaveLength(1);
   });
 
-  test('are limited in number, and the oldest are decoded again', () => {
+  test('are limited in number, and the oldest are evicted first', () => {
     let decoded = 0;
     const codec = remembering(
       {
@@ -306,7 +306,7 @@ describe('cached state entries', () => {
   });
 });
 
-describe('selection for a proposer', () => {
+describe('transaction selection for a proposal', () => {
   test('drops refused transactions, and the remaining block always applies', () => {
     const chain = standardConsortium();
     const first = chain.sign('maria', 'access.report', report);

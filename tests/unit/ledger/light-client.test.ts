@@ -111,7 +111,7 @@ describe('a certified head', () => {
     expect(() => verifyHead(backend, chain.genesis, encodeHeader(header), certificate)).toThrow(LedgerError);
   });
 
-  test('is refused with too few signers, of another block, height or with a changed byte', () => {
+  test('is rejected if it has too few signers, belongs to another block or height, or has a changed byte', () => {
     const chain = standardConsortium();
     const header = headerOf(chain, []);
     const verify =
@@ -152,7 +152,7 @@ describe('a certified head', () => {
 });
 
 describe('the genesis', () => {
-  test('names the nodes with their share index by ascending id', () => {
+  test('lists the nodes in ascending order of id, with their share indices', () => {
     const nodes = nodesOf(genesisOf());
     expect(nodes.map(({ index }) => index)).toEqual([1, 2, 3, 4]);
     expect(nodes.map(({ id }) => toHex(id))).toEqual(nodes.map(({ id }) => toHex(id)).toSorted());

@@ -143,7 +143,7 @@ describe('the whole ledger after a scenario', () => {
     for (const [key, value] of rows) expect([...found(key), ...found(value)]).toEqual([]);
   });
 
-  it('can be exported in every audit format without revealing any of them', async () => {
+  it('reveals no personal data when exported in any audit format', async () => {
     const { network, maria } = clinic;
     const file = await maria.audit.export(maria.keys.id);
     const audit = verifyAudit(network.backend, network.genesisBytes, file);

@@ -130,64 +130,67 @@ function run(chain: ReturnType<typeof chainOf>, state: LedgerState, block: Block
   return applied.ok ? applied.state : applied.code;
 }
 
-describe('the recorded chains of releases', () => {
-  test('are all listed here', () => {
+describe('chains recorded with earlier releases', () => {
+  test('every recorded chain is listed in this test', () => {
     const names = readdirSync(FOLDER).filter((name) => name.endsWith('.chain'));
     expect(names.toSorted()).toEqual(Object.keys(RECORDED).toSorted());
   });
 
-  test.each(Object.entries(RECORDED))('%s replays from its first block to the same root', (name, known) => {
-    const chain = chainOf(name);
-    const history = new ValidatorHistory(backend, chain.genesis);
-    const versions = new Map<number, { from: number; kinds: Set<string> }>();
-    let refusals = 0;
-    let state = genesisState(chain.genesis);
-    let parent = chain.chainId;
-    for (const item of chain.blocks) {
-      const block = decodeBlock(item.block);
-      const { header, transactions } = block;
-      expect(bodyMatchesHeader(block) && equalBytes(header.parentHash, parent)).toBe(true);
-      parent = hashHeader(header);
-      history.verifyHead(encodeHeader(header), item.certificate);
-      const before = state;
-      const getBefore = (key: Uint8Array): Uint8Array | undefined => before.get(key);
-      expect(headerVersionAt(getBefore, header.height), `block ${header.height}`).toBe(header.version);
-      const rules = rulesAt(getBefore, header.height);
-      if (!versions.has(rules)) versions.set(rules, { from: header.height, kinds: new Set() });
-      for (const wire of transactions)
-        versions.get(rules)!.kinds.add(decodeTransaction(wire).transaction.kind);
-      for (const { height, timeMs, transaction, code } of chain.refusals) {
-        if (height !== header.height) continue;
-        const outcome = run(chain, state, {
-          ...block,
-          header: { ...header, time: timeMs },
-          transactions: [transaction],
-          evidence: [],
-        });
-        expect(typeof outcome === 'string' ? outcome : 'accepted', `refusal at ${height}`).toBe(code);
-        refusals++;
+  test.each(Object.entries(RECORDED))(
+    'the chain of %s replays from its first block to the same state root',
+    (name, known) => {
+      const chain = chainOf(name);
+      const history = new ValidatorHistory(backend, chain.genesis);
+      const versions = new Map<number, { from: number; kinds: Set<string> }>();
+      let refusals = 0;
+      let state = genesisState(chain.genesis);
+      let parent = chain.chainId;
+      for (const item of chain.blocks) {
+        const block = decodeBlock(item.block);
+        const { header, transactions } = block;
+        expect(bodyMatchesHeader(block) && equalBytes(header.parentHash, parent)).toBe(true);
+        parent = hashHeader(header);
+        history.verifyHead(encodeHeader(header), item.certificate);
+        const before = state;
+        const getBefore = (key: Uint8Array): Uint8Array | undefined => before.get(key);
+        expect(headerVersionAt(getBefore, header.height), `block ${header.height}`).toBe(header.version);
+        const rules = rulesAt(getBefore, header.height);
+        if (!versions.has(rules)) versions.set(rules, { from: header.height, kinds: new Set() });
+        for (const wire of transactions)
+          versions.get(rules)!.kinds.add(decodeTransaction(wire).transaction.kind);
+        for (const { height, timeMs, transaction, code } of chain.refusals) {
+          if (height !== header.height) continue;
+          const outcome = run(chain, state, {
+            ...block,
+            header: { ...header, time: timeMs },
+            transactions: [transaction],
+            evidence: [],
+          });
+          expect(typeof outcome === 'string' ? outcome : 'accepted', `refusal at ${height}`).toBe(code);
+          refusals++;
+        }
+        const after = run(chain, state, block);
+        if (typeof after === 'string') throw new Error(`block ${header.height}: ${after}`);
+        expect(toHex(after.root), `block ${header.height}`).toBe(toHex(header.stateRoot));
+        state = after;
+        const get = (key: Uint8Array): Uint8Array | undefined => after.get(key);
+        expect(validatorsHashAt(get, header.height + 1)).toEqual(header.nextValidatorsHash);
+        if (!equalBytes(header.validatorsHash, header.nextValidatorsHash))
+          history.follow({
+            header: encodeHeader(header),
+            certificate: item.certificate,
+            validators: validatorsAt(get, header.height + 1),
+          });
       }
-      const after = run(chain, state, block);
-      if (typeof after === 'string') throw new Error(`block ${header.height}: ${after}`);
-      expect(toHex(after.root), `block ${header.height}`).toBe(toHex(header.stateRoot));
-      state = after;
-      const get = (key: Uint8Array): Uint8Array | undefined => after.get(key);
-      expect(validatorsHashAt(get, header.height + 1)).toEqual(header.nextValidatorsHash);
-      if (!equalBytes(header.validatorsHash, header.nextValidatorsHash))
-        history.follow({
-          header: encodeHeader(header),
-          certificate: item.certificate,
-          validators: validatorsAt(get, header.height + 1),
-        });
-    }
-    const counted = Array.from(versions, ([version, { from, kinds }]) => [
-      version,
-      { from, kinds: kinds.size },
-    ]);
-    expect({ root: toHex(state.root), versions: Object.fromEntries(counted), refusals }).toEqual(known);
-  });
+      const counted = Array.from(versions, ([version, { from, kinds }]) => [
+        version,
+        { from, kinds: kinds.size },
+      ]);
+      expect({ root: toHex(state.root), versions: Object.fromEntries(counted), refusals }).toEqual(known);
+    },
+  );
 
-  test('cover every transaction kind of the newest version of the rules', () => {
+  test('the recorded chains cover every transaction kind of the newest rules version', () => {
     expect(RECORDED[`rules-${RULES_KNOWN}.chain`]?.versions[RULES_KNOWN]?.kinds).toBe(
       TRANSACTION_KINDS.length,
     );

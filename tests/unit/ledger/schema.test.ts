@@ -14,7 +14,7 @@ import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
 import { id32, link, person } from './consortium.ts';
 import { bodyOf, createMatrixFixture } from './permissions/matrix-fixture.ts';
 
-test('no two entries have the same key', () => {
+test('no two state entries have the same key', () => {
   const ids = ['a', 'b', 'c'].map(id32);
   const { audit: _, auditCount: __, ...others } = stateKeys;
   const lists = Object.values(LIST).flatMap(({ count, item }) => [count.key, item.key]);
@@ -22,7 +22,7 @@ test('no two entries have the same key', () => {
   expect(new Set(keys).size).toBe(keys.length);
 });
 
-test('a key ignores the extra arguments of `map`, and is unaffected by later changes to its id', () => {
+test('a state key ignores the extra arguments of `map`, and is unaffected if its id is mutated later', () => {
   const [a, b] = [id32('a'), id32('b')];
   const keys = [stateKeys.record(a), stateKeys.record(b)];
   expect([a, b].map(stateKeys.record)).toEqual(keys);
@@ -83,7 +83,7 @@ test('every linked block except a record header is stored by all nodes and erase
   `);
 });
 
-test('a kind with a link must declare `about` to compile', () => {
+test('a transaction kind with a link does not compile unless it declares `about`', () => {
   // @ts-expect-error The gate of types fails when this compiles.
   expect(declare({ by: [], body: { boxes: listShape(linkShape, 1, 2) } }).about).toBeUndefined();
 });

@@ -34,7 +34,7 @@ function faultOf(act: () => unknown): unknown {
 const headFault = (history: ValidatorHistory, { header, certificate }: Head): unknown =>
   faultOf(() => history.verifyHead(header, certificate));
 
-describe('a verifier that follows the members from the genesis', () => {
+describe('a verifier that tracks membership changes from the genesis', () => {
   test('accepts a quorum of the members of each height, including old heights, in any order', () => {
     const history = followed();
     for (const height of [45, 5, 39, 40, 9, 10, 25, 29, 30]) {
@@ -69,7 +69,7 @@ describe('a verifier that follows the members from the genesis', () => {
     expect(faultOf(() => history.follow(other.change(10)))).toBe('nextValidatorsHash');
   });
 
-  test('accepts only the set to which the certified header commits', () => {
+  test('accepts only the validator set to which the certified header commits', () => {
     const change = chain.change(10);
     const wrong = [FIRST, [...FIRST, 'sixth'], [...FIRST, 'fifth', 'sixth']];
     for (const names of wrong)
@@ -113,7 +113,7 @@ describe('a chain forged by validators that were removed', () => {
     expect(headFault(history, chain.head(8))).toBeUndefined();
   });
 
-  test('cannot introduce other members once one change is known', () => {
+  test('cannot introduce a different validator set once the verifier knows one real change', () => {
     const own = new CertifiedChain(
       genesis,
       [

@@ -60,7 +60,7 @@ function later(): string[] {
  * The recorded chains cover only half of the kinds. A root commits to every key, field and byte that a transaction
  * wrote, so a changed root here means a changed format, which needs a new version.
  */
-test('kinds write the bytes that they wrote when they were released', () => {
+test('each released transaction kind still writes the same state bytes as at its release', () => {
   const rows = rowsOf(createMatrixFixture(), TRANSACTION_KINDS);
   expect(`\n${[...rows, ...later()].join('\n')}\n`).toMatchInlineSnapshot(`
     "
@@ -114,7 +114,7 @@ test('kinds write the bytes that they wrote when they were released', () => {
   `);
 });
 
-test('the kinds that version 4 added still write the same bytes', () => {
+test('the transaction kinds added in version 4 still write the same state bytes', () => {
   const played = newestScene(4);
   const added = TRANSACTION_KINDS.filter((kind) => KINDS[kind].since === 4);
   const rows = rowsOf(played, added);

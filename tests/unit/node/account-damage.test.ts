@@ -98,7 +98,7 @@ it('replaces accounts that SQLite cannot read', () => {
   expect(existsSync(join(dataDir, 'accounts-damaged-7', 'accounts.sqlite'))).toBe(true);
 });
 
-it('reports a damaged wrap, and returns it neither to its owner nor to the other members', () => {
+it('reports a damaged key wrap, and serves it neither to its owner nor to the other members', () => {
   flipBytesIn(file, id('box one'));
   const log = new DamageLog(dataDir);
   const store = new WrapStore(file, id('decoy'), Date.now, log.report);
@@ -116,7 +116,7 @@ it('still detects damage after the damaged row is updated', () => {
   expect(verify).toThrow('table mail');
 });
 
-it('adds checksums to an earlier release’s accounts, and sends its addresses to the other members', () => {
+it('adds checksums to an earlier release’s accounts, and backs up their e-mail addresses to the other members', () => {
   execute('DROP TABLE checksums; DROP TABLE alert_mails; DELETE FROM pages; ALTER TABLE mail DROP changed');
   expect(repair().entries()).toEqual([]);
   const store = new WrapStore(file, id('decoy'));
@@ -128,7 +128,7 @@ it('adds checksums to an earlier release’s accounts, and sends its addresses t
   expect(verify).toThrow('table wraps');
 });
 
-it('deletes a damaged cache of pages and a damaged list of logins, and leaves the accounts alone', () => {
+it('deletes a damaged page cache and a damaged login list, without touching the accounts', () => {
   const [views, logins] = ['views.sqlite', 'openid.sqlite'].map((name) => join(dirname(file), name)) as [
     string,
     string,

@@ -170,7 +170,7 @@ describe('block retention', () => {
     return { recordId, header };
   }
 
-  test('an erased record in an unavailable bucket is refused, does not delay other deletions, and is deleted later', async () => {
+  test('an erased record in an unavailable bucket is not served, does not delay other deletions, and is deleted later', async () => {
     const node = await openNode(clinic);
     const records = [await upload(), await upload()].toSorted((a, b) =>
       Buffer.compare(a.recordId, b.recordId),
@@ -257,7 +257,7 @@ describe('block retention', () => {
     expect(await node.holds(second)).toBe(false);
   });
 
-  test('reaches the newest block even if every time slice has expired before it begins', async () => {
+  test('catches up to the newest block even if every time slice expires before its work starts', async () => {
     const node = await openNode(clinic);
     await upload();
     let nowMs = performance.now();
@@ -294,7 +294,7 @@ describe('block retention', () => {
     expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
   });
 
-  test('a node that did not hold a record accepts its erased body again once the header arrives', async () => {
+  test('a node accepts a body block that was erased through somebody else’s record once the real record’s header arrives', async () => {
     const { header, body } = await upload();
     const node = await openNode(clinic, [header]);
     const foreign = await anchorForeign(body, 'foreign too');
@@ -371,7 +371,7 @@ describe('block retention', () => {
     },
   );
 
-  test("a doctor cannot keep an erased person's block by linking it as a key box", async () => {
+  test("a doctor cannot prevent the deletion of an erased person's block by linking it as a key box", async () => {
     const { network, alice, maria } = clinic;
     const ida = await registerAndApprove(network, 'ida', 'patient');
     const [record] = await ida.records.upload({ patient: ida.keys.id, records: wearableReadings(1) });
@@ -434,7 +434,7 @@ describe('block retention', () => {
   });
 });
 
-test('the serving gate opens once the chain is processed and a quorum has confirmed the view, and then stays open', () => {
+test('a node starts serving once it has processed the chain and a quorum has confirmed its view, and then keeps serving', () => {
   const world = { fresh: false, settled: false };
   const gate = new ServingGate(() => world.fresh);
   world.fresh = true;

@@ -54,7 +54,7 @@ const parse = (changed: object) => {
     .bucket;
 };
 
-test('the bucket settings need TLS, explicit credentials and a plain prefix', () => {
+test('the bucket settings require TLS, explicit credentials and a plain prefix', () => {
   expect(parse({})).toMatchObject({ secretKeyFile: '/etc/secret', localGigabytes: 10, recall: false });
   for (const wrong of [
     { url: 'http://s3.example/phr' },

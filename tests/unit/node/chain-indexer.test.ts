@@ -41,7 +41,7 @@ it('a node that is far behind yields to the event loop every few blocks, and ind
   store.close();
 });
 
-it('blocks without rows are not written individually, and after a crash the last ones are reindexed with none missed', () => {
+it('blocks that add no index rows cause no write of their own, and the latest are reindexed after a crash', () => {
   const store = openLedgerStore(scratchDirectory());
   let height = 0;
   let writes = 0;

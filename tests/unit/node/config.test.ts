@@ -182,7 +182,7 @@ describe('config', () => {
     expect(loadConfig(fileOf(JSON.stringify(sound)))).toMatchObject({ name: 'north' });
   });
 
-  it('parses listen addresses and nothing else', () => {
+  it('accepts valid listen addresses and rejects any other text', () => {
     expect(parseListenAddress('/ip4/127.0.0.1/tcp/1')).toEqual({ host: '127.0.0.1', port: 1 });
     for (const text of [
       '/ip4/::1/tcp/1',
@@ -240,7 +240,7 @@ describe('the environment', () => {
     expect(() => loadConfig(file)).toThrow(issue);
   });
 
-  it('accepts the variables of the container file, which open the API to a proxy and serve the health check', () => {
+  it('accepts the container file’s variables, which expose the API to a proxy and enable the health check', () => {
     const text = readFileSync(new URL('../../../scripts/package/Containerfile', import.meta.url), 'utf8');
     const set = [...(/^ENV (.*)$/m.exec(text)?.[1] ?? '').matchAll(/(\w+)=(\S+)/g)];
     for (const [, name = '', value = ''] of set) vi.stubEnv(name, value);

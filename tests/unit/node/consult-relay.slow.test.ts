@@ -114,7 +114,7 @@ describe('notes under a grant', () => {
     grant = await share(alice, bob);
   });
 
-  it('reach the other party sealed, and add nothing to the patient’s access history', async () => {
+  it('reach the other party encrypted, and add nothing to the patient’s access history', async () => {
     const { network } = clinic;
     const lines = (): number => readAuditCount((key) => network.state.get(key), maria.keys.id);
     const before = lines();
@@ -143,7 +143,7 @@ describe('notes under a grant', () => {
     handOut = (notes) => notes;
   });
 
-  it('arrive once when they are sent again, and count as sent only when they have arrived', async () => {
+  it('are delivered once even if resent, and are marked as sent only after delivery', async () => {
     const note = { grant, text: 'Once.' };
     told.length = 0;
     for (const state of ['dead', 'loses the answer'] as const) {
@@ -158,7 +158,7 @@ describe('notes under a grant', () => {
     expect((await textsOf(bob, grant)).slice(2)).toEqual(['I: Once.']);
   });
 
-  it('accept the longest allowed text, and refuse a longer one', async () => {
+  it('can have the maximum text length, but no more', async () => {
     const text = '語'.repeat(ADVICE_LENGTH_MAX);
     await bob.advice.send({ grant, text });
     handOut = (notes) => {
@@ -192,7 +192,7 @@ describe('notes under a grant', () => {
     expect(toHex(posts[0].read(alice.keys.id, other)[0]!.box)).toBe(toHex(utf8('note 0')));
   });
 
-  it('reach a patient who gave the grant, but not from a researcher or after a revocation', async () => {
+  it('can be sent to a patient who gave the grant, but not by a researcher or after a revocation', async () => {
     const hers = await share(maria, bob);
     await bob.advice.send({ grant: hers, text: 'Nothing to worry about.' });
     await maria.sharing.revoke(hers);

@@ -125,7 +125,7 @@ const propose = ({ application }: Peer): Block => {
   });
 };
 
-describe('equivocation that a node finds', () => {
+describe('evidence of equivocation that a node detects', () => {
   test('reaches every ledger in the next block, whoever proposes it, and is removed from the pools', async () => {
     finder.relay.equivocation(votesOf(5));
     expect([finder.sent.length, finder.work, finder.application.hasWork()]).toEqual([1, 1, true]);
@@ -144,7 +144,7 @@ describe('equivocation that a node finds', () => {
     expect([finder.sent.length, finder.application.evidence.size]).toEqual([1, 0]);
   });
 
-  test('survives a kill until a block includes it, and obsolete evidence is deleted from the disk', async () => {
+  test('survives a crash until a block includes it, and is deleted from the disk once it is obsolete', async () => {
     const directory = scratchDirectory();
     const before = peer(directory);
     before.relay.equivocation(votesOf(5));
@@ -192,13 +192,13 @@ describe('equivocation that a node finds', () => {
     expect(refused(good)).toEqual({ ok: true });
   });
 
-  test('is limited to four items against one node, so that it cannot fill the others’ memory', () => {
+  test('is limited to four items per accused node, so that one node cannot fill its peers’ memory', () => {
     for (let height = 1; height <= 20; height += 1) finder.relay.equivocation(votesOf(height));
     expect(finder.application.evidence.size).toBe(EVIDENCE_PER_NODE_MAX);
     expect(finder.sent).toHaveLength(EVIDENCE_PER_NODE_MAX);
   });
 
-  test('is rejected if malformed, and ignored without a penalty if its subject has not arrived yet', () => {
+  test('is rejected if malformed, and ignored without penalising the sender if the data that it refers to has not arrived', () => {
     for (const bad of [
       new Uint8Array(),
       encode(1),
@@ -248,7 +248,7 @@ describe('two certificates for one height', () => {
     expect(other.relay.fork).toBeUndefined();
   });
 
-  test('raise no alarm if they are of the same block, or if a bit of the proof is changed', () => {
+  test('raise no alarm if both certify the same block, or if a bit of the proof is changed', () => {
     const { own } = heads();
     expect(() => finder.relay.forked({ height: 1, own, other: own })).toThrow(
       expect.objectContaining({ code: 'proof-invalid' }),

@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-it('a new key counts as unused exactly once', () => {
+it('the unused-key marker of a new node key is private and can be consumed only once', () => {
   expect(statSync(`${file}.unused`).mode & 0o077).toBe(0);
   expect(consumeUnusedKeyMarker(file, root)).toBe(true);
   expect(existsSync(`${file}.unused`)).toBe(false);

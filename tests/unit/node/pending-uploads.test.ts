@@ -114,7 +114,7 @@ describe('blocks of unfinished uploads', () => {
     expect(uploads.stage([blockOf('and more', 1_000)], maria)).toBe(false);
   });
 
-  it('survive a power cut after a receipt, which waits for a sync only if their pending rows are on disk', async () => {
+  it('survive a power cut once a receipt is signed, and signing waits for an fsync only if their pending rows are on disk', async () => {
     const afterCut = (): LedgerStore => openLedgerStore(join(directory, 'ledger'));
     const roomsOf = ({ cid }: { cid: CID }): string[] => {
       const left = afterCut();

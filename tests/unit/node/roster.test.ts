@@ -6,7 +6,7 @@ import type { NodeContext } from '../../../node/startup/node-context.ts';
 import { findById, PeerRoster } from '../../../node/network/roster.ts';
 import { backend, Consortium, DAY_MS, genesisOf, node } from '../ledger/consortium.ts';
 
-it('follows a new address and key at once, and never admits a replaced key from the configuration', () => {
+it('applies a member’s new address and key immediately, and never accepts a replaced key from the configuration', () => {
   const chain = new Consortium(genesisOf('test', 4));
   const { id } = node('east');
   const rosterWith = (peerId: string) =>

@@ -43,7 +43,7 @@ async function leftAfter(dataDir: string, status: Partial<NodeStatus>): Promise<
   return listSetAside(dataDir).map((path) => relative(dataDir, path));
 }
 
-it('deletes the folders that restores and repairs set aside, but only once the node is complete', async () => {
+it('deletes the folders that restores and repairs set aside, but only once the node has all its data', async () => {
   const dataDir = scratchDirectory();
   setAside(join(dataDir, 'before-restore-1'), ['one']);
   for (const name of ['accounts-damaged-2', 'ledger-damaged', 'ledger', 'lost+found']) {
@@ -61,7 +61,7 @@ it('deletes the folders that restores and repairs set aside, but only once the n
   expect(filesBelow(dataDir)).toEqual(['lost+found/damaged.sqlite']);
 });
 
-it('keeps a folder with newer blocks, and keeps only the ledger of an abandoned branch', async () => {
+it('keeps a set-aside folder that has newer blocks, and keeps only the ledger of a folder from an abandoned branch', async () => {
   const dataDir = scratchDirectory();
   setAside(join(dataDir, 'before-restore-1'), ['one', 'two', 'three']);
   setAside(join(dataDir, 'before-restore-2'), ['one', 'other']);

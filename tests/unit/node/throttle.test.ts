@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { throttle } from '../../../node/runtime/throttle.ts';
 import { ManualClock } from '../dashboard/harness.ts';
 
-it('runs the first call at once, and combines the calls during the pause into one at its end', () => {
+it('runs the first call immediately, and coalesces calls made during the interval into one at its end', () => {
   const clock = new ManualClock();
   let looks = 0;
   const look = throttle(clock, 250, () => void (looks += 1));
@@ -16,7 +16,7 @@ it('runs the first call at once, and combines the calls during the pause into on
   expect(looks).toBe(3);
 });
 
-it('a due call runs at once and restarts the pause', () => {
+it('runs a call immediately once the interval has passed, and starts a new interval', () => {
   const clock = new ManualClock();
   let looks = 0;
   const look = throttle(clock, 250, () => void (looks += 1));

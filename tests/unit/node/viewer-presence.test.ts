@@ -36,11 +36,11 @@ async function quiet(patient = MARIA): Promise<void> {
 }
 
 describe('viewer presence', () => {
-  it('is true on the first poll for a patient, since nothing is known yet', async () => {
+  it('reports a viewer on the first poll for a patient, since nothing is known yet', async () => {
     expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
-  it('answers as soon as somebody views the record, and stays true for a while', async () => {
+  it('answers a waiting poll as soon as somebody views the record, and keeps reporting the viewer for a while', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
     looks.read(look(OTHER));
@@ -53,7 +53,7 @@ describe('viewer presence', () => {
     expect(await looks.isViewed(MARIA, signal)).toBe(true);
   });
 
-  it('is false after half a minute without a viewer, or when the caller aborts', async () => {
+  it('reports no viewer after half a minute without one, or when the caller aborts', async () => {
     await quiet();
     const answer = looks.isViewed(MARIA, signal);
     pass(MINUTE / 2);

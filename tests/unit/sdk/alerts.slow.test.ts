@@ -101,7 +101,7 @@ describe('an urgent value', () => {
     expect(alerts.map(({ resource }) => resource)).toEqual(expect.arrayContaining([culture, potassium]));
   });
 
-  it('is judged against the doctor’s limits by every writer, including a device that is enrolled later', async () => {
+  it('is checked against the doctor’s limits by every writer, including a device that is enrolled later', async () => {
     const clinic = await ward();
     const { maria, alice, patient, pulse } = clinic;
     const early = await enrol(clinic, 'early watch');
@@ -119,7 +119,7 @@ describe('an urgent value', () => {
     expect((await maria.alerts.limits(patient)).unreached).toEqual([]);
   });
 
-  it('is judged by a child’s age, and the size of a device’s box reveals neither the age nor the limits', async () => {
+  it('is checked against the limits for a child’s age, and the size of a device’s box reveals neither age nor limits', async () => {
     const clinic = await ward();
     const { network, maria, alice, patient, pulse, get } = clinic;
     const boxBytes = (): number =>
@@ -133,7 +133,7 @@ describe('an urgent value', () => {
     expect(await valuesOf(alice, { patient })).toEqual([55]);
   });
 
-  it('is listed under rules that have no alerts, without any new transaction', async () => {
+  it('is listed even under rules versions without alerts, and no new transaction kind is sent', async () => {
     const clinic = await ward(3);
     const { alice, patient, pulse } = clinic;
     await (await enrol(clinic, 'watch')).createResource(pulse(192), { patient });

@@ -31,8 +31,8 @@ it('rejects an unknown field in a request, and drops it from a response, at any 
   expect(shape.safeParseAnswer({ ...later, head: { depth: 2 } }).success).toBe(false);
 });
 
-describe('a wire shape', () => {
-  it('copies its known fields, and an optional one only if it is present', () => {
+describe('a wire schema', () => {
+  it('copies known fields, and omits optional fields that are absent', () => {
     expect(person.parse(good)).toEqual(good);
     const { age: _, ...young } = good;
     expect(person.parse(young)).toEqual(young);
@@ -112,7 +112,7 @@ describe('a wire shape', () => {
 describe('an exported schema', () => {
   const id = '0'.repeat(64);
 
-  it('keeps its fields, its JSON Schema and both ways to parse', () => {
+  it('still exposes its fields, its JSON Schema and both parse methods', () => {
     const answer = { receipts: [{ node: id, signature: 'AA', later: 1 }] };
     expect(faultOf(receiptsSchema, answer)).toEqual(['receipts.0', 'unrecognized_keys']);
     expect(receiptsSchema.safeParseAnswer(answer).data).toEqual({
@@ -135,7 +135,7 @@ describe('an exported schema', () => {
     });
   });
 
-  it('combines with a program’s own shapes', () => {
+  it('can be composed with an application’s own schemas', () => {
     const upper = new wire.Shape({}, (value) => String(value).toUpperCase());
     const shape = object({ ...stateRequestSchema.fields, name: upper });
     expect(shape.parse({ keys: [id], name: 'a' })).toEqual({ keys: [id], name: 'A' });

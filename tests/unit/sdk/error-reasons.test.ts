@@ -30,6 +30,12 @@ it.each([
   ['input-invalid', 'profile.given', 'The value of "profile.given" is not valid.'],
   ['input-invalid', 'constructor', 'The value of "constructor" is not valid.'],
   ['input-invalid', 'limit must be a positive integer', 'limit must be a positive integer'],
-] as const)('explains %s for "%s" in its message, and leaves the fact unchanged', (code, what, sentence) => {
-  expect(new ClientError(code, { what })).toMatchObject({ message: `${code}: ${sentence}`, facts: { what } });
-});
+] as const)(
+  'explains %s for "%s" in the error message, and leaves the error’s facts unchanged',
+  (code, what, sentence) => {
+    expect(new ClientError(code, { what })).toMatchObject({
+      message: `${code}: ${sentence}`,
+      facts: { what },
+    });
+  },
+);

@@ -158,7 +158,7 @@ describe('the end-to-end journey of a patient and her doctor', () => {
     );
   });
 
-  it('shares one category and month, and nothing outside it opens', async () => {
+  it('shares one category and month, and the delegate can open nothing else', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(4, Date.UTC(2026, 9, 3), 5) });

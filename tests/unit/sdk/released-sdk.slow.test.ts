@@ -134,7 +134,7 @@ describe('a patient who was enrolled for one stay', () => {
     return world;
   }
 
-  it('is treated, discharged, admitted elsewhere and listed', async () => {
+  it('can be treated, discharged, admitted elsewhere and listed', async () => {
     using world = await openStay();
     const [{ patient, card }, ward, practice] = [
       world,
@@ -265,7 +265,7 @@ describe('a suspended patient', () => {
   });
 });
 
-describe('a right that ends when its basis ends', () => {
+describe('rights that depend on another right', () => {
   it('a bar by an old client ends the team’s share, and the delegate’s old client reports that', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');

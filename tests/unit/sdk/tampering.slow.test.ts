@@ -65,7 +65,7 @@ describe('a node that lies', () => {
   /** A fresh client, which has not seen any head yet. */
   const newcomer = () => clinic.network.client(clinic.network.person('maria'), { node: 1 });
 
-  it('cannot change a value under an honest head', async () => {
+  it('cannot change a state value under a validly certified head', async () => {
     const { network } = clinic;
     const key = stateKeys.record(hits[0]!.recordId);
     const value = network.state.get(key)!.slice();
@@ -75,7 +75,7 @@ describe('a node that lies', () => {
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
-  it('cannot hide a hit', async () => {
+  it('cannot hide a search hit', async () => {
     const { network } = clinic;
     const hidden = [...network.state.entries()].filter(
       ([, value]) => toHex(value) === toHex(hits[3]!.recordId),
@@ -99,7 +99,7 @@ describe('a node that lies', () => {
     expect(await failureCode(searchAgain())).toBe('proof-invalid');
   });
 
-  it('cannot go back to an older head, not even a certified one with honest proofs', async () => {
+  it('cannot roll back to an older head, even a certified one with valid proofs', async () => {
     const { network, maria } = clinic;
     const remembered = { head: network.heads.at(-1)!, state: network.state };
     await maria.records.upload({
@@ -234,7 +234,7 @@ describe('a node that lies', () => {
     expect((await bob.sharing.received())[0]?.revokedHeight).toBeNull();
   });
 
-  it('cannot claim that it stored something else or committed something else', async () => {
+  it('cannot claim to have stored or committed different data from what the client sent', async () => {
     const { network, maria } = clinic;
     network.tampering.stored = (cids) => cids.toReversed();
     const upload = (): Promise<unknown> =>
@@ -311,7 +311,7 @@ describe('a node that lies', () => {
     }
   });
 
-  describe('as a proxy', () => {
+  describe('a proxy that lies', () => {
     const lie = (change: (item: ProxyAnswerItem) => ProxyAnswerItem, liars: number) => {
       const { network } = clinic;
       network.tampering.answer = (bytes, keys) => {
@@ -364,7 +364,7 @@ describe('a node that lies', () => {
       });
     });
 
-    it('makes the opening fail when too few honest proxies remain, and the error says how many lied', async () => {
+    it('makes opening a record fail when too few honest proxies remain, and the error says how many lied', async () => {
       lie(otherPoint, 2);
       const opening = clinic.bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
       await expect(opening).rejects.toMatchObject({

@@ -153,7 +153,7 @@ const swapPoints = ({ answer }: OpenedUnlockAnswer) => ({
   ),
 });
 
-describe('a client that unlocks', () => {
+describe('a client that unlocks key boxes', () => {
   test('needs one round when any one node is down, and fails if two are down', async () => {
     const { network, run, rounds } = await createScene();
     for (const dead of network.nodes) {
@@ -165,7 +165,7 @@ describe('a client that unlocks', () => {
     expect(await failureCode(run())).toBe('not-enough-conversions');
   });
 
-  test('replaces and reports a lying node while another is down, and never blames the box for a false answer', async () => {
+  test('skips and reports a lying node while another is down, and never blames the box for a false answer', async () => {
     const { network, run, lie, evidence } = await createScene(5);
     network.tampering.isLate = (node) => node === network.nodes[2];
     lie(0, swapPoints);
@@ -177,7 +177,7 @@ describe('a client that unlocks', () => {
     expect(await failureCode(run())).toBe('not-enough-conversions');
   });
 
-  test('survives false or withheld inner keys, and an answer that does not open', async () => {
+  test('tolerates false or withheld inner keys, and an answer that cannot be decrypted', async () => {
     const { network, run, lie } = await createScene();
     for (const liar of [0, 1, 2]) {
       lie(liar, () => ({ innerKeys: [id32('w'), id32('w'), null, null] }));
@@ -234,7 +234,7 @@ describe('a node that is asked to unlock', () => {
     };
   }
 
-  test('refuses an unknown or old request, other keys, a stale view, and a suspension during its work', async () => {
+  test('refuses an unknown or expired request, the wrong keys, a stale view of the chain, and a requester suspended meanwhile', async () => {
     const { network, request, store } = await createScene();
     const ask = (change = {}, query = request) => new Unlocker(nodeOf(network, change)).answer(query, signal);
     await expect(ask({}, { ...request, id: id32('other') })).rejects.toThrow('access-unknown');

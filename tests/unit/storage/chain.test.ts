@@ -113,7 +113,7 @@ describe('a ledger', () => {
     }
   });
 
-  it('opens after a power cut that follows a crash between the write of a block and its sync', async () => {
+  it('opens after a crash between a block’s write and its fsync, followed by a power cut', async () => {
     const { directory, ends } = crashed();
     const sync = vi.spyOn(fs, 'fdatasyncSync');
     syncBuiltinESMExports();
@@ -139,7 +139,7 @@ describe('a ledger', () => {
     expectChain(actual, 20);
   });
 
-  it('is refused if blocks that were on disk are gone, and never returns a damaged one', () => {
+  it('fails to open if blocks that were on disk are missing, and never returns a damaged block', () => {
     const { ends, copy } = crashed();
     const cut = copy();
     truncateSync(chainIn(cut), ends[13]);
@@ -173,7 +173,7 @@ describe('a ledger', () => {
     expectChain(placed, 21);
   });
 
-  it('of the previous version is migrated, with its blocks in the database', async () => {
+  it('a ledger of the previous version, with its blocks in the database, is migrated', async () => {
     const directory = scratchDirectory();
     const copy = join(scratchDirectory(), 'ledger.sqlite');
     await copyLedger(join(crashed().directory, 'ledger.sqlite'), copy);

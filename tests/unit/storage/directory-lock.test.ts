@@ -25,7 +25,7 @@ describe('directory lock', () => {
     release();
   });
 
-  it('is free again after its release, which may be called twice', () => {
+  it('can be acquired again after a release, and releasing it twice is harmless', () => {
     const directory = scratchDirectory();
     const release = lockDirectory(directory);
     release();

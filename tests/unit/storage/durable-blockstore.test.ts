@@ -18,7 +18,7 @@ function block(length = 5000): { cid: CID; bytes: Uint8Array } {
 const notFound = { name: 'NotFoundError' };
 
 describe('durable block store', () => {
-  it('has every acknowledged block after it is opened again', async () => {
+  it('has every acknowledged block after being reopened', async () => {
     const directory = scratchDirectory();
     const blocks = Array.from({ length: 50 }, () => block());
     const first = await openBlockstore(directory);

@@ -12,11 +12,14 @@ function waitedFor(syncMs: (count: number) => number): number {
     .length;
 }
 
-it('waits for a fast disk, even if it is occasionally slow', () => {
+it('syncs inline on a fast disk, even if the disk is occasionally slow', () => {
   expect(waitedFor(() => 0.3)).toBe(1_000);
   expect(waitedFor((count) => (count % 100 === 99 ? 15 : 0.3))).toBe(1_000);
 });
 
-it.each([2, 10, 200])('blocks for one millisecond per sync on average if the disk takes %i ms', (ms) => {
-  expect(waitedFor(() => ms)).toBe(1_000 / ms);
-});
+it.each([2, 10, 200])(
+  'blocks the event loop for one millisecond per fsync on average if the disk takes %i ms',
+  (ms) => {
+    expect(waitedFor(() => ms)).toBe(1_000 / ms);
+  },
+);

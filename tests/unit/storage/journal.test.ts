@@ -126,7 +126,7 @@ describe('journal', () => {
     await journal.close();
   });
 
-  it('makes many appends durable with one write and one sync', async () => {
+  it('makes many appends durable with one write and one fsync', async () => {
     const disk = countingDisk();
     const journal = openJournal(scratchDirectory(), { disk });
     const done: Promise<void>[] = [];
@@ -161,7 +161,7 @@ describe('journal', () => {
     },
   );
 
-  it('does not treat a record as durable because of a sync that began before it was appended', async () => {
+  it('does not treat a record as durable because of an fsync that began before it was appended', async () => {
     const gate = Promise.withResolvers<void>();
     const finished: string[] = [];
     let syncs = 0;
@@ -283,14 +283,14 @@ describe('journal', () => {
     expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
   });
 
-  it('refuses foreign bytes after the end', async () => {
+  it('refuses unrecognised bytes after the last group', async () => {
     const directory = scratchDirectory();
     await written(directory, [['a']]);
     appendFileSync(fileOf(directory), 'this is not a group, it is something else entirely');
     expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
   });
 
-  it('accepts nothing more after a sync failed, and says why', async () => {
+  it('rejects all further writes after an fsync has failed, and reports the cause', async () => {
     const disk = countingDisk();
     const journal = openJournal(scratchDirectory(), { disk });
     journal.append(record('a'));
@@ -306,7 +306,7 @@ describe('journal', () => {
     expect(disk.syncs).toBe(2);
   });
 
-  it('fails every caller that is waiting on a failed sync', async () => {
+  it('rejects every caller that is waiting on a failed fsync', async () => {
     const disk = countingDisk();
     disk.fail = true;
     const journal = openJournal(scratchDirectory(), { disk });

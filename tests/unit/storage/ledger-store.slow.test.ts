@@ -33,7 +33,7 @@ function codeOf(action: () => unknown): unknown {
 }
 
 describe('deferred rows', () => {
-  it('are written before the same blocks at every node, whatever else it has written', () => {
+  it('are flushed at the same block heights on every node, regardless of the node’s other writes', () => {
     for (const between of [18, 23, 29]) {
       const store = openLedgerStore(scratchDirectory());
       const heights: number[] = [];
@@ -229,7 +229,7 @@ describe('ledger store', () => {
     expect(codeOf(() => openLedgerStore(directory))).toBe('schema-unknown');
   });
 
-  it('has every height that a killed process had acknowledged, and a complete last one', async () => {
+  it('keeps every height that a killed process had acknowledged, and the last height is complete', async () => {
     const directory = scratchDirectory();
     const script = `
       import { openLedgerStore } from '#storage';
@@ -276,7 +276,7 @@ describe('deleted data', () => {
   const inFiles = (directory: string): string[] =>
     readdirSync(directory).filter((name) => readFileSync(join(directory, name)).includes(secret));
 
-  it('is removed from the disk by a scrub, which reports at once if a reader blocks it', () => {
+  it('is removed from the disk by a scrub, which returns immediately if a reader blocks it', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     store.put('one', key(1), secret);

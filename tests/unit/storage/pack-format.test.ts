@@ -54,7 +54,7 @@ it('reports every flipped bit, and loses only the affected block', () => {
   }
 });
 
-it('accounts for every byte of any input', () => {
+it('accounts for every byte of any input when parsing it', () => {
   const slice = fc
     .tuple(fc.nat(pack.length), fc.nat(pack.length))
     .map(([from, to]) => pack.subarray(from, to));

@@ -84,7 +84,7 @@ async function runCompactor(
 }
 
 describe('writing', () => {
-  it('shares one sync among concurrent puts, and neither exposes nor acknowledges a block before the sync', async () => {
+  it('shares one fsync among concurrent puts, and neither exposes nor acknowledges a block before the fsync', async () => {
     let acknowledged = 0;
     const atSync: number[][] = [];
     const disk = steppedDisk(async (step) => {
@@ -185,7 +185,7 @@ describe('writing', () => {
 });
 
 describe('compaction', () => {
-  it('keeps nothing of a deleted block in any file', async () => {
+  it('leaves no bytes of a deleted block in any file', async () => {
     const directory = await filled();
     await using first = await open(directory);
     damageBlock(directory, blockOf(6).cid);
@@ -205,7 +205,7 @@ describe('compaction', () => {
     }
   });
 
-  it('clears the local disk after a failed upload, and the bucket once it is back', async () => {
+  it('cleans up the local disk after a failed upload, and cleans up the bucket once it is reachable again', async () => {
     const directory = await filled();
     const away = () => Promise.reject(failure('ETIMEDOUT'));
     const remove = vi.fn<(name: string) => Promise<void>>().mockImplementationOnce(away);
@@ -223,7 +223,7 @@ describe('compaction', () => {
     ]);
   });
 
-  it('hides no block from a concurrent reader', async () => {
+  it('keeps every block readable for a concurrent reader', async () => {
     const directory = await filled(7);
     await using writer = await open(directory);
     await writer.putBatch(blocksOf(12));
@@ -239,7 +239,7 @@ describe('compaction', () => {
     expect([await missingFrom(reader, 12), reader.quarantined, scanner.quarantined]).toEqual([[6, 11], 0, 0]);
   });
 
-  it('lets a node remove, within a day, an erased block that a damaged index hid from deletion', async () => {
+  it('a node removes an erased block within a day, even if a damaged index hid it from deletion', async () => {
     const directory = await filled();
     loseRow(directory, 3);
     const { cid } = blockOf(3);
@@ -256,7 +256,7 @@ describe('compaction', () => {
     ['damaged', (file: string) => flipBit(file, 35)],
     ['lost', (file: string) => rmSync(file)],
   ])(
-    'lets a node remove, within minutes, an erased block that a rebuild revived: tombstone %s',
+    'a node removes an erased block within minutes if an index rebuild brought it back: tombstone %s',
     async (_, harm) => {
       const directory = await filled(12, [3]);
       harm(`${packFiles(directory)[0]}.deleted`);
@@ -295,8 +295,8 @@ describe('phr check --repair', () => {
   });
 });
 
-describe('damage', () => {
-  it('to any bit of the index neither loses a block nor brings a deleted one back', async () => {
+describe('damaged files', () => {
+  it('flipping any bit of the index neither loses a block nor brings a deleted block back', async () => {
     const original = await filled(40, [3]);
     const bytes = readFileSync(join(original, PACK_INDEX_FILE));
     const used = [...bytes.keys()].filter((at) => bytes[at] !== 0 || bytes[at + 1] !== 0);
@@ -326,7 +326,7 @@ describe('damage', () => {
       [3, 8, 9],
     ],
     ['a pack that is gone', (directory: string) => rmSync(packFiles(directory)[2]!), [3, 10, 11]],
-  ])('is reported, and compaction keeps everything else: %s', async (_name, spoil, missing) => {
+  ])('damage is reported, and compaction keeps all undamaged blocks: %s', async (_name, spoil, missing) => {
     const directory = await filled(12, [3]);
     spoil(directory);
     await using store = await open(directory);
@@ -356,14 +356,14 @@ describe('the store of an earlier release', () => {
     return directory;
   }
 
-  it('is read as it is, with its log', async () => {
+  it('is readable without migration, including its log', async () => {
     const directory = await legacyStore();
     await using store = await open(directory, { mode: 'read' });
     expect([await missingFrom(store, 8), (await countBlocks(store)).count]).toEqual([[7], 7]);
     expect(readdirSync(directory)).toEqual(['blocks', 'log', 'quarantine']);
   });
 
-  it('migrates after a kill at any step, and earlier releases cannot open it any more', async () => {
+  it('resumes its migration after a crash at any step, and earlier releases can no longer open it', async () => {
     const directory = await legacyStore();
     const kills: string[] = [];
     const kill = (): void => void kills.push(snapshotOf(directory));
@@ -380,7 +380,7 @@ describe('the store of an earlier release', () => {
     }
   });
 
-  it('frees its files as it goes, and resumes after a full disk', async () => {
+  it('deletes its old files during the migration, and resumes after a full disk', async () => {
     const directory = scratchDirectory();
     for (const seed of seeds(3)) writeLegacyBlock(directory, blockOf(seed, 2 << 20));
     let writes = 0;

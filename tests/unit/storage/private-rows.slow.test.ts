@@ -101,7 +101,7 @@ it.each(['one', 'two'])('returns the last written value, wherever it is stored: 
   store.close();
 });
 
-it('keeps its log bounded, and moves the rest to its tables as it goes', () => {
+it('keeps its log bounded by gradually moving rows to their tables', () => {
   const directory = scratchDirectory();
   const store = open(directory);
   for (let i = 0; i < 1_000; i += 1) store.writeSoon([['room', keyOf(i), new Uint8Array(2_000).fill(i)]]);
@@ -149,7 +149,7 @@ it('leaves no trace of deleted rows, wherever they were stored, and keeps all th
   store.close();
 });
 
-it('opens everything that the first release wrote', () => {
+it('reads all rows that the first release wrote', () => {
   const directory = scratchDirectory();
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`${MIGRATIONS[0]} PRAGMA user_version = 1;

@@ -14,7 +14,7 @@ function found(file: string): Uint8Array[] {
   return log.takeFound();
 }
 
-test('when truncated anywhere, returns the complete entries before the cut and continues after them', () => {
+test('a log truncated at any point returns the complete entries before the cut, and accepts new entries after them', () => {
   const file = fresh();
   const log = new SubmissionLog(file);
   for (const n of [1, 2]) log.add(wire(n));
@@ -56,7 +56,7 @@ test('does not grow over time, and loses nothing if it cannot be rewritten', () 
   log.close();
 });
 
-test('opens any bytes, and returns no more than they contain', () => {
+test('opens a file with arbitrary contents, and returns no more data than the file contains', () => {
   const file = fresh();
   const bytes = fc.array(fc.oneof(fc.constantFrom(0, 0, 0, 1, 3, 0x80), fc.nat(255)), { maxLength: 60 });
   fc.assert(

@@ -69,7 +69,7 @@ function matrixOf(played: MatrixFixture): string {
   return `\n${table.join('\n')}\n`;
 }
 
-test('permissions under version 1, for the sender’s own patient / for another', () => {
+test('lists each role’s permissions under rules version 1, for the sender’s own patient and for another patient', () => {
   expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
                           stranger      applicant     patient       guardian      device        custodian     cover         doctor        delegate      researcher    auditor       administrator suspended
@@ -175,7 +175,7 @@ test('permissions under version 1, for the sender’s own patient / for another'
   `);
 });
 
-test('permissions under the newest rules, for the sender’s own patient / for another', () => {
+test('lists each role’s permissions under the newest rules, for the sender’s own patient and for another patient', () => {
   expect(matrixOf(newestScene())).toMatchInlineSnapshot(`
     "
                           stranger      applicant     patient       guardian      device        custodian     cover         doctor        delegate      researcher    auditor       administrator suspended

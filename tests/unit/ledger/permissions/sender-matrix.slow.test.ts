@@ -190,37 +190,40 @@ const OBJECTIONS = new Set<TransactionKind>([
   'card.block',
 ]);
 
-test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever the role', (rules) => {
-  const chain = cast(rules);
-  for (const kind of TRANSACTION_KINDS) {
-    for (const role of ROLES) {
-      const results = STATES.map((state) => {
-        const name = `${state} ${role}`;
-        return chain.fork().send(name, kind, bodyOf(chain, kind, name) as Bodies[typeof kind]);
-      });
-      const [pending, refused, suspended, active] = results;
-      const inactive = kind === 'person.register' ? 'already-registered' : 'sender-not-active';
-      const asSuspended = rules >= RULES.objections && OBJECTIONS.has(kind) ? active : inactive;
-      expect([kind, role, pending, refused, suspended]).toEqual([
-        kind,
-        role,
-        inactive,
-        inactive,
-        asSuspended,
-      ]);
-      // An active sender is stopped only by the role check or by the rule.
-      const isAddedLater =
-        ['emergency.share', 'emergency.unshare'].includes(kind) &&
-        role === 'doctor' &&
-        rules < RULES.currentSummary;
-      const { by, alsoBy } = KINDS[kind];
-      const roles = alsoBy && rules >= alsoBy.since ? [...by, ...alsoBy.roles] : by;
-      if (kind === 'person.register') expect(active).toBe('already-registered');
-      else if (roles.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
-      else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);
+test.each([1, RULES_KNOWN])(
+  'under rules version %i, pending, refused and suspended senders are rejected in every role',
+  (rules) => {
+    const chain = cast(rules);
+    for (const kind of TRANSACTION_KINDS) {
+      for (const role of ROLES) {
+        const results = STATES.map((state) => {
+          const name = `${state} ${role}`;
+          return chain.fork().send(name, kind, bodyOf(chain, kind, name) as Bodies[typeof kind]);
+        });
+        const [pending, refused, suspended, active] = results;
+        const inactive = kind === 'person.register' ? 'already-registered' : 'sender-not-active';
+        const asSuspended = rules >= RULES.objections && OBJECTIONS.has(kind) ? active : inactive;
+        expect([kind, role, pending, refused, suspended]).toEqual([
+          kind,
+          role,
+          inactive,
+          inactive,
+          asSuspended,
+        ]);
+        // An active sender is stopped only by the role check or by the rule.
+        const isAddedLater =
+          ['emergency.share', 'emergency.unshare'].includes(kind) &&
+          role === 'doctor' &&
+          rules < RULES.currentSummary;
+        const { by, alsoBy } = KINDS[kind];
+        const roles = alsoBy && rules >= alsoBy.since ? [...by, ...alsoBy.roles] : by;
+        if (kind === 'person.register') expect(active).toBe('already-registered');
+        else if (roles.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
+        else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);
+      }
     }
-  }
-});
+  },
+);
 
 function answersTowardsNobody(rules: number): string[] {
   const chain = cast(rules);
@@ -237,7 +240,7 @@ function answersTowardsNobody(rules: number): string[] {
   return answers;
 }
 
-test('each kind gives one consistent answer about a nonexistent subject, and changes nothing', () => {
+test('each transaction kind returns a consistent result for a nonexistent subject, and leaves the state unchanged', () => {
   const answers = answersTowardsNobody(1);
   expect(`\n${answers.join('\n')}\n`).toMatchInlineSnapshot(`
     "
@@ -343,7 +346,7 @@ test('each kind gives one consistent answer about a nonexistent subject, and cha
   `);
 });
 
-test('lists the answers about a nonexistent subject that differ under the newest rules', () => {
+test('lists the transaction kinds whose result for a nonexistent subject differs under the newest rules', () => {
   const first = new Set(answersTowardsNobody(1));
   const changed = answersTowardsNobody(RULES_KNOWN).filter((answer) => !first.has(answer));
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`

@@ -93,7 +93,7 @@ function matrixOf(played: MatrixFixture): string {
   return `\n${table.join('\n')}\n`;
 }
 
-test('permissions under version 1, for each status of the patient', () => {
+test('lists the permissions for each patient status under rules version 1', () => {
   expect(matrixOf(createMatrixFixture())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused
@@ -199,7 +199,7 @@ test('permissions under version 1, for each status of the patient', () => {
   `);
 });
 
-test('permissions under the newest rules, for each status of the patient', () => {
+test('lists the permissions for each patient status under the newest rules', () => {
   expect(matrixOf(newestScene())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused

@@ -19,7 +19,7 @@ const pair = (patient: string, doctor: string) => ({
 });
 
 describe('assignments', () => {
-  test('the doctor, the patient or her guardian requests one, the home proposes it, and only consent makes a custodian', () => {
+  test('a doctor becomes a custodian only after a request, a proposal by the home institution and the patient’s consent', () => {
     for (const asking of ['carol', 'maria']) {
       const chain = standardConsortium();
       const hash = chain.must(asking, 'assignment.request', pair('maria', 'carol'));
@@ -36,7 +36,7 @@ describe('assignments', () => {
     }
   });
 
-  test('refuses a request for somebody else, a duplicate or one for an active assignment, and allows a new one after a rejection', () => {
+  test('refuses a request on somebody else’s behalf, a duplicate or one for an active assignment, but allows one after a rejection', () => {
     const chain = standardConsortium();
     const ask = (by: string, patient: string, doctor: string): string =>
       chain.send(by, 'assignment.request', pair(patient, doctor));
@@ -61,7 +61,7 @@ describe('assignments', () => {
     });
   });
 
-  test('a proposal gives no right until the patient accepts', () => {
+  test('a proposed assignment grants no access until the patient accepts it', () => {
     const chain = standardConsortium();
     chain.must('north-admin-1', 'assignment.create', pair('maria', 'carol'));
     expect(chain.send('carol', 'grant.create', chain.grant('maria', 'bob', 2))).toBe('not-permitted');
@@ -71,7 +71,7 @@ describe('assignments', () => {
     expect(readCustodians(chain.get, person('maria').id)).toEqual([person('alice').id, person('carol').id]);
   });
 
-  test('an ended assignment removes the right at once, and can be created again', () => {
+  test('ending an assignment removes access immediately, and the doctor can be assigned again', () => {
     const chain = standardConsortium();
     const banked = chain.sign('alice', 'grant.create', chain.grant('maria', 'bob', 2));
     chain.must('maria', 'assignment.end', pair('maria', 'alice'));
@@ -98,7 +98,7 @@ describe('assignments', () => {
     expect(create('pia', 'alice')).toBe('person-not-active');
   });
 
-  test('a doctor suspended after the proposal is not accepted', () => {
+  test('an assignment cannot be accepted if the doctor was suspended after it was proposed', () => {
     const chain = standardConsortium();
     chain.must('north-admin-1', 'assignment.create', pair('maria', 'carol'));
     chain.must('north-admin-1', 'person.suspend', { person: person('carol').id, reason: null });
@@ -114,7 +114,7 @@ describe('assignments', () => {
     expect(readAssignment(chain.get, person('maria').id, person('alice').id)?.status).toBe('ended');
   });
 
-  test('custodians are bounded', () => {
+  test('the number of custodians per patient is limited', () => {
     const chain = standardConsortium();
     for (let i = 1; i < 32; i++) {
       chain.admit(`doctor ${i}`, 'doctor', 'north');
@@ -138,7 +138,7 @@ describe('keyring', () => {
       return ['maria', 'alice', 'carol'].find((name) => by?.join() === person(name).id.join());
     });
 
-  test('carries keys to the patient, custodians and devices, and the newest entry counts', () => {
+  test('delivers keys to the patient, custodians and devices, and the newest entry takes precedence', () => {
     const chain = standardConsortium();
     chain.must('maria', 'keyring.update', { ...update(['maria', 'alice', 'gateway']), kitSerial: 1 });
     expect(placesOf(chain, 'alice')).toEqual([undefined, 'maria', undefined]);
@@ -148,7 +148,7 @@ describe('keyring', () => {
     expect(readKeyring(chain.get, person('tom').id, gateway, 'patient')).toBeUndefined();
   });
 
-  test('nobody overwrites a recipient’s own box, and no custodian overwrites the patient’s', () => {
+  test('nobody can overwrite a box that its recipient wrote, and no custodian can overwrite the patient’s box', () => {
     const chain = standardConsortium();
     const all = ['maria', 'alice', 'gateway'];
     chain.must('maria', 'keyring.update', update(all));
@@ -200,7 +200,7 @@ describe('keyring', () => {
     expect(chain.send('maria', 'keyring.update', update([]))).toBe('malformed');
   });
 
-  test('every update is in the audit list of the patient', () => {
+  test('every keyring update is recorded in the patient’s audit list', () => {
     const chain = standardConsortium();
     const before = readAuditCount(chain.get, person('maria').id);
     chain.must('alice', 'keyring.update', update(['maria']));

@@ -48,7 +48,7 @@ test.each([
   [4, INSTITUTION_PERIODS_BEFORE_V5_MAX],
   [5, INSTITUTION_PERIODS_MAX],
 ])(
-  'under rules %i one institution can have %i of a patient’s teams, which leaves room for others',
+  'under rules %i, one institution can run at most %i of a patient’s teams, which leaves room for other institutions',
   (rules, max) => {
     const region = addStandardActors(new Consortium(genesisOf('test', rules)));
     settleNetworkKey(region);
@@ -80,7 +80,7 @@ describe('a team', () => {
     expect(send('care.open', referral(chain, ward))).toBe('not-permitted');
   });
 
-  test('must keep two members, and no member can deposit a root key', () => {
+  test('must keep at least two members, and its members cannot deposit a root key', () => {
     expect(chain.send('north-admin-1', 'team.remove', { team: practice, person: person('gp').id })).toBe(
       'team-too-small',
     );
@@ -114,8 +114,8 @@ describe('a team', () => {
   });
 });
 
-describe('a card’s consent', () => {
-  test('works once, for one sender and one body, and only for the sender’s own team', () => {
+describe('consent given with a card', () => {
+  test('is valid once, for one sender and one transaction body, and only for the sender’s own team', () => {
     const body = admission(chain, 'day nurse', ward);
     expect(chain.send('night nurse', 'care.open', body)).toBe('consent-invalid');
     expect(chain.send('day nurse', 'care.open', { ...body, untilMs: body.untilMs + 1 })).toBe(
@@ -125,7 +125,7 @@ describe('a card’s consent', () => {
     expect([1, 2].map(() => chain.send('day nurse', 'care.open', body))).toEqual(['ok', 'consent-invalid']);
   });
 
-  test('gives at most 92 days, and never makes a home team', () => {
+  test('grants access for at most 92 days, and never makes the team a home team', () => {
     expect(
       chain.send(
         'day nurse',
@@ -147,7 +147,7 @@ describe('a card’s consent', () => {
     ]);
   });
 
-  test('unlocks only the scope that it named, until the card is blocked', () => {
+  test('unlocks only the scope that it names, and nothing once the card is blocked', () => {
     admit({ scope: 'summary' });
     expect([
       unlock('day nurse', CARD, 'full'),
@@ -163,7 +163,7 @@ describe('a card’s consent', () => {
     ]).toEqual(['not-in-care', 'card-blocked']);
   });
 
-  test('is needed for a claim or a guardian, and lapses with the card', () => {
+  test('is required to claim an account or appoint a guardian, and lapses when the card is no longer valid', () => {
     const { publicKeys: keys, sign } = person('claimant');
     chain.must('north-admin-1', 'recovery.start', {
       person: patient,
@@ -197,7 +197,7 @@ describe('a referral', () => {
     expect(chain.send('gp', 'care.open', referral(chain, ward, { locked: [] }))).toBe('readers-changed');
   });
 
-  test('cannot outlast the consent through circular referrals, and ends when its source is barred', () => {
+  test('cannot be extended beyond the consent by circular referrals, and ends when the referring team is barred', () => {
     admit({ untilMs: chain.timeMs + 90 * DAY_MS });
     chain.timeMs += 60 * DAY_MS;
     chain.must('consultant', 'care.open', referral(chain, clinic));
@@ -209,8 +209,8 @@ describe('a referral', () => {
   });
 });
 
-describe('boxes', () => {
-  test('cannot be moved to another reader or scope, or sealed to a team without care', () => {
+describe('key boxes', () => {
+  test('cannot be moved to another reader or scope, or sealed to a team that does not care for the patient', () => {
     expect(chain.send('gp', 'keyring.seal', sealing(chain, ward))).toBe('readers-changed');
     admit({ scope: 'summary' });
     const own = sealing(chain, ward, 'summary');
@@ -222,7 +222,7 @@ describe('boxes', () => {
     expect(chain.send('day nurse', 'keyring.seal', own)).toBe('too-many-boxes');
   });
 
-  test('with a single lock cannot be sealed to a carer or an unclaimed patient', () => {
+  test('a single-lock box cannot be sealed to a team member or to a patient who has not claimed her account', () => {
     for (const recipient of [person('gp').id, patient]) {
       expect(
         chain.send('gp', 'keyring.update', {
@@ -244,7 +244,7 @@ describe('boxes', () => {
   });
 });
 
-test('the desk can start only one generation, and teams a limited number per day', () => {
+test('the front desk can start only one key generation, and care teams only a limited number per day', () => {
   const start = (sender) => chain.send(sender, 'keyring.start', teamStart(chain, sender, undefined, []));
   expect([start('desk'), unlock('desk', CARD)]).toEqual(['not-permitted', 'not-in-care']);
   for (let i = 0; i < TEAM_STARTS_MAX; i++) expect(start(i % 2 ? 'gp' : 'practice nurse')).toBe('ok');

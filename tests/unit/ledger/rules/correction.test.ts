@@ -10,7 +10,7 @@ const correction = (name: string, tags: string[] | null = null) => ({
 const consortium = () => addStandardActors(new Consortium(genesisOf('test', 4)));
 const maria = person('maria').id;
 
-test('a correction changes the profile alone, and leaves a line in the patient’s audit list', () => {
+test('a correction changes only the profile, and is recorded in the patient’s audit list', () => {
   const chain = consortium();
   const before = readPerson(chain.get, maria);
   chain.must('north-admin-1', 'person.correct', correction('maria'));
@@ -21,7 +21,7 @@ test('a correction changes the profile alone, and leaves a line in the patient�
   });
 });
 
-test('identifiers are kept, replaced or dropped, and never taken from another patient', () => {
+test('a correction can keep, replace or drop identifiers, but cannot take another patient’s', () => {
   const chain = consortium();
   chain.register('pia', 'patient', 'north');
   chain.must('north-admin-1', 'person.approve', {
@@ -44,7 +44,7 @@ test('identifiers are kept, replaced or dropped, and never taken from another pa
   expect(readIdentifiers(chain.get, maria)).toEqual([]);
 });
 
-test('nobody renames a professional, a patient of another institution, or an erased one', () => {
+test('a professional, an erased patient or another institution’s patient cannot be renamed', () => {
   const chain = consortium();
   const correct = (by: string, whom: string) => chain.send(by, 'person.correct', correction(whom));
   expect(correct('north-admin-1', 'alice')).toBe('not-a-patient');
@@ -54,7 +54,7 @@ test('nobody renames a professional, a patient of another institution, or an era
   expect(correct('north-admin-1', 'maria')).toBe('person-not-active');
 });
 
-test('a founder can correct her own name, but an approved administrator cannot', () => {
+test('a founding administrator can correct her own name, but one who was approved later cannot', () => {
   const chain = consortium();
   const rename = (name: string) => chain.send(name, 'person.correct', correction(name));
   expect([rename('north-admin-1'), rename('north-admin-1')]).toEqual(['ok', 'ok']);

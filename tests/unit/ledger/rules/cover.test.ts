@@ -29,8 +29,8 @@ function covered(): Consortium {
   return chain;
 }
 
-describe('cover', () => {
-  test('from before version 4 is added to the doctor’s list once the patient consents to alerts', () => {
+describe('covering doctors', () => {
+  test('cover arranged before version 4 is added to the doctor’s list once the patient consents to alerts', () => {
     const chain = covered();
     const listed = (): number => readCount(chain.get, 'covered-by', person('bob').id);
     const fromHeight = chain.height + 40;
@@ -46,7 +46,7 @@ describe('cover', () => {
     expect(listed()).toBe(1);
   });
 
-  test('lets several doctors act for a patient and receive keys, with one transaction', () => {
+  test('one transaction lets several covering doctors act for a patient and receive keys', () => {
     const chain = standardConsortium();
     expect(chain.send('carol', 'grant.create', chain.grant('maria', 'rita', 2))).toBe('not-permitted');
     chain.must('alice', 'cover.create', cover(chain, ['bob', 'carol']));
@@ -59,7 +59,7 @@ describe('cover', () => {
     expect(readAudit(chain.get, maria, line - 1)?.kind).toBe('keyring.update');
   });
 
-  test('ends by block time', () => {
+  test('cover expires according to block time', () => {
     const chain = covered();
     const untilMs = readCovers(chain.get, maria)[0]?.untilMs ?? 0;
     const at = (timeMs: number): string => {
@@ -71,7 +71,7 @@ describe('cover', () => {
     expect(at(untilMs)).toBe('not-permitted');
   });
 
-  test('lasts only as long as the right of the person who named it', () => {
+  test('cover ends when the person who arranged it loses access', () => {
     const ended = covered();
     ended.must('maria', 'assignment.end', { patient: maria, doctor: person('alice').id });
     const report = { patient: maria, records: [], action: 'open' } as const;
@@ -85,12 +85,12 @@ describe('cover', () => {
     expect(ofMaria.send('carol', 'access.report', report)).toBe('ok');
   });
 
-  test('does not let a covering doctor name further cover', () => {
+  test('a covering doctor cannot appoint another covering doctor', () => {
     const chain = covered();
     expect(chain.send('bob', 'cover.create', cover(chain, ['alice']))).toBe('not-permitted');
   });
 
-  test('refuses a non-doctor, an inactive doctor, the sender, a duplicate and an invalid end time', () => {
+  test('refuses cover by a non-doctor, an inactive doctor or the sender, duplicate cover and an invalid end time', () => {
     const chain = standardConsortium();
     const create = (doctors: string[], days = 14): string =>
       chain.send('alice', 'cover.create', cover(chain, doctors, days));
@@ -111,7 +111,7 @@ describe('cover', () => {
     expect(create(['bob'])).toBe('person-not-active');
   });
 
-  test('is limited for each patient, and expired cover frees its slot', () => {
+  test('the number of covering doctors per patient is limited, and expired cover frees its slot', () => {
     const chain = standardConsortium();
     const names = Array.from({ length: 17 }, (_, i) => `cover ${i}`);
     for (const name of names) chain.admit(name, 'doctor', 'east');
@@ -125,7 +125,7 @@ describe('cover', () => {
     expect(readCovers(chain.get, maria)).toHaveLength(17);
   });
 
-  test('can be ended by the patient, by whoever named it, and by the covering doctor', () => {
+  test('cover can be ended by the patient, by whoever arranged it, and by the covering doctor', () => {
     const end = { patient: maria, doctor: person('carol').id };
     for (const name of ['maria', 'alice', 'carol']) {
       const chain = covered();

@@ -65,13 +65,13 @@ describe('a doctor in charge', () => {
     expect(renew(chain)).toBe('sharing-off');
   });
 
-  test('cannot change the threshold', () => {
+  test('cannot change the deposit’s threshold', () => {
     expect(renew(turnedOn(4), 3)).toBe('threshold-wrong');
     expect(renew(turnedOn(3), 4)).toBe('threshold-wrong');
     expect(renew(turnedOn(4), 4)).toBe('ok');
   });
 
-  test('uses the threshold that re-sharing would give after a member joined', () => {
+  test('must renew a deposit with the threshold that re-sharing would produce after a member joins', () => {
     const chain = turnedOn(4);
     const fromHeight = chain.height + 20;
     const proposal = chain.must('north-admin-1', 'membership.admit', chain.application('fifth', fromHeight));
@@ -81,7 +81,7 @@ describe('a doctor in charge', () => {
     expect(renew(chain, 5)).toBe('ok');
   });
 
-  test('cannot renew without the keys, after leaving, or before version 4', () => {
+  test('cannot renew a deposit without the keys, after leaving, or before version 4', () => {
     const chain = turnedOn();
     expect(chain.send('carol', 'emergency.share', deposit(chain))).toBe('not-permitted');
     chain.assign('maria', 'carol', 'north');
@@ -92,7 +92,7 @@ describe('a doctor in charge', () => {
   });
 });
 
-test('a guardian deposits only after he was given the keys', () => {
+test('a guardian can make an emergency deposit only after receiving the keys', () => {
   const chain = world();
   const { id: guardian, publicKeys } = person('tom');
   const pair = { patient: maria, guardian };
@@ -109,8 +109,8 @@ test('a guardian deposits only after he was given the keys', () => {
   expect(chain.send('tom', 'emergency.share', deposit(chain))).toBe('ok');
 });
 
-describe('a renewal', () => {
-  test('by the patient’s own client cannot revive a withdrawn deposit, and must be for the newest generation', () => {
+describe('renewing an emergency deposit', () => {
+  test('the patient’s own client cannot revive a withdrawn deposit by renewing it, and must use the newest generation', () => {
     const chain = turnedOn();
     const renewFor = (renewsFor: number) =>
       chain.send('maria', 'emergency.share', { ...deposit(chain), renewsFor });
@@ -124,7 +124,7 @@ describe('a renewal', () => {
     );
   });
 
-  test('is refused while an emergency is waiting or open', () => {
+  test('is refused while an emergency is pending or open', () => {
     const chain = turnedOn();
     const emergency = request(chain);
     expect(renew(chain)).toBe('emergency-open');
@@ -137,7 +137,7 @@ describe('a renewal', () => {
     expect(renew(chain)).toBe('ok');
   });
 
-  test('waits for an open emergency however many requests follow it', () => {
+  test('is blocked by an open emergency, however many newer requests there are', () => {
     const chain = turnedOn();
     const long = chain.must('bob', 'emergency.request', { ...chain.emergency('maria'), lifetimeMs: DAY_MS });
     chain.must('east-admin-1', 'emergency.countersign', { emergency: long });
@@ -147,7 +147,7 @@ describe('a renewal', () => {
     expect(renew(chain)).toBe('emergency-open');
   });
 
-  test('waits for an emergency that began before version 4', () => {
+  test('is blocked by an emergency that began before version 4', () => {
     const chain = turnedOn(3, 3);
     const emergency = request(chain);
     chain.must('east-admin-1', 'emergency.countersign', { emergency });
@@ -161,7 +161,7 @@ describe('a renewal', () => {
     expect(renew(chain)).toBe('emergency-open');
   });
 
-  test('waits one hour for requests that nobody countersigns, and then moves them to the new deposit', () => {
+  test('is blocked for one hour by requests that nobody countersigns, which then move to the new deposit', () => {
     const chain = turnedOn();
     request(chain);
     chain.timeMs += COUNTERSIGN_WINDOW_MS / 2;
@@ -174,7 +174,7 @@ describe('a renewal', () => {
   });
 });
 
-test('a summary is confirmed by a reader, for a deposit of the newest generation, until something is erased', () => {
+test('only a reader can confirm a summary, only for the newest generation’s deposit, and an erasure clears the confirmation', () => {
   const chain = turnedOn();
   const body = { patient: maria, sharing: readSharing(chain.get, maria)!.id, byPeople: 1, byDevices: 1 };
   expect(chain.send('bob', 'emergency.confirm', body)).toBe('not-permitted');

@@ -86,7 +86,7 @@ describe('emergency deposits', () => {
     expect(chain.send('tom', 'emergency.unshare', { patient: maria })).toBe('not-permitted');
   });
 
-  test('open nothing once withdrawn, even for running emergencies', () => {
+  test('grant no access once withdrawn, even to emergencies in progress', () => {
     const { chain, emergency } = opened();
     const waiting = asked();
     chain.must('maria', 'emergency.unshare', { patient: maria });
@@ -101,7 +101,7 @@ describe('emergency deposits', () => {
     expect(countersign()).toBe('sharing-off');
   });
 
-  test('a new deposit ends the emergencies that the old one opened', () => {
+  test('a new deposit ends the emergencies that were opened with the old one', () => {
     const { chain, emergency } = opened();
     expect(isOpen(chain, emergency)).toBe(true);
     chain.must('maria', 'emergency.share', chain.deposit('maria', 2));
@@ -110,7 +110,7 @@ describe('emergency deposits', () => {
 });
 
 describe('emergencies', () => {
-  test('open nothing before the doctor’s institution has countersigned', () => {
+  test('grant no access until the doctor’s institution has countersigned', () => {
     const { chain, emergency } = asked();
     expect(isOpen(chain, emergency)).toBe(false);
     expect(chain.send('north-admin-1', 'emergency.countersign', { emergency })).toBe('other-institution');
@@ -138,7 +138,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('expire by block time, counted from the countersignature', () => {
+  test('expire according to block time, measured from the countersignature', () => {
     const { chain, emergency } = opened();
     const expiresAtMs = chain.timeMs + HOUR_MS;
     expect(readEmergency(chain.get, emergency)).toMatchObject({ expiresAtMs });
@@ -150,7 +150,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('are for one patient and one doctor, who must both be active', () => {
+  test('apply to one patient and one doctor, who must both be active', () => {
     const { chain, emergency } = opened();
     expect(readReleasable(chain.get, emergency, chain)).toMatchObject({
       patient: maria,
@@ -184,7 +184,7 @@ describe('emergencies', () => {
     expect(request('maria')).toBe('person-not-active');
   });
 
-  test('are not countersigned for a doctor or a patient who was suspended meanwhile', () => {
+  test('cannot be countersigned if the doctor or the patient has been suspended since the request', () => {
     for (const [name, admin] of [
       ['bob', 'east-admin-2'],
       ['maria', 'north-admin-1'],
@@ -195,7 +195,7 @@ describe('emergencies', () => {
     }
   });
 
-  test('are ended by the doctor, the patient’s side and both institutions, at once', () => {
+  test('can be ended immediately by the requester, the patient, her doctor, or an administrator of either institution', () => {
     for (const name of ['bob', 'maria', 'alice', 'north-admin-1', 'east-admin-2']) {
       const { chain, emergency } = opened();
       chain.must(name, 'emergency.end', { emergency });
@@ -219,7 +219,7 @@ describe('emergencies', () => {
     (by: string, verdict: 'justified' | 'not-justified' = 'justified'): string =>
       chain.send(by, 'emergency.review', { emergency, verdict, text: null });
 
-  test('are reviewed once they are over, by the patient and by institutions other than the one that vouched', () => {
+  test('can be reviewed after they end, by the patient and by institutions other than the one that countersigned', () => {
     const { chain, emergency } = opened();
     const review = reviewing(chain, emergency);
     expect(review('ada')).toBe('wrong-status');
@@ -244,7 +244,7 @@ describe('emergencies', () => {
     expect([verdictOf(reviews.slice(0, 2)), verdictOf([])]).toEqual(['justified', null]);
   });
 
-  test('can be reviewed by a guardian too, and some review slots are reserved for the patient’s side', () => {
+  test('can be reviewed by a guardian, and reserve some review slots for the patient and her representatives', () => {
     const { chain, emergency } = opened();
     chain.admit('gwen', 'patient', 'south');
     const guardianship = { patient: maria, guardian: person('gwen').id };
@@ -271,7 +271,7 @@ describe('emergencies', () => {
     expect(review('maria')).toBe('ok');
   });
 
-  test('within one institution are listed for the whole network, and any other institution can review them', () => {
+  test('an emergency within one institution is listed for the whole network, and any other institution can review it', () => {
     const chain = shared();
     const emergency = chain.must('carol', 'emergency.request', chain.emergency('maria'));
     expect(readCount(chain.get, 'emergencies-about', node('north').id)).toBe(0);
@@ -283,7 +283,7 @@ describe('emergencies', () => {
     expect(review('west-admin-1')).toBe('ok');
   });
 
-  test('open nothing once the doctor’s institution has been removed', () => {
+  test('grant no access once the doctor’s institution has been removed', () => {
     const { chain, emergency } = opened();
     const end = chain.exchange('fifth', 'east');
     const at = (height: number) => readReleasable(chain.get, emergency, { timeMs: chain.timeMs, height });
@@ -295,7 +295,7 @@ describe('emergencies', () => {
     ]);
   });
 
-  test('with an unknown id are refused', () => {
+  test('a transaction with an unknown emergency id is refused', () => {
     const chain = shared();
     const emergency = id32('none');
     expect(chain.send('east-admin-1', 'emergency.countersign', { emergency })).toBe('emergency-unknown');
@@ -304,7 +304,7 @@ describe('emergencies', () => {
     expect(chain.send('ada', 'emergency.review', review)).toBe('emergency-unknown');
   });
 
-  test('leave an audit line at every step, and notify those in charge', () => {
+  test('record an audit line at every step, and notify the people in charge of the patient', () => {
     const { chain, emergency } = opened();
     expect(chain.last?.events[0]?.persons.map(toHex)).toEqual(
       expect.arrayContaining([maria, person('bob').id, person('alice').id].map(toHex)),

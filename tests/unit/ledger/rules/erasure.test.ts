@@ -43,7 +43,7 @@ describe('erasure', () => {
     expect(line).toMatchObject({ kind: 'record.erase', actor: maria, records: [recordId('r1')] });
   });
 
-  test('an erased record cannot be amended, and its id and header stay taken', () => {
+  test('an erased record cannot be amended, and its id and header cannot be reused', () => {
     const chain = standardConsortium();
     chain.must('maria', 'record.erase', erase('r1'));
     const body = chain.anchor('alice', 'maria', { r9: [] });
@@ -61,7 +61,7 @@ describe('erasure', () => {
     expect(chain.send('alice', 'access.report', report)).toBe('ok');
   });
 
-  test('is atomic, can be sent only by the patient’s side, and must name distinct records of that patient', () => {
+  test('is atomic, can be sent only by the patient or her representative, and must name distinct records of that patient', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'record.erase', erase('r1'))).toBe('not-permitted');
     expect(chain.send('alice', 'record.erase', erase('r1'))).toBe('role-not-allowed');
@@ -95,7 +95,7 @@ describe('writer kits', () => {
       kitSerial,
     });
 
-  test('the serial only ever increases by one', () => {
+  test('the kit serial can only increase by one at a time', () => {
     const chain = standardConsortium();
     expect(renew(chain, 2)).toBe('kit-serial-wrong');
     expect(renew(chain, 0)).toBe('ok');
@@ -137,7 +137,7 @@ describe('writer kits', () => {
   });
 });
 
-describe('identifiers of patients', () => {
+describe('patient identifiers', () => {
   const approve = (chain: Consortium, name: string, identifier: Uint8Array, home = 'north'): string =>
     chain.send(`${home}-admin-1`, 'person.approve', {
       person: person(name).id,
@@ -155,7 +155,7 @@ describe('identifiers of patients', () => {
     expect(approve(chain, 'pia again', id32('another'))).toBe('ok');
   });
 
-  test('each institution has its own set of identifiers', () => {
+  test('two institutions can register the same identifier independently', () => {
     const chain = standardConsortium();
     chain.register('pia', 'patient', 'north');
     chain.register('pia in the east', 'patient', 'east');

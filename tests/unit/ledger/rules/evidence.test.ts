@@ -71,7 +71,7 @@ describe('evidence of equivocation', () => {
     ['votes of two rounds', {}, { round: 1, hash: id32('another') }],
     ['votes of two heights', {}, { height: 8, hash: id32('another') }],
     ['a prepare and a commit', { kind: 'prepare' }, { hash: id32('another') }],
-  ])('never frames an honest validator: %s', (_, first, second) => {
+  ])('cannot be used to frame an honest validator: %s', (_, first, second) => {
     const chain = standardConsortium();
     expect(report(chain, vote(chain, 'east', first), vote(chain, 'east', second))).toBe('evidence-invalid');
   });
@@ -93,7 +93,7 @@ describe('evidence of equivocation', () => {
     expect(chain.send('ada', 'evidence.equivocation', { votes: new Uint8Array(1025) })).toBe('malformed');
   });
 
-  test('includes two round changes with different prepared rounds', () => {
+  test('can also consist of two round changes with different prepared rounds', () => {
     const chain = standardConsortium();
     const changed = (prepared: number | null): SignedVote =>
       vote(chain, 'west', {
@@ -134,7 +134,7 @@ describe('evidence against a proxy', () => {
     return { chain: made.chain, answer };
   };
 
-  test('never frames an honest proxy', async () => {
+  test('cannot be used to frame an honest proxy', async () => {
     const { chain, answer } = await world();
     expect(chain.send('bob', 'evidence.proxy', bodyOf(answer))).toBe('evidence-invalid');
     expect(chain.send('bob', 'evidence.proxy', { ...bodyOf(answer), item: 1 })).toBe('evidence-invalid');
@@ -150,7 +150,7 @@ describe('evidence against a proxy', () => {
     expect(chain.send('ada', 'evidence.proxy', lie(answer, false1))).toBe('evidence-known');
   });
 
-  test('is refused unless that node signed it, in a valid form and for a known request', async () => {
+  test('is refused unless the accused node signed the answer, and it is well formed and for a known request', async () => {
     const { chain, answer } = await world();
     const wrong = { proof: new Uint8Array(64) };
     const send = (body: ReturnType<typeof bodyOf>): string => chain.send('bob', 'evidence.proxy', body);

@@ -45,7 +45,7 @@ describe('requests for a grant', () => {
     expect(readCount(chain.get, 'requests-from', person('rita').id)).toBe(3);
   });
 
-  test('go to the patient or a custodian, and only they can refuse one', () => {
+  test('are addressed to the patient or a custodian, and nobody else can decline them', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'grant.request', { ...request, to: person('carol').id })).toBe(
       'recipient-not-allowed',
@@ -61,7 +61,7 @@ describe('requests for a grant', () => {
     expect(chain.send('maria', 'grant.refuse', { request: hash, reason: null })).toBe('ok');
   });
 
-  test('a grant answers only the request of its own delegate and patient', () => {
+  test('a grant can fulfil only a request from the same delegate for the same patient', () => {
     const chain = standardConsortium();
     const byRita = chain.must('rita', 'grant.request', request);
     const toTom = chain.must('rita', 'grant.request', {
@@ -84,7 +84,7 @@ describe('requests for a grant', () => {
 });
 
 describe('grants', () => {
-  test('a grant is created once, listed for both sides, and stored in full', () => {
+  test('a grant is created once, listed for both the patient and the delegate, and stored in full', () => {
     const chain = standardConsortium();
     expect(chain.send('alice', 'grant.create', chain.grant('maria', 'bob'))).toBe('grant-exists');
     expect(readItem(chain.get, 'grants-to', person('bob').id, 0)).toEqual(GRANT);
@@ -125,7 +125,7 @@ describe('grants', () => {
     expect(chain.send('alice', 'grant.create', { ...chain.grant('maria', 'bob', 2), ...changed })).toBe(code);
   });
 
-  test('needs exactly one share for each institution, in order', () => {
+  test('a grant needs exactly one key share for each institution, in order', () => {
     const chain = standardConsortium();
     const grant = chain.grant('maria', 'bob', 2);
     const [first, ...rest] = grant.shares;
@@ -185,7 +185,7 @@ describe('access requests', () => {
     expect(chain.apply(banked)).toBe('ok');
   });
 
-  test('a revocation earlier in the same block is enough', () => {
+  test('an access request is refused if the grant was revoked earlier in the same block', () => {
     const chain = standardConsortium();
     const revoke = chain.sign('maria', 'grant.revoke', { grant: GRANT });
     expect(chain.apply(revoke, chain.sign('bob', 'access.request', access('r1')))).toBe('grant-revoked');
@@ -246,7 +246,7 @@ describe('announced searches', () => {
     expect(readAccess(chain.get, hash)).toBeUndefined();
   });
 
-  test('must come from the delegate, and end with the grant', () => {
+  test('must come from the delegate, and are refused once the grant has ended', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'access.search', { grant: GRANT })).toBe('not-permitted');
     expect(chain.send('bob', 'access.search', { grant: id32('none') })).toBe('grant-unknown');
@@ -259,7 +259,7 @@ describe('announced searches', () => {
 });
 
 describe('access reports', () => {
-  test('name records of the patient, each once', () => {
+  test('must list distinct records that belong to the patient', () => {
     const chain = standardConsortium();
     const report = (...names: string[]) => ({
       patient: maria,

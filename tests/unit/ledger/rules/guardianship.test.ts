@@ -31,7 +31,7 @@ function confirmed(): Consortium {
 }
 
 describe('guardianship', () => {
-  test('gives no right before a second administrator confirms it', () => {
+  test('grants no rights until a second administrator confirms it', () => {
     const chain = proposed();
     expect(chain.send('gwen', 'grant.create', chain.grant('maria', 'bob', 2))).toBe('not-permitted');
     expect(chain.send('north-admin-1', 'guardianship.confirm', pair())).toBe('already-decided-by-sender');
@@ -69,7 +69,7 @@ describe('guardianship', () => {
     );
   });
 
-  test('ends by block time', () => {
+  test('expires according to block time', () => {
     const chain = confirmed();
     const untilMs = readGuardians(chain.get, maria, chain.timeMs).length;
     expect(untilMs).toBe(1);
@@ -79,7 +79,7 @@ describe('guardianship', () => {
     expect(readCount(chain.get, 'wards-of', person('gwen').id)).toBe(1);
   });
 
-  test('a proposal that is not confirmed before its end is void', () => {
+  test('a proposed guardianship is void if it is not confirmed before its end time', () => {
     const chain = proposed();
     chain.timeMs += 300 * DAY_MS;
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('expiry-wrong');
@@ -130,7 +130,7 @@ describe('guardianship', () => {
     }
   });
 
-  test('is limited in number for each patient', () => {
+  test('the number of guardians per patient is limited', () => {
     const chain = standardConsortium();
     const past = Array.from({ length: GUARDIANS_MAX }, (_, i) => ({
       guardian: id32(`guardian ${i}`),

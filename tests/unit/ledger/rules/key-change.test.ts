@@ -33,7 +33,7 @@ function signedBy(chain: Consortium, name: string, signer: string): Uint8Array {
 }
 
 describe('key rotation', () => {
-  test('keeps the id, and accepts only the new key from this block on', () => {
+  test('keeps the person’s id, and accepts only the new key from that block onwards', () => {
     const chain = standardConsortium();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
     expect(readPerson(chain.get, maria)).toMatchObject({ id: maria, keys: person('maria 2').publicKeys });
@@ -56,7 +56,7 @@ describe('key rotation', () => {
     expect(chain.check(early, verified)).toBe('signature-invalid');
   });
 
-  test('keeps earlier signatures verifiable, by height', () => {
+  test('keeps earlier signatures verifiable with the key that was valid at their height', () => {
     const chain = standardConsortium();
     const before = chain.height;
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
@@ -89,7 +89,7 @@ describe('key rotation', () => {
     expect(chain.send('north-admin-1', 'recovery.start', back)).toBe('keys-used');
   });
 
-  test('is bounded', () => {
+  test('the number of key rotations is limited', () => {
     const chain = standardConsortium();
     const former = Array.from({ length: KEY_CHANGES_MAX }, (_, i) => ({
       sign: id32(`sign ${i}`),
@@ -135,7 +135,7 @@ describe('recovery', () => {
     expect(chain.send('north-admin-2', 'recovery.finish', { person: maria })).toBe('wrong-status');
   });
 
-  test.each(['maria', 'alice', 'north-admin-2', 'north-admin-1'])('%s can stop it', (name) => {
+  test.each(['maria', 'alice', 'north-admin-2', 'north-admin-1'])('%s can veto a recovery', (name) => {
     const chain = started();
     chain.must(name, 'recovery.veto', { person: maria });
     expect(readRecovery(chain.get, maria)).toMatchObject({ status: 'vetoed', decidedBy: person(name).id });
@@ -144,7 +144,7 @@ describe('recovery', () => {
     expect(chain.send('north-admin-1', 'recovery.start', start(chain))).toBe('ok');
   });
 
-  test('cannot be finished once its starter is suspended, until another administrator starts it', () => {
+  test('cannot be finished if the administrator who started it is suspended, until another administrator starts it again', () => {
     const chain = started();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.must('north-admin-3', 'person.suspend', { person: person('north-admin-1').id, reason: null });
@@ -156,7 +156,7 @@ describe('recovery', () => {
     expect(chain.send('north-admin-3', 'recovery.finish', { person: maria })).toBe('ok');
   });
 
-  test('strangers cannot stop it', () => {
+  test('an unrelated person cannot veto a recovery', () => {
     for (const name of ['tom', 'bob', 'carol', 'east-admin-1', 'ada']) {
       expect(started().send(name, 'recovery.veto', { person: maria })).toBe('not-permitted');
     }
@@ -191,7 +191,7 @@ describe('recovery', () => {
     );
   });
 
-  test('a thief who has the key cannot object once suspended', () => {
+  test('a thief who has the key cannot veto the recovery once the account is suspended', () => {
     const chain = started();
     chain.must('north-admin-1', 'person.suspend', { person: maria, reason: null });
     expect(chain.send('maria', 'recovery.veto', { person: maria })).toBe('sender-not-active');
@@ -200,7 +200,7 @@ describe('recovery', () => {
     expect(readPerson(chain.get, maria)?.status).toBe('suspended');
   });
 
-  test('every step is in the audit list of the patient', () => {
+  test('every step of a recovery is recorded in the patient’s audit list', () => {
     const chain = started();
     const kinds = (): (string | undefined)[] => {
       const count = readAuditCount(chain.get, maria);

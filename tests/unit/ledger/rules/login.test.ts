@@ -6,7 +6,7 @@ const alice = person('alice').id;
 const login = id32('login');
 const base = addStandardActors(new Consortium(genesisOf('test', RULES.logins)));
 
-test('only an administrator of the home institution can remove a link', () => {
+test('only an administrator of the home institution can remove a login link', () => {
   const chain = base.fork();
   chain.must('alice', 'login.link', { login });
   expect(chain.send('alice', 'login.link', { login: id32('another') })).toBe('wrong-status');
@@ -19,13 +19,13 @@ test('only an administrator of the home institution can remove a link', () => {
   expect(chain.send('alice', 'login.link', { login: id32('another') })).toBe('ok');
 });
 
-test('a link survives a key change', () => {
+test('a login link survives a key change', () => {
   const chain = base.fork();
   chain.must('alice', 'login.link', { login });
   chain.must('alice', 'person.rotate-keys', chain.keyChange('alice', 'new keys'));
   expect(readLogin(chain.get, alice)).toEqual(login);
 });
 
-test.each(['maria', 'north-admin-1'])('%s cannot link', (name) => {
+test.each(['maria', 'north-admin-1'])('%s cannot link a login', (name) => {
   expect(base.fork().send(name, 'login.link', { login })).toBe('role-not-allowed');
 });

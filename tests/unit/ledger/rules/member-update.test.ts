@@ -53,8 +53,8 @@ function update(chain: Consortium, member: string, change: MemberChange, voters:
 const suspend = (chain: Consortium, by: string, name: string) =>
   chain.must(by, 'person.suspend', { person: person(name).id, reason: null });
 
-describe('new administrators', () => {
-  test('can replace one of two, and approve a doctor together with the remaining one', () => {
+describe('appointing new administrators', () => {
+  test('a new administrator can replace one of two, and then approve a doctor together with the remaining one', () => {
     const chain = newChain();
     chain.register('successor', 'administrator', 'east');
     const change = appointment(['successor'], ['east-admin-2']);
@@ -71,7 +71,7 @@ describe('new administrators', () => {
     expect(statusOf(chain, 'doctor')).toBe('active');
   });
 
-  test('can replace both, with the votes of all three other members', () => {
+  test('both administrators of a member can be replaced with the votes of all three other members', () => {
     const chain = newChain();
     const change = appointment(['one', 'two'], both('east'));
     const voters = both('north', 'south', 'west');
@@ -81,7 +81,7 @@ describe('new administrators', () => {
     expect(update(chain, 'east', ADDRESSES, ['one', 'two', ...both('north', 'south')])).toBe('ok');
   });
 
-  test('can be added to two of four members that each have only one administrator left', () => {
+  test('administrators can be added to two of four members that each have only one left', () => {
     const chain = newChain();
     const healthy = both('north', 'south');
     expect(update(chain, 'east', appointment(['east 3']), ['west-admin-1', ...healthy])).toBe(
@@ -91,7 +91,7 @@ describe('new administrators', () => {
       expect(update(chain, name, appointment([`${name} 3`]), [`${name}-admin-1`, ...healthy])).toBe('ok');
   });
 
-  test('are never existing accounts, and replace only administrators of that member', () => {
+  test('an appointment cannot name an existing account, and can replace only that member’s administrators', () => {
     const chain = newChain();
     chain.register('maria', 'patient', 'east');
     chain.register('elsewhere', 'administrator', 'west');
@@ -107,7 +107,7 @@ describe('new administrators', () => {
   });
 });
 
-describe('an update', () => {
+describe('a member update', () => {
   test.each([
     [appointment(['new']), APPOINTMENT_WINDOW_MS],
     [ADDRESSES, NODE_UPDATE_WINDOW_MS],
@@ -124,7 +124,7 @@ describe('an update', () => {
     expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
   });
 
-  test('is stopped by one administrator of the member, even if all other members agree', () => {
+  test('can be vetoed by one of the member’s administrators, even if all other members agree', () => {
     const chain = newChain();
     const body = propose(
       chain,
@@ -138,7 +138,7 @@ describe('an update', () => {
     expect(chain.send('north-admin-1', 'membership.finish', body)).toBe('proposal-over');
   });
 
-  test('needs a majority without the colleague’s vote if a suspended administrator disputes it', () => {
+  test('needs a majority of the other members if one of the member’s suspended administrators objects', () => {
     const chain = newChain();
     suspend(chain, 'east-admin-1', 'east-admin-2');
     const body = propose(chain, 'east', appointment(['new']), ['east-admin-1', ...both('north', 'south')]);
@@ -150,7 +150,7 @@ describe('an update', () => {
     expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('ok');
   });
 
-  test('loses the vote of an administrator who is suspended meanwhile', () => {
+  test('does not count the vote of an administrator who was suspended after voting', () => {
     const chain = newChain();
     const body = propose(chain, 'east', ADDRESSES, both('east', 'north', 'south'));
     suspend(chain, 'north-admin-1', 'north-admin-2');
@@ -158,7 +158,7 @@ describe('an update', () => {
     expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('votes-missing');
   });
 
-  test('is bounded in number and size, and needs version 4', () => {
+  test('is limited in size and in the number of open proposals, and requires rules version 4', () => {
     const chain = newChain();
     const body = { institution: node('east').id, change: ADDRESSES };
     const [proposal] = Array.from({ length: OPEN_UPDATES_MAX }, () =>
@@ -192,7 +192,7 @@ describe('a new node key', () => {
     });
   });
 
-  test('needs two of the member’s own administrators, like new addresses', () => {
+  test('a change of node key or addresses needs the votes of two of the member’s own administrators', () => {
     const chain = newChain();
     for (const change of [newKey(chain, 'south'), ADDRESSES])
       expect(update(chain, 'south', change, ['south-admin-1', ...both('north', 'east', 'west')])).toBe(
@@ -201,7 +201,7 @@ describe('a new node key', () => {
     expect(update(chain, 'south', newKey(chain, 'south'), voters.toReversed())).toBe('other-institution');
   });
 
-  test('is delayed until the re-sharing after the previous change has finished', () => {
+  test('is refused until the re-sharing for the previous change has finished', () => {
     const chain = newChain();
     update(chain, 'south', newKey(chain, 'south'), voters);
     expect(update(chain, 'east', newKey(chain, 'east'), voters.toReversed())).toBe('shares-waiting');
@@ -225,7 +225,7 @@ describe('a new node key', () => {
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('new south'))).toBe('keys-used');
   });
 
-  test('voids receipts of the old key, even at a node that had verified them', () => {
+  test('invalidates receipts signed with the old key, even at a node that has already verified them', () => {
     const chain = newChain();
     chain.admit('maria', 'patient', 'north');
     const anchor = chain.sign('maria', 'record.anchor', chain.anchor('maria', 'maria', { r: ['a'] }));

@@ -85,7 +85,7 @@ describe('admitting an institution', () => {
     expect(namesAt(chain, decidedHeight! + 1)).toHaveLength(4);
   });
 
-  test('lets its administrators act, and people register there, only once it is a member', () => {
+  test('the institution’s administrators can act, and people can register there, only once it is a member', () => {
     const { chain } = admitted();
     const register = {
       role: 'patient',
@@ -103,7 +103,7 @@ describe('admitting an institution', () => {
     expect(readPerson(chain.get, person('new').id)?.status).toBe('active');
   });
 
-  test('requires its own signature over its keys, addresses and administrators, for this chain', () => {
+  test('requires the applicant’s signature over its keys, addresses and administrators, for this chain', () => {
     const chain = standardConsortium();
     const body = chain.application('fifth');
     const other = new Consortium(genesisOf('another'));
@@ -129,7 +129,7 @@ describe('admitting an institution', () => {
   test.each([
     [4, 'ok'],
     [5, 'keys-invalid'],
-  ])('with an unusable seal key under rules %i returns %s', (rules, outcome) => {
+  ])('under rules %i, an application with an unusable seal key returns %s', (rules, outcome) => {
     const chain = new Consortium(genesisOf('test', rules));
     const unusable = node('fifth').seal.publicKey.map(() => 0xff);
     const body = chain.application('fifth', undefined, undefined, unusable);
@@ -190,7 +190,7 @@ describe('removing an institution', () => {
     expect(validatorsAt(chain.get, 99).some(({ id }) => equalBytes(id, node('west').id))).toBe(true);
   });
 
-  test('an application expires, both for a proposal and for the deciding vote', () => {
+  test('an expired application can be neither proposed nor given its deciding vote', () => {
     const chain = standardConsortium();
     const admit = (lifetimeMs: number): string =>
       chain
@@ -295,7 +295,7 @@ describe('proposals and votes', () => {
     expect(toHex(readProposalAbout(chain.get, node('fifth').id, node('north').id)!.id)).toBe(toHex(again));
   });
 
-  test('a first proposal blocks no others, even if the leaving member makes it for a distant height', () => {
+  test('an earlier proposal does not block later ones, even if the leaving member made it for a distant height', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     const west = node('west').id;
@@ -330,11 +330,14 @@ describe('proposals and votes', () => {
     expect(namesAt(chain, chain.height + 1)).toEqual(['east', 'fifth', 'north', 'sixth', 'south']);
   });
 
-  test.each([1, 100_002])('a change must be for a later height within the limit, not %i ahead', (ahead) => {
-    const chain = standardConsortium();
-    const application = chain.application('fifth', chain.height + ahead);
-    expect(chain.send('north-admin-1', 'membership.admit', application)).toBe('height-wrong');
-  });
+  test.each([1, 100_002])(
+    'a change must take effect at a future height within the limit, so an offset of %i is refused',
+    (ahead) => {
+      const chain = standardConsortium();
+      const application = chain.application('fifth', chain.height + ahead);
+      expect(chain.send('north-admin-1', 'membership.admit', application)).toBe('height-wrong');
+    },
+  );
 
   test('a vote on an unknown proposal is refused', () => {
     const chain = standardConsortium();

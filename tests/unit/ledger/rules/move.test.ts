@@ -78,7 +78,7 @@ describe('moving to another institution', () => {
     expect(ask(chain, 'north')).toBe('move-unknown');
   });
 
-  test('a thief with the patient’s key cannot move her before her home can suspend or recover her', () => {
+  test('a thief with the patient’s key cannot move her before her home institution can suspend or recover her account', () => {
     const chain = standardConsortium();
     expect(ask(chain, 'south')).toBe('ok');
     expect(receive(chain, 'south-admin-1')).toBe('window-open');

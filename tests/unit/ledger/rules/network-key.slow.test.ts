@@ -84,7 +84,7 @@ function diagnosis(chain: Consortium): string {
 }
 
 describe('creating a network key', () => {
-  test('any three of four can use it and two cannot, even if every node restarts after every step', () => {
+  test('any three of four members can use the key and two cannot, even if every node restarts after every step', () => {
     const chain = newChain();
     for (const name of [...INSTITUTIONS, ...INSTITUTIONS]) expect(send(chain, name)).toBe('ok');
     for (const absent of INSTITUTIONS)
@@ -100,7 +100,7 @@ describe('creating a network key', () => {
     expect(diagnosis(chain)).toMatch(/^ok/);
   });
 
-  test('needs version 4 and two members', () => {
+  test('requires rules version 4 and at least two members', () => {
     for (const chain of [newChain(INSTITUTIONS, 3), newChain(['north'])])
       expect([nextOf(chain, 'north'), diagnosis(chain)]).toEqual([undefined, '']);
     expect(keyOf(withKey(['north', 'east'])).threshold).toBe(2);
@@ -159,7 +159,7 @@ describe('creating a network key', () => {
     expect(keyOf(chain)).toBeUndefined();
   });
 
-  test('a member who cheats another, confirms and then withholds leaves three honest holders', () => {
+  test('three honest holders remain if a member deals an invalid share, confirms and then withholds its own share', () => {
     const chain = newChain();
     const body = dealOf(chain, 'west');
     const victim = epochAt(chain.get, 1).members.findIndex(({ id }) => toHex(id) === toHex(node('south').id));
@@ -175,14 +175,14 @@ describe('creating a network key', () => {
 });
 
 describe('the network key with one member down', () => {
-  test('the first key waits for that member, and the operators are told', () => {
+  test('creation of the first key waits for the offline member, and the operators are notified', () => {
     const chain = newChain();
     expect(settleNetworkKey(chain, THREE)).toBeUndefined();
     expect(diagnosis(chain)).toMatch(/^failed: there is no network key.*waiting for west\)/);
     expect(settleNetworkKey(chain).number).toBe(1);
   });
 
-  test('a fifth member can replace that member without a wait, and no other member can be removed first', () => {
+  test('a fifth member can replace the offline member immediately, and no other member can be removed first', () => {
     const chain = withKey();
     const alive = [...THREE, 'fifth'];
     join(chain, 'fifth', THREE);
@@ -217,7 +217,7 @@ describe('the network key with one member down', () => {
     expectUsable(chain, ['north', 'east', 'sixth']);
   });
 
-  test('a member that is about to leave cannot confirm in place of the absent one', () => {
+  test('a member that is about to leave cannot confirm in place of the offline member', () => {
     const chain = newChain(FIVE);
     decideRemoval(chain, 'fifth', INSTITUTIONS);
     expect(settleNetworkKey(chain, [...THREE, 'fifth'])).toBeUndefined();
@@ -228,7 +228,7 @@ describe('the network key with one member down', () => {
 describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j without a share', (victims) => {
   const honest = [...THREE, ...victims];
 
-  test('can be removed, and must be before any other member, after which the victims get their shares', () => {
+  test('must be removed before any other member can be, after which the cheated members receive their shares', () => {
     const chain = newChain([...INSTITUTIONS, ...victims]);
     const body = dealOf(chain, 'west');
     const boxes = epochAt(chain.get, 1).members.map(({ id }, i) =>
@@ -279,7 +279,7 @@ describe('former holders', () => {
     for (const number of [1, 4]) expectUsable(chain, members.slice(1), number);
   });
 
-  test('a replaced node key opens no later share, and a second replacement waits for the re-sharing', () => {
+  test('a replaced node key cannot decrypt later shares, and a second replacement waits for the re-sharing', () => {
     const chain = withKey();
     const renewed = (name: string) => ({ ...node(`new ${name}`), id: node(name).id });
     const [first, second] = ['west', 'south'].map((name) => {
@@ -313,7 +313,7 @@ describe('former holders', () => {
   });
 });
 
-test('only a false answer is evidence, once, and only against the node that signed it', () => {
+test('only a false answer is accepted as evidence, only once, and only against the node that signed it', () => {
   const chain = withKey();
   chain.admit('alice', 'doctor', 'north');
   const id = id32('request');

@@ -110,14 +110,14 @@ function amendment(chain: Consortium, sender: string): Bodies['record.anchor'] {
 }
 
 describe('a guardianship', () => {
-  test('starts seven days after its confirmation, and at once under the earlier rules', () => {
+  test('starts seven days after its confirmation, or immediately under the earlier rules', () => {
     const chain = after(OBJECTION_WINDOW_MS - 1, appoint());
     expect(guardians(chain)).toEqual([]);
     expect(guardians(after(1, chain))).toEqual([pair.guardian]);
     expect(guardians(appoint(clinic(3)))).toEqual([pair.guardian]);
   });
 
-  test('that was active before version 4 continues, and the patient can end it', () => {
+  test('a guardianship that was active before version 4 continues, and the patient can end it', () => {
     const chain = appoint(clinic(3));
     expect(chain.send('maria', 'guardianship.end', pair)).toBe('not-permitted');
     expect(chain.send('alice', 'guardianship.end', pair)).toBe('rules-not-in-force');
@@ -127,13 +127,13 @@ describe('a guardianship', () => {
     expect(chain.send('maria', 'guardianship.end', pair)).toBe('ok');
   });
 
-  test('starts at once when the patient or a doctor who is a reader agrees', () => {
+  test('starts immediately when the patient, or a doctor who holds her keys, agrees', () => {
     const chain = appoint();
     expect(whoMay(chain, 'guardianship.accept', consent(chain))).toEqual(['maria', 'alice']);
     expect(guardians(agreedBy('alice'))).toEqual([pair.guardian]);
   });
 
-  test('is not accepted by an account that administrators recovered', () => {
+  test('cannot be accepted from a patient account that administrators recovered', () => {
     const chain = startRecovery(clinic());
     expect(finish(chain)).toBe('ok');
     expect(asRecovered(appoint(chain), 'guardianship.accept', consent(chain))).toBe('not-a-reader');
@@ -158,7 +158,7 @@ describe('a guardianship', () => {
     expect(guardians(appoint(chain))).toEqual([]);
   });
 
-  test('can be ended by the people who did not agree to it', () => {
+  test('can be ended by the patient or her doctor, but not by one of them if only the other accepted it', () => {
     const enders = (chain: Consortium): string => whoMay(chain, 'guardianship.end', pair).join(' ');
     expect(enders(appoint())).toBe('maria gwen alice carol north-admin-2');
     expect(enders(unopposed())).toBe('maria gwen alice north-admin-2');
@@ -166,7 +166,7 @@ describe('a guardianship', () => {
     expect(enders(agreedBy('alice'))).toBe('gwen alice north-admin-2');
   });
 
-  test('is stopped by the objection of a suspended patient or doctor, or of a dismissed doctor', () => {
+  test('is cancelled by an objection from a suspended patient, a suspended doctor or a dismissed doctor', () => {
     expect(suspend(appoint(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(unopposed(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(appoint(), 'alice').send('alice', 'guardianship.end', pair)).toBe('ok');
@@ -176,7 +176,7 @@ describe('a guardianship', () => {
     expect(office.send('north-admin-2', 'guardianship.end', pair)).toBe('sender-not-active');
   });
 
-  test('lets the guardian change nothing until he is a reader', () => {
+  test('does not let the guardian change anything until he has been given the keys', () => {
     const attempts = (chain: Consortium): string[] => {
       const bob = { patient, doctor: idOf('bob') };
       chain.must('north-admin-1', 'assignment.create', bob);
@@ -205,7 +205,7 @@ describe('a guardianship', () => {
 });
 
 describe('an erasure', () => {
-  test('by a guardian waits seven days, and covers only the announced records', () => {
+  test('a guardian’s erasure waits seven days, and covers only the announced records', () => {
     const chain = agreedBy('maria');
     expect(chain.send('gwen', 'record.erase', r1)).toBe('erasure-not-requested');
     chain.must('gwen', 'erasure.request', r1);
@@ -225,7 +225,7 @@ describe('an erasure', () => {
     expect(appoint(clinic(3)).send('gwen', 'person.erase', { patient })).toBe('ok');
   });
 
-  test('does not wait for records that the guardian has just written', () => {
+  test('a guardian can immediately erase records that he has just written', () => {
     const chain = agreedBy('maria');
     chain.must('gwen', 'record.anchor', chain.anchor('gwen', 'maria', { slip: [] }));
     const slip = { patient, records: [recordId('slip', 'gwen')] };
@@ -250,7 +250,7 @@ describe('an erasure', () => {
     expect(after(OBJECTION_WINDOW_MS, chain).send('gwen', 'record.erase', r1)).toBe('erasure-not-requested');
   });
 
-  test('has a bounded number of open requests', () => {
+  test('the number of open erasure requests is limited', () => {
     const chain = unopposed();
     const records = Array.from({ length: 64 }, (_, i) => `many ${i}`);
     chain.must(
@@ -263,7 +263,7 @@ describe('an erasure', () => {
     expect(chain.send('gwen', 'erasure.request', r1)).toBe('too-many-erasure-requests');
   });
 
-  test('by a recovered account waits too, even after a key restart, and the account cannot amend earlier records', () => {
+  test('a recovered account must wait to erase, even after a key restart, and cannot amend earlier records', () => {
     const chain = dismiss(clinic(), 'alice');
     expect(chain.fork().send('maria', 'person.erase', { patient })).toBe('ok');
     expect(chain.fork().send('maria', 'record.anchor', amendment(chain, 'maria'))).toBe('ok');
@@ -314,7 +314,7 @@ describe('an account that restarted its keys after a recovery', () => {
     expectAliceToObject(dismiss(restarted(), 'alice'));
   });
 
-  test('cannot silence a dismissed doctor by assigning her again and ending the assignment', () => {
+  test('cannot remove a dismissed doctor’s right to object by reassigning her and ending the assignment', () => {
     const chain = dismiss(clinic(), 'alice');
     expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
     assign(chain, 'alice');
@@ -322,7 +322,7 @@ describe('an account that restarted its keys after a recovery', () => {
     expectAliceToObject(chain);
   });
 
-  test('cannot crowd a doctor out of the list of dismissed ones', () => {
+  test('cannot evict a doctor from the list of dismissed doctors by filling the list', () => {
     const chain = restarted();
     const untilMs = chain.timeMs + DAY_MS;
     const doctors = Array.from({ length: CUSTODIANS_MAX }, (_, i) => ({ doctor: id32(`${i}`), untilMs }));
@@ -357,7 +357,7 @@ describe('a recovery', () => {
   const veto = { person: patient };
   const endorsement = { person: patient, key: person('new keys').publicKeys.sign };
 
-  test('waits for a doctor or another institution if a suspended patient objects', () => {
+  test('needs the endorsement of a doctor or another institution if a suspended patient objects', () => {
     const chain = startRecovery(suspend(clinic(), 'maria'));
     expect(finish(chain.fork())).toBe('ok');
     expect(whoMay(chain, 'recovery.endorse', endorsement)).toEqual([]);
@@ -383,7 +383,7 @@ describe('a recovery', () => {
     expect(finish(chain)).toBe('recovery-disputed');
   });
 
-  test('waits for another institution if a suspended doctor objects', () => {
+  test('needs the endorsement of another institution if a suspended doctor objects', () => {
     const chain = startRecovery(suspend(clinic(), 'alice'), 'alice');
     chain.must('alice', 'recovery.veto', { person: idOf('alice') });
     expect(finish(chain, 'alice')).toBe('recovery-disputed');

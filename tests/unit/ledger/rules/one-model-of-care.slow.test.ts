@@ -29,7 +29,7 @@ describe.each(Object.entries(CARE_STORIES))('%s', (name, play) => {
   });
 });
 
-describe('kinds that release 0.3.0 cannot decode', () => {
+describe('transaction kinds that release 0.3.0 cannot decode', () => {
   const chain = newest.chain.fork();
   const phone = (by, nonce) => chain.sign(by, 'person.phone', { phone: link('phone') }, { nonce });
   const next = chain.nonce('gp');
@@ -52,12 +52,12 @@ describe('kinds that release 0.3.0 cannot decode', () => {
     }
   });
 
-  test('come last in a valid block', () => {
+  test('must come last in a block for the block to be valid', () => {
     expect(chain.fork().apply(job, other)).toBe('malformed');
     expect(chain.fork().apply(other, job)).toBe('ok');
   });
 
-  test('are moved to the end by a proposer, who leaves the same sender’s next transaction for the next block', () => {
+  test('are moved to the end of the block by the proposer, which defers the same sender’s next transaction to the next block', () => {
     const candidates = [phone('gp', next + 1), job, other].map((wire) => decodeTransaction(wire));
     const { chosen, refused } = selectTransactions(backend, chain.state, chain.context(), candidates);
     expect(chosen.map(({ wire }) => wire)).toEqual([other, job]);

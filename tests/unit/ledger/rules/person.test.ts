@@ -21,7 +21,7 @@ describe('registration and approval', () => {
     expect(chain.send('maria', 'device.enrol', chain.device('maria', 'gateway'))).toBe('ok');
   });
 
-  test('a refusal is permanent', () => {
+  test('a refused application cannot be approved later', () => {
     const chain = new Consortium();
     chain.register('mallory', 'doctor', 'north');
     expect(chain.send('north-admin-1', 'person.refuse', decision('mallory'))).toBe('ok');
@@ -37,18 +37,21 @@ describe('registration and approval', () => {
     expect(chain.send('mallory', 'person.register', again, { nonce: 1 })).toBe('already-registered');
   });
 
-  test.each(['doctor', 'administrator'] as const)('a %s needs two different administrators', (role) => {
-    const chain = new Consortium();
-    chain.register('alice', role, 'north');
-    expect(chain.send('north-admin-1', 'person.approve', decision('alice'))).toBe('ok');
-    expect(readPerson(chain.get, person('alice').id)?.status).toBe('pending');
-    expect(chain.send('north-admin-1', 'person.approve', decision('alice'))).toBe(
-      'already-decided-by-sender',
-    );
-    expect(chain.send('east-admin-1', 'person.approve', decision('alice'))).toBe('other-institution');
-    expect(chain.send('north-admin-2', 'person.approve', decision('alice'))).toBe('ok');
-    expect(readPerson(chain.get, person('alice').id)?.status).toBe('active');
-  });
+  test.each(['doctor', 'administrator'] as const)(
+    'approving a %s takes two different administrators',
+    (role) => {
+      const chain = new Consortium();
+      chain.register('alice', role, 'north');
+      expect(chain.send('north-admin-1', 'person.approve', decision('alice'))).toBe('ok');
+      expect(readPerson(chain.get, person('alice').id)?.status).toBe('pending');
+      expect(chain.send('north-admin-1', 'person.approve', decision('alice'))).toBe(
+        'already-decided-by-sender',
+      );
+      expect(chain.send('east-admin-1', 'person.approve', decision('alice'))).toBe('other-institution');
+      expect(chain.send('north-admin-2', 'person.approve', decision('alice'))).toBe('ok');
+      expect(readPerson(chain.get, person('alice').id)?.status).toBe('active');
+    },
+  );
 
   test('an approval or reinstatement vote lapses when its administrator is suspended', () => {
     const chain = new Consortium();
@@ -92,7 +95,7 @@ describe('registration and approval', () => {
     expect(chain.send('north-admin-1', kind, decision('maria'))).toBe('wrong-status');
   });
 
-  test('an administrator cannot decide on herself, on unknown or outside people, or on devices', () => {
+  test('an administrator cannot decide about herself, an unknown person, another institution’s person or a device', () => {
     const chain = standardConsortium();
     expect(chain.send('north-admin-1', 'person.suspend', decision('north-admin-1'))).toBe('own-case');
     expect(chain.send('north-admin-1', 'person.suspend', decision('nobody'))).toBe('person-unknown');
@@ -100,7 +103,7 @@ describe('registration and approval', () => {
     expect(chain.send('north-admin-1', 'person.suspend', decision('tom'))).toBe('other-institution');
   });
 
-  test('registration needs an institution, its own id and proven keys', () => {
+  test('a registration needs a known institution, the sender’s own id and proof of the keys', () => {
     const chain = new Consortium();
     const body = {
       role: 'patient',
@@ -119,7 +122,7 @@ describe('registration and approval', () => {
     expect(readNonce(chain.get, person('maria').id)).toBe(1);
   });
 
-  test('the list of open applications has no gaps, whoever is decided first', () => {
+  test('the list of open applications stays contiguous, in whatever order they are decided', () => {
     const chain = new Consortium();
     const names = ['p1', 'p2', 'p3', 'p4'];
     for (const name of names) chain.register(name, 'patient', 'north');
@@ -143,7 +146,7 @@ describe('registration and approval', () => {
     expect(open()).toEqual([]);
   });
 
-  test('decisions about a patient are in the audit list, with who and when', () => {
+  test('decisions about a patient are recorded in the audit list, with their author and time', () => {
     const chain = new Consortium();
     chain.admit('maria', 'patient', 'north');
     expect(readAuditCount(chain.get, person('maria').id)).toBe(2);
@@ -154,7 +157,7 @@ describe('registration and approval', () => {
 });
 
 describe('devices', () => {
-  test('a revoked device can neither anchor nor be enrolled again', () => {
+  test('a revoked device can neither anchor records nor be enrolled again', () => {
     const chain = standardConsortium();
     const body = chain.anchor('gateway', 'maria', { r9: [] });
     const early = chain.sign('gateway', 'record.anchor', body);

@@ -34,7 +34,7 @@ beforeEach(() => {
 });
 
 describe('provisional records of a device', () => {
-  test('are stored like others, and leave nothing behind when its next anchor replaces them', () => {
+  test('are stored like other records, and leave no state behind when the device’s next anchor replaces them', () => {
     expect(send(anchor(['p1', 'p2'], { provisional: true }))).toBe('ok');
     expect(send(anchor(['p3'], { provisional: true }))).toBe('ok');
     expect(readRecord(chain.get, recordId('p3', 'gateway'))).toMatchObject({ sequence: 3 });
@@ -52,7 +52,7 @@ describe('provisional records of a device', () => {
     expect(readStanding(chain.get, maria, gateway)).toBe(2);
   });
 
-  test('are replaced all together or not at all, and no other record is removed', () => {
+  test('are replaced atomically, without removing any other record', () => {
     send(anchor(['p1', 'p2'], { provisional: true }));
     const kept = { record: recordId('r2', 'gateway'), tag: tag16('a') };
     const [p1, p2] = [named('p1'), named('p2')].flat() as [ReplacedRecord, ReplacedRecord];
@@ -111,7 +111,7 @@ describe('provisional records of a device', () => {
     }
   });
 
-  test('keep their entries if they were amended or erased, and accesses can be reported after their removal', () => {
+  test('keep their state entries if they were amended or erased, and accesses to them can still be reported after removal', () => {
     send(anchor(['p1', 'p2', 'p3'], { provisional: true }));
     const body = anchor(['struck'], {}, 'alice');
     const records = body.records.map((record) => ({ ...record, previous: recordId('p1', 'gateway') }));

@@ -66,7 +66,7 @@ describe('a reader', () => {
     expect(needingGifts(clinic)).toEqual(['gwen']);
   });
 
-  test('can be identified from the state keys that a client requests', () => {
+  test('can be identified using only the state keys that a client requests', () => {
     const chain = recovered('alice');
     for (const id of PEOPLE.map(idOf)) {
       const asked = [...inChargeKeys(patient), ...readerKeys(patient, id)];
@@ -80,7 +80,7 @@ describe('a reader', () => {
     }
   });
 
-  test('needs the keys again in a later appointment', () => {
+  test('must be given the keys again after being reappointed', () => {
     const chain = clinic.fork();
     chain.must('maria', 'keyring.give', chain.gift('maria', 'gwen'));
     chain.must('north-admin-1', 'guardianship.end', { patient, guardian: idOf('gwen') });
@@ -90,7 +90,7 @@ describe('a reader', () => {
     expect([inCharge(chain), readers(chain)]).toEqual([inCharge(clinic), ['maria']]);
   });
 
-  test('who is a covering doctor remains a reader until the cover ends', () => {
+  test('a covering doctor remains a reader until the cover ends', () => {
     const chain = clinic.fork();
     chain.must('alice', 'cover.create', { patient, doctors: [idOf('bob')], untilMs: chain.timeMs + DAY_MS });
     expect(readers(chain)).not.toContain('bob');
@@ -111,7 +111,7 @@ describe('a reader', () => {
 });
 
 describe('keyring.update', () => {
-  test('is accepted only from readers and for recipients who need no keyring.give, but before version 4 for anybody in charge', () => {
+  test('from version 4, is accepted only from readers and only for recipients who do not need keyring.give', () => {
     const attempts = (chain: Consortium): string[] => [
       chain.fork().send('carol', 'keyring.update', chain.keyring('maria', 'carol')),
       chain.fork().send('gwen', 'keyring.update', chain.keyring('maria', 'gwen')),
@@ -122,7 +122,7 @@ describe('keyring.update', () => {
     expect(attempts(clinicUnder(RULES.readers - 1))).toEqual(['ok', 'ok', 'ok', 'ok']);
   });
 
-  test('lets a recovered patient restart only when no reader is left, and invalidates earlier boxes and devices', () => {
+  test('lets a recovered patient restart her keys only when no reader is left, which invalidates earlier boxes and devices', () => {
     const chain = recovered('maria');
     const sealTo = (...names: string[]): string =>
       sendAs(chain, 'maria', 'keyring.update', chain.keyring('maria', ...names));
@@ -158,14 +158,14 @@ describe('keyring.give', () => {
     expect(clinic.fork().send('maria', 'keyring.give', { ...gift, kitSerial: 1 })).toBe('kit-serial-wrong');
   });
 
-  test('does not apply to keys that were installed after it was signed', () => {
+  test('is refused if it was sealed to keys that a recovery has since replaced', () => {
     const chain = recovered('maria');
     expect(chain.send('alice', 'keyring.give', chain.gift('maria', 'maria'))).toBe('recipient-not-allowed');
     expect(chain.send('alice', 'keyring.give', chain.gift('maria', 'maria', 'new keys'))).toBe('ok');
     expect(readers(chain)).toEqual(['maria', 'alice']);
   });
 
-  test('from a reassigned doctor is accepted only for the patient, and not if the doctor’s account was recovered', () => {
+  test('lets a reassigned doctor give keys only to the patient, and not after the doctor’s account was recovered', () => {
     const chain = clinic.fork();
     chain.must('maria', 'assignment.end', { patient, doctor: idOf('alice') });
     const gift = chain.gift('maria', 'maria');
@@ -182,7 +182,7 @@ describe('recovery.prove', () => {
   const prove = (chain: Consortium, present: string, former: string): string =>
     sendAs(chain, 'alice', 'recovery.prove', chain.recoveryProof('alice', present, former), present);
 
-  test('restores a reader, once, on the signature of the replaced key', () => {
+  test('restores reader status once, given a signature by the replaced key', () => {
     const chain = recovered('alice');
     for (const other of ['new keys', 'north-admin-1'])
       expect(prove(chain, 'new keys', other)).toBe('keys-invalid');
@@ -191,7 +191,7 @@ describe('recovery.prove', () => {
     expect(prove(chain, 'new keys', 'alice')).toBe('recovery-unknown');
   });
 
-  test('needs a finished recovery, and version 4', () => {
+  test('requires a finished recovery and rules version 4', () => {
     expect(prove(clinic.fork(), 'alice', 'alice')).toBe('recovery-unknown');
     const earlier = clinicUnder(RULES.readers - 1);
     earlier.recover('alice', 'new keys');

@@ -47,7 +47,7 @@ describe('lanes', () => {
     expect(readNextSequence(chain.get, maria, person('gateway').id)).toBe(1);
   });
 
-  test('lists every writer once, past ones included', () => {
+  test('the patient’s list of writers has every writer once, including former writers', () => {
     const chain = standardConsortium();
     chain.must('maria', 'device.revoke', { device: person('gateway').id });
     chain.must('alice', 'record.anchor', chain.anchor('alice', 'maria', { r5: [] }));
@@ -58,24 +58,30 @@ describe('lanes', () => {
     [1, EARLIER_WRITERS_MAX],
     [4, WRITERS_BEFORE_V5_MAX],
     [5, WRITERS_MAX],
-  ])('under rules %i a patient has at most %i writers, who can keep writing', (rules, max) => {
-    const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
-    const [alice, others] = [person('alice').id, Array.from({ length: max }, (_, i) => id32(`writer ${i}`))];
-    const withWriters = (ids: Uint8Array[]): Consortium => {
-      const fork = chain.fork();
-      fork.state = fork.state.with([[stateKeys.writers(maria), encode([ids])]]);
-      return fork;
-    };
-    const write = (on: Consortium, by: string): string =>
-      on.send(by, 'record.anchor', on.anchor(by, 'maria', { r5: [] }));
-    chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
-    chain.must('alice', 'record.anchor', chain.anchor('alice', 'maria', { r4: [] }));
-    expect(write(withWriters([alice, ...others.slice(2)]), 'maria')).toBe('ok');
-    expect(write(withWriters([alice, ...others.slice(1)]), 'maria')).toBe('too-many-writers');
-    expect(write(withWriters([alice, ...others.slice(1)]), 'alice')).toBe('ok');
-  });
+  ])(
+    'under rules %i a patient has at most %i writers, and existing writers can keep writing at the limit',
+    (rules, max) => {
+      const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
+      const [alice, others] = [
+        person('alice').id,
+        Array.from({ length: max }, (_, i) => id32(`writer ${i}`)),
+      ];
+      const withWriters = (ids: Uint8Array[]): Consortium => {
+        const fork = chain.fork();
+        fork.state = fork.state.with([[stateKeys.writers(maria), encode([ids])]]);
+        return fork;
+      };
+      const write = (on: Consortium, by: string): string =>
+        on.send(by, 'record.anchor', on.anchor(by, 'maria', { r5: [] }));
+      chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
+      chain.must('alice', 'record.anchor', chain.anchor('alice', 'maria', { r4: [] }));
+      expect(write(withWriters([alice, ...others.slice(2)]), 'maria')).toBe('ok');
+      expect(write(withWriters([alice, ...others.slice(1)]), 'maria')).toBe('too-many-writers');
+      expect(write(withWriters([alice, ...others.slice(1)]), 'alice')).toBe('ok');
+    },
+  );
 
-  test('another signer cannot occupy or disturb a tag of a lane', () => {
+  test('one writer cannot take or affect a tag in another writer’s lane', () => {
     const chain = standardConsortium();
     // The gateway learns the tag that alice will use next, and takes it first.
     chain.must('gateway', 'record.anchor', chain.anchor('gateway', 'maria', { squat: ['next of alice'] }));
@@ -87,7 +93,7 @@ describe('lanes', () => {
     );
   });
 
-  test('a tag is used once in a lane, also within one batch', () => {
+  test('a tag can be used only once in a lane, even within one batch', () => {
     const chain = standardConsortium();
     expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r5: ['a'] }))).toBe(
       'tag-taken',
@@ -104,7 +110,7 @@ describe('lanes', () => {
   });
 });
 
-test('short keyword tags add no state keys, the state records since when a lane has them, and older rules refuse them', () => {
+test('short keyword tags add no state keys, are refused under older rules, and their first use in a lane is recorded', () => {
   const chain = standardConsortium();
   const alice = person('alice').id;
   const send = (name: string): string =>
@@ -128,7 +134,7 @@ test('short keyword tags add no state keys, the state records since when a lane 
 });
 
 describe('records', () => {
-  test('keeps what was anchored, by whom and when', () => {
+  test('the ledger stores what was anchored, by whom and when', () => {
     const chain = standardConsortium();
     expect(readRecord(chain.get, recordId('r2'))).toMatchObject({
       patient: maria,
@@ -139,7 +145,7 @@ describe('records', () => {
     });
   });
 
-  test('an id is anchored once by its writer, and nobody else can take it', () => {
+  test('a record id can be anchored only once, and only by its writer', () => {
     const chain = standardConsortium();
     const copied = (sender: string, patient: string) => {
       const body = chain.anchor(sender, patient, { r9: [] });
@@ -202,7 +208,7 @@ describe('records', () => {
     expect(chain.send('alice', 'record.anchor', amend('alice', 'r7', id32('none')))).toBe('record-unknown');
   });
 
-  test('a refused batch leaves nothing behind', () => {
+  test('a refused batch leaves the state unchanged', () => {
     const chain = standardConsortium();
     const before = chain.state.root;
     expect(
@@ -242,7 +248,7 @@ describe('storage receipts', () => {
     expect(chain.send('alice', 'record.anchor', by('west', 'east'))).toBe('ok');
   });
 
-  test('a receipt is for one chain, one patient, these records and headers in this order, and a member', () => {
+  test('a receipt is valid only from a member, and only for its chain, patient, and records and headers in order', () => {
     const chain = standardConsortium();
     const body = chain.anchor('alice', 'maria', { r5: [], r6: [] });
     const stored = storedOf(body.records, 'alice', 'maria');

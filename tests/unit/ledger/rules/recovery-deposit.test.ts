@@ -49,7 +49,7 @@ test('a person can deposit only for herself, and a new recovery deposit replaces
   expect(readRecoverySharing(chain.get, maria)?.endedHeight).toBe(chain.height);
 });
 
-test('a deposit is released to the new keys once the window has passed and the recovery is finished', () => {
+test('a deposit is released to the new keys once the waiting period has passed and the recovery is finished', () => {
   const open = started();
   expect(isReleasable(open)).toBe(false);
   open.timeMs += 8 * DAY_MS;

@@ -31,8 +31,8 @@ function decided(fromHeight = 40): Release {
   return chain;
 }
 
-describe('new rules of the ledger', () => {
-  test('apply from the stated height exactly when more than two thirds agree, each through two administrators', () => {
+describe('upgrading the ledger rules', () => {
+  test('new rules apply from the stated height only if more than two thirds of the members agree, each through two administrators', () => {
     const chain = new Release();
     expect(readRuleChange(chain.get)).toEqual({ version: 1, fromHeight: 1, before: 1 });
     const proposal = chain.must('north-admin-1', 'rules.propose', { version: 2, fromHeight: 40 });
@@ -46,7 +46,7 @@ describe('new rules of the ledger', () => {
     expect(chain.send('south-admin-2', 'membership.vote', { proposal })).toBe('proposal-over');
   });
 
-  test('a program that does not know them refuses every block from there on, and none before', () => {
+  test('a program that does not know the new rules refuses every block from their first height, and no earlier block', () => {
     const chain = decided(40);
     chain.rulesKnown = 1;
     chain.advance(38);
@@ -60,7 +60,7 @@ describe('new rules of the ledger', () => {
     expect(chain.apply()).toBe('ok');
   });
 
-  test('never decrease, increase by one at a time, and an institution has at most one open proposal', () => {
+  test('the version can only increase by one at a time, and an institution can have only one open proposal', () => {
     const chain = decided(60);
     expect(chain.propose(1)).toBe('rules-settled');
     expect(chain.propose(2)).toBe('rules-settled');
@@ -77,7 +77,7 @@ describe('new rules of the ledger', () => {
     expect(readRuleChange(chain.get)).toEqual({ version: 3, fromHeight: 70, before: 2 });
   });
 
-  test('lapse as a proposal after thirty days, and can be proposed only by a member’s administrator', () => {
+  test('a rules proposal expires after thirty days, and only a member’s administrator can make one', () => {
     const chain = new Release();
     chain.admit('alice', 'doctor', 'north');
     expect(chain.propose(2, 50, 'alice')).toBe('role-not-allowed');
@@ -87,7 +87,7 @@ describe('new rules of the ledger', () => {
     expect(chain.propose(2)).toBe('ok');
   });
 
-  test('control: votes on members continue independently of them', () => {
+  test('control: membership votes proceed independently of rules votes', () => {
     const chain = decided(40);
     const body = { institution: node('west').id, fromHeight: 50 };
     expect(chain.send('north-admin-1', 'membership.remove', body)).toBe('too-few-members');

@@ -63,7 +63,7 @@ const atThreshold = (threshold: number): Pick<Bodies['grant.extend'], 'threshold
 });
 
 describe('a running grant', () => {
-  test('is refused before version 4, and so is an extension', () => {
+  test('is refused before rules version 4, as are its extensions', () => {
     const chain = clinicUnder(RULES.runningGrants - 1);
     const body = chain.runningGrant('maria', 'bob', NONCE);
     expect(chain.send('alice', 'grant.create', body)).toBe('rules-not-in-force');
@@ -71,7 +71,7 @@ describe('a running grant', () => {
     expect(extend(startGeneration(chain))).toBe('rules-not-in-force');
   });
 
-  test('is issued by a reader, for a generation that has begun', () => {
+  test('must be issued by a reader, for a generation that has begun', () => {
     const chain = clinic.fork();
     const body = chain.runningGrant('maria', 'bob', NONCE);
     const ahead = { ...body, running: { ...body.running!, serial: 1 } };
@@ -83,7 +83,7 @@ describe('a running grant', () => {
     ]);
   });
 
-  test('counts towards a limit until it is revoked or expires', () => {
+  test('counts towards the limit on running grants until it is revoked or expires', () => {
     const chain = clinic.fork();
     const issue = (on: Consortium, nonce: number): string =>
       on.send('maria', 'grant.create', on.runningGrant('maria', 'bob', nonce));
@@ -101,7 +101,7 @@ describe('a running grant', () => {
   });
 
   test.each(['the grant', 'an extension'])(
-    'ends with all extensions in the block that revokes %s',
+    'ends, together with all its extensions, in the block that revokes %s',
     (named) => {
       const chain = startGeneration(due());
       expect([extend(chain), extend(chain, {}, 'alice')]).toEqual(['ok', 'ok']);
@@ -123,7 +123,7 @@ describe('a running grant', () => {
   );
 });
 
-describe('an extension', () => {
+describe('a grant extension', () => {
   test('can be sent only by a reader', () => {
     const senders = ['maria', 'alice', 'carol', 'bob', 'tom', 'north-admin-1'];
     const chain = due();
@@ -162,7 +162,7 @@ describe('an extension', () => {
     expect(attemptsAt(expiresAtMs)).toEqual(['grant-expired', 'grant-expired']);
   });
 
-  test('keeps the delegate and the number of rekeys, and does not lower the threshold', () => {
+  test('must keep the delegate and the number of rekeys, and cannot lower the threshold', () => {
     const chain = due(atThreshold(4));
     const same = atThreshold(4);
     expect(extend(chain, { ...same, delegate: person('rita').id })).toBe('delegate-not-allowed');
@@ -188,7 +188,7 @@ describe('an extension', () => {
     expect(extend(recovered)).toBe('ok');
   });
 
-  test('takes the next position, in a generation that has begun, with one audit line for each round', () => {
+  test('is refused if it skips or repeats a position or its generation has not begun, and each round adds one audit line', () => {
     const chain = due({}, 2);
     const lines = (): number => readCount(chain.get, 'audit', patient);
     const before = lines();
@@ -199,7 +199,7 @@ describe('an extension', () => {
     expect(extend(chain)).toBe('kit-serial-wrong');
   });
 
-  test('is refused beyond the limit, and a full grant can still be revoked', () => {
+  test('is refused beyond the extension limit, and a grant at the limit can still be revoked', () => {
     const chain = due({}, GRANT_PARTS_MAX);
     for (let round = 0; round < GRANT_EXTENSIONS_MAX / GRANT_PARTS_MAX; round++) startGeneration(chain);
     for (let i = 0; i < GRANT_EXTENSIONS_MAX; i++) expect(extend(chain)).toBe('ok');
@@ -209,7 +209,7 @@ describe('an extension', () => {
     expect(revoked).toEqual(Array.from({ length: GRANT_EXTENSIONS_MAX + 1 }, () => chain.height));
   });
 
-  test('from version 5 can exceed that limit, until the patient’s running grants reach their combined limit', () => {
+  test('can exceed the per-grant limit from version 5, until the patient’s running grants reach their combined limit', () => {
     const chain = clinicUnder(RULES.lifetimeBounds);
     const other = idOfGrant('alice', NONCE + 1);
     for (const nonce of [NONCE, NONCE + 1])

@@ -28,13 +28,13 @@ test('no driver runs while the ledger is changed, and the next driver has the sa
   expect(steps).toEqual(['listen 1', 'stop 1', 'work', 'listen 2', 'start 2', 'stop 2']);
 });
 
-test('no driver starts after a failed change', async () => {
+test('no driver starts after a change to the ledger has failed', async () => {
   const { driver, steps } = world();
   await expect(driver.pauseWhile(() => Promise.reject(new Error('half done')))).rejects.toThrow('half done');
   expect(steps).toEqual(['listen 1', 'stop 1']);
 });
 
-test('no driver starts after the previous one stopped for safety', async () => {
+test('no driver starts after the previous one halted on a safety error', async () => {
   const { driver, steps, work } = world({ isFailing: true });
   await driver.pauseWhile(work);
   expect([steps, await driver.failure]).toEqual([['listen 1', 'stop 1'], 'disk']);

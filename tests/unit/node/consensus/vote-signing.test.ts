@@ -19,7 +19,7 @@ const votes = fc.record({
   validator: small,
 });
 
-test('a signature is valid only for the vote that it was made for, whichever vote was hashed before', () => {
+test('a signature is valid only for its own vote, regardless of which vote was hashed before it', () => {
   const signing = new VoteSigning({ backend, chainId, identity } as ConsensusPorts);
   const property = fc.property(votes, votes, fc.nat(5), (first, other, field) => {
     const name = Object.keys(first)[field] as keyof Vote;

@@ -36,7 +36,7 @@ it.each<[string, Partial<Header>]>([
   expect(application.validate(block)).toEqual({ ok: true });
 });
 
-it('a node does not vote for a block from the future', () => {
+it('a node does not vote for a block whose timestamp is in the future', () => {
   const { block, application } = proposal();
   const header = { ...block.header, time: block.header.time + 60_000 };
   expect(application.validate({ ...block, header })).toEqual({ ok: false, code: 'time-ahead' });

@@ -21,7 +21,7 @@ function approve(chain: TestChain, sender: string, change: Partial<Bodies['netwo
 
 const restartsOf = ({ application: { state } }: TestChain) => readNetworkRestarts((key) => state.get(key));
 
-describe('approvals of a restart', () => {
+describe('approvals of a network restart', () => {
   test('reach agreement only when more than two thirds of the members name the same term and the current head', async () => {
     const chain = await stopped();
     approve(chain, 'north-admin-1');
@@ -34,7 +34,7 @@ describe('approvals of a restart', () => {
     expect(chain.application.agreedRestart().map(({ term }) => term)).toEqual([5, 5, 5, 5]);
   });
 
-  test('put the restart on the ledger in the next block, although their senders have other transactions waiting', async () => {
+  test('are committed in the next block, even if their senders have other transactions pending', async () => {
     const chain = await stopped();
     const { height } = chain.application;
     for (const name of INSTITUTIONS) approve(chain, `${name}-admin-1`, { term: 4 });
@@ -50,7 +50,7 @@ describe('approvals of a restart', () => {
       });
   });
 
-  test('record no restart when a working network commits them one by one', async () => {
+  test('do not record a restart when a working network commits them one by one', async () => {
     const chain = await stopped();
     for (const name of INSTITUTIONS) {
       expect(approve(chain, `${name}-admin-1`).kind).toBe('new');

@@ -37,7 +37,7 @@ describe('a proposal of newer rules', () => {
     expect(chain.application.mempool.hasReady).toBe(false);
   });
 
-  test('needs only a quorum after version 1, so that no member can hold up the others', async () => {
+  test('needs only a quorum after version 1, so that no single member can block an upgrade', async () => {
     const chain = new TestChain();
     await chain.commit();
     await chain.adopt();
@@ -150,7 +150,7 @@ describe('the version that a node reports', () => {
       expect((await asked({ east: () => Promise.resolve(bytes) })).heard(idOf('east'))).toBeUndefined();
   });
 
-  test('shows in the status who is not ready, and when this node must be upgraded', async () => {
+  test('is used in the status to show which nodes are not ready, and when this node must be upgraded', async () => {
     const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
     const status = (inForce: number) =>
       buildNodeStatus({

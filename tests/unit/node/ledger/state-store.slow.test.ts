@@ -188,7 +188,7 @@ it.each([
   [1e9, 4],
   [1e10, 3],
 ])(
-  'a state of %d bytes starts being stored at block %i, because a larger state keeps fewer changes in memory',
+  'a state of %d bytes is first flushed at block %i, because a larger state leaves less memory for changes',
   (weight, first) => {
     using kept = large(weight, 5.4 * BLOCK_BYTES);
     const stateStore = kept.stateStore();
@@ -206,7 +206,7 @@ it.each([
   [3, 1],
   [6, 6],
 ])(
-  'a start after block %i leaves the pages at block %i, without writing changes that a running node would hold in memory',
+  'starting after block %i leaves the saved pages at block %i, and keeps later changes in memory as a running node would',
   (last, saved) => {
     using kept = large(1e8, BLOCK_BYTES);
     for (let height = 2; height <= last; height++) commit(kept.store, height);

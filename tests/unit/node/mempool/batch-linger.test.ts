@@ -34,7 +34,7 @@ function proposer() {
   return { node, linger, waitsAfter };
 }
 
-test('a block waits for the senders of alternate blocks until nine in ten have returned', () => {
+test('the proposer delays a block until 90% of the senders who appear in alternate blocks have submitted again', () => {
   const { node, linger, waitsAfter } = proposer();
   expect(waitsAfter(senders(20), senders(20, 20), senders(20))).toEqual([false, false, true]);
   node.waiting = [...senders(17), ...senders(20, 20)];
@@ -43,7 +43,7 @@ test('a block waits for the senders of alternate blocks until nine in ten have r
   expect(linger.isOn()).toBe(false);
 });
 
-test('a block stops waiting after the time limit, and no timer outlives a commit or a stop', () => {
+test('the proposer stops delaying a block at the time limit, and no timer outlives a commit or a stop', () => {
   const { node, linger, waitsAfter } = proposer();
   waitsAfter(senders(20), senders(20), senders(20));
   expect([...node.timers].map(({ ms }) => ms)).toEqual([LINGER_MS_MAX]);
@@ -54,14 +54,14 @@ test('a block stops waiting after the time limit, and no timer outlives a commit
   expect([linger.isOn(), node.timers.size]).toEqual([false, 0]);
 });
 
-test('a block waits neither for many one-time senders nor for a few frequent ones', () => {
+test('the proposer does not delay a block for many one-time senders or for only a few frequent ones', () => {
   const crowds = Array.from({ length: 6 }, (_, i) => senders(100, 100 * i));
   expect(proposer().waitsAfter(...crowds)).not.toContain(true);
   const few = [...senders(REPEAT_SENDERS_MIN - 1), ...senders(REPEAT_SENDERS_MIN - 1)];
   expect(proposer().waitsAfter(few, few, few)).not.toContain(true);
 });
 
-test('a block rarely waits for senders who are always late, but waits again once they are on time', () => {
+test('the proposer rarely waits for senders who are always late, but waits for them again once they are on time', () => {
   const { waitsAfter } = proposer();
   const turns = Array.from({ length: 2 + WASTED_LINGERS_MAX + 3 * (LINGER_BACKOFF_BLOCKS + 1) }, (_, i) =>
     senders(20, 20 * (i % 2)),

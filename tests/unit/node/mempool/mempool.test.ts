@@ -76,7 +76,7 @@ describe('the mempool', () => {
     expect(selected.refused).toEqual([]);
   });
 
-  test('does not ask for a block for a transaction that waits for an earlier nonce', () => {
+  test('does not trigger a block for a transaction that is waiting for an earlier nonce', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     pool.admit(report(chain, 'alice', 1), false);
@@ -97,32 +97,35 @@ describe('the mempool', () => {
   test.each([
     ['came from elsewhere', false],
     ['was submitted here', true],
-  ])('makes room for a ready transaction when each one in a full pool is waiting and %s', (_where, own) => {
-    const chain = standardConsortium();
-    const early = new Set<string>();
-    const senderless = new Mempool({
-      check: ({ hash }) =>
-        early.has(toHex(hash)) ? { ok: false, code: 'nonce-ahead', facts: {} } : { ok: true },
-      homeOf: () => '',
-    });
-    const { signature, transaction } = decodeTransaction(report(chain, 'alice'));
-    const wires = Array.from({ length: MEMPOOL_TRANSACTIONS_MAX + 1 }, (_, i) => {
-      const sender = Uint8Array.from({ length: 32 }, (__, at) => (at < 2 ? (i >> (8 * at)) & 0xff : 7));
-      return encode([encodeTransaction({ ...transaction, sender }), signature]);
-    });
-    const [last, ...others] = wires;
-    for (const wire of others) {
-      early.add(toHex(decodeTransaction(wire).hash));
-      expect(senderless.admit(wire, own).kind).toBe('new');
-    }
-    expect(senderless.ownPending()).toEqual([]);
-    const one = report(chain, 'alice', 3);
-    early.add(toHex(decodeTransaction(one).hash));
-    expect(senderless.admit(one, false).kind).toBe('full');
-    expect(senderless.admit(last!, false).kind).toBe('new');
-    expect(senderless.size).toBe(MEMPOOL_TRANSACTIONS_MAX);
-    expect(senderless.hasReady).toBe(true);
-  });
+  ])(
+    'makes room for a ready transaction when the pool is full of transactions with future nonces and %s',
+    (_where, own) => {
+      const chain = standardConsortium();
+      const early = new Set<string>();
+      const senderless = new Mempool({
+        check: ({ hash }) =>
+          early.has(toHex(hash)) ? { ok: false, code: 'nonce-ahead', facts: {} } : { ok: true },
+        homeOf: () => '',
+      });
+      const { signature, transaction } = decodeTransaction(report(chain, 'alice'));
+      const wires = Array.from({ length: MEMPOOL_TRANSACTIONS_MAX + 1 }, (_, i) => {
+        const sender = Uint8Array.from({ length: 32 }, (__, at) => (at < 2 ? (i >> (8 * at)) & 0xff : 7));
+        return encode([encodeTransaction({ ...transaction, sender }), signature]);
+      });
+      const [last, ...others] = wires;
+      for (const wire of others) {
+        early.add(toHex(decodeTransaction(wire).hash));
+        expect(senderless.admit(wire, own).kind).toBe('new');
+      }
+      expect(senderless.ownPending()).toEqual([]);
+      const one = report(chain, 'alice', 3);
+      early.add(toHex(decodeTransaction(one).hash));
+      expect(senderless.admit(one, false).kind).toBe('full');
+      expect(senderless.admit(last!, false).kind).toBe('new');
+      expect(senderless.size).toBe(MEMPOOL_TRANSACTIONS_MAX);
+      expect(senderless.hasReady).toBe(true);
+    },
+  );
 
   test('does not resend a transaction that waits for an earlier nonce, and drops it when it expires', async () => {
     const chain = standardConsortium();
@@ -147,7 +150,7 @@ describe('the mempool', () => {
     expect(await waits).toMatchObject({ kind: 'refused', refusal: { code: 'expired' } });
   });
 
-  test('lets a revocation overtake everything except earlier transactions of its sender', () => {
+  test('puts a revocation ahead of everything except its sender’s earlier transactions', () => {
     const chain = standardConsortium();
     const pool = poolOf(chain);
     for (let ahead = 0; ahead < 40; ahead++) pool.admit(report(chain, 'alice', ahead), true);

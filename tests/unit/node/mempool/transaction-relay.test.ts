@@ -92,7 +92,7 @@ const wiresIn = (bytes: Uint8Array): Uint8Array[] | undefined => decodeBatch(byt
 const near = (height: number, proposer: Uint8Array): OpenBlock => ({ height, proposer, isNear: true });
 
 describe('forwarding to the next proposer', () => {
-  test('a lone transaction is sent at once, and to nobody else if its block is committed', async () => {
+  test('a single transaction is forwarded immediately, and goes to no other node if its block is committed', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
     from.relay.start();
@@ -107,7 +107,7 @@ describe('forwarding to the next proposer', () => {
     expect([from.handed.length, from.gossiped.length]).toEqual([1, 0]);
   });
 
-  test('transactions that arrive while a block is prepared share one message with those that the block left out', () => {
+  test('transactions that arrive while a block is prepared are forwarded in one message with those that the block omitted', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     const first = chain.nonce('alice');
@@ -123,7 +123,7 @@ describe('forwarding to the next proposer', () => {
     expect(node.handed.slice(1).map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[THIRD, [b, c, d]]]);
   });
 
-  test('later transactions follow only while the block is delayed, in one message and once each', async () => {
+  test('further transactions are forwarded only while the proposer delays its block, in one message and without repeats', async () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SECOND);
@@ -137,7 +137,7 @@ describe('forwarding to the next proposer', () => {
     expect(node.handed.map(({ bytes }) => wiresIn(bytes))).toEqual([[a], [b, c]]);
   });
 
-  test('the next proposer sends nothing, and forwards what its block left out', () => {
+  test('the next proposer does not forward its own transactions, except those that its block omitted', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SELF);
@@ -163,7 +163,7 @@ describe('forwarding to the next proposer', () => {
     expect(other.mempool.size).toBe(2);
   });
 
-  test('each proposer gets a transaction in turn, however slow the blocks, and it is gossiped once several left it out', async () => {
+  test('a transaction is forwarded to each proposer in turn, however slow the blocks, and gossiped once several omit it', async () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     node.open = near(1, SECOND);
@@ -186,7 +186,7 @@ describe('forwarding to the next proposer', () => {
     expect([node.handed.length, node.gossiped.length]).toEqual([0, 1]);
   });
 
-  test('a transaction that another block invalidated is refused to its sender, and no longer counts as work', async () => {
+  test('a transaction that another block invalidated is reported to its sender as refused, and no longer triggers a block', async () => {
     const chain = standardConsortium();
     const [from, to] = [new Node(chain), new Node(chain)];
     from.open = near(1, SECOND);
@@ -200,7 +200,7 @@ describe('forwarding to the next proposer', () => {
     expect([from.mempool.hasReady, to.mempool.hasReady, from.gossiped.length]).toEqual([false, false, 0]);
   });
 
-  test('junk is dropped, as is the rest of a message from its first forged transaction', () => {
+  test('malformed data is dropped, as is the rest of a message from its first forged transaction', () => {
     const chain = standardConsortium();
     const node = new Node(chain);
     const forged = report(chain, 'tom', { sender: person('maria').id, nonce: chain.nonce('maria') });

@@ -38,7 +38,7 @@ it.each([
   ['does not know the request', remote('malformed')],
   ['is busy', new NetworkError('busy')],
   ['answers slowly', new NetworkError('timeout')],
-])('does not accuse a member that %s', async (_, error) => {
+])('does not report a member that %s', async (_, error) => {
   expect(await setUp(error).probed()).toBeUndefined();
 });
 
@@ -49,7 +49,7 @@ it("does not blame a member for a user's invalid request", () => {
   expect(holders.refusalOf(east)).toBeUndefined();
 });
 
-it('keeps a real refusal despite successful probes for a while, but clears it on a real success', async () => {
+it('a refused real write stays reported for a while despite successful probes, but a successful real write clears it', async () => {
   const { holders, probed } = setUp();
   holders.observe(east, remote('write-failed'));
   expect(await probed(6)).toBe('write-failed');

@@ -39,7 +39,7 @@ async function probed(): Promise<WriteProbe['fault']> {
   return probe.fault;
 }
 
-it('leaves nothing behind in a healthy store', async () => {
+it('leaves no probe data behind in a healthy store', async () => {
   expect(await probed()).toBeUndefined();
   expect(readdirSync(join(dataDir, 'blocks', 'packs'))).toEqual([]);
   expect(() => probe.requireWritable()).not.toThrow();
@@ -65,7 +65,7 @@ it.each(['ledger/ledger.sqlite', 'journal/journal.log', 'accounts/accounts.sqlit
   },
 );
 
-it('reports a failed write until the store itself completes another', async () => {
+it('keeps reporting a failed write until the store itself completes a later write', async () => {
   sync = () => Promise.reject(Object.assign(new Error('disk'), { code: 'EIO' }));
   await expect(blockstore.put(linkOf('raw', utf8('a')), utf8('a'))).rejects.toMatchObject({
     code: 'write-failed',
@@ -76,7 +76,7 @@ it('reports a failed write until the store itself completes another', async () =
   expect(await probed()).toBeUndefined();
 });
 
-it('counts a write that hangs as failed, until it ends', async () => {
+it('reports a hanging write as failed until it finishes', async () => {
   const probing = probe.probe();
   timer();
   expect(probe.fault).toEqual({ part: 'blocks', code: 'ETIMEDOUT' });

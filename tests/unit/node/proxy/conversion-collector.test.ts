@@ -54,7 +54,7 @@ describe('a node that collects conversions', () => {
       new AbortController().signal,
     );
 
-  test('asks all proxies of the grant at once, itself included', async () => {
+  test('asks all of the grant’s proxies in parallel, including itself', async () => {
     const { answers, refusals } = await collect();
     expect(answers).toHaveLength(INSTITUTIONS.length);
     expect(refusals).toEqual([]);
@@ -78,7 +78,7 @@ describe('a node that collects conversions', () => {
     expect(asked.toSorted()).toEqual(['south', 'west']);
   });
 
-  test('collects for the delegate of a committed access and nobody else', async () => {
+  test('collects conversions only for the delegate of a committed access request', async () => {
     await expect(collect([], person('alice').id)).rejects.toThrow(ServiceError);
     access = new Uint8Array(32);
     await expect(collect()).rejects.toThrow(ServiceError);

@@ -77,7 +77,7 @@ describe('a node asked to release its share', () => {
   });
 
   test.each(INSTITUTIONS)(
-    '%s releases nothing without a fresh view, or if its view becomes stale',
+    '%s releases nothing if its view of the chain is stale or becomes stale',
     async (name) => {
       world.onFetch = () => void (world.fresh = false);
       expect(await ask(name, [itemOf('vital')])).toBe('stale-view');
@@ -101,7 +101,7 @@ describe('a node asked to release its share', () => {
       'delegate-not-active',
       () => world.chain.must('east-admin-2', 'person.suspend', { person: person('bob').id, reason: null }),
     ],
-  ])('honours %s that is committed while it fetches', async (_what, code, commit) => {
+  ])('respects %s that is committed while the node is fetching data', async (_what, code, commit) => {
     let done = false;
     world.onFetch = () => {
       if (!done) commit();

@@ -158,7 +158,7 @@ const namesOf = (ids: readonly { node: Uint8Array }[]): string[] =>
 const grow = (): void => scene.join('fifth', 'west', 'north', 'east');
 
 describe('the holders re-share a deposit without the patient', () => {
-  test('a running emergency continues, first with the old holders and then with the new threshold', async () => {
+  test('an emergency in progress keeps working, first with the old holders and then with the new threshold', async () => {
     const before = { emergency: held('emergency'), recovery: held('recovery') };
     grow();
     expect(await opened('north', 'east', 'south')).toBe('opened');
@@ -185,7 +185,7 @@ describe('the holders re-share a deposit without the patient', () => {
     for (const name of FOUR) expect(await released(name, 'emergency', before.emergency)).toBe('false');
   });
 
-  test('nothing is released before the countersignature or after the end, whoever holds the deposit', async () => {
+  test('nothing is released before an emergency is countersigned or after it ends, whoever holds the deposit', async () => {
     grow();
     await scene.settle(...FIVE);
     const { chain } = scene.world;
@@ -197,7 +197,7 @@ describe('the holders re-share a deposit without the patient', () => {
     expect(await opened('fifth', 'north', 'south', 'west')).toBe('opened');
   });
 
-  test('after a departure, the remaining members open it with one of them down, and the former member cannot', async () => {
+  test('after a departure, the remaining members can open the deposit with one of them down, and the former member cannot', async () => {
     grow();
     await scene.settle(...FIVE);
     scene.leave('north', 'west', 'east', 'south', 'fifth');
@@ -236,7 +236,7 @@ describe('the holders re-share a deposit without the patient', () => {
     expect(typeof (await released('north', 'emergency'))).toBe('object');
   });
 
-  test('an absent holder does not block the re-sharing, and has its share when it returns', async () => {
+  test('an offline holder does not block the re-sharing, and gets its share when it returns', async () => {
     grow();
     await scene.settle('east', 'south', 'west', 'fifth');
     expect(held('emergency').threshold).toBe(3);
@@ -298,7 +298,7 @@ describe('the ledger', () => {
     expect(confirm()).toBe('ok');
   });
 
-  test('keeps the deals of a replaced deposit on that deposit’s own list', async () => {
+  test('keeps a replaced deposit’s deals separate from those of the new deposit', async () => {
     const { chain } = scene.world;
     grow();
     await scene.settle(...FIVE);

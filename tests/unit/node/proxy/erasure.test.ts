@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
-test('converts nothing of an erased record, for a request that was committed before it was erased', async () => {
+test('refuses to convert an erased record, even for a request that was committed before the erasure', async () => {
   const world = await ProxyFixture.create();
   const access = world.access(['vital']);
   expect(typeof (await world.ask('east', access))).toBe('object');
@@ -12,7 +12,7 @@ test('converts nothing of an erased record, for a request that was committed bef
   expect(await world.ask('east', access)).toBe('record-unknown');
 });
 
-test('converts nothing for an erased patient, even for an earlier request, and the ledger refuses new requests', async () => {
+test('refuses to convert an erased patient’s records, even for an earlier request, and the ledger refuses new requests', async () => {
   const world = await ProxyFixture.create();
   const access = world.access(['vital']);
   world.chain.must('maria', 'person.erase', { patient: person('maria').id });

@@ -44,7 +44,7 @@ describe('a member’s removal waits for its shares to be re-shared', () => {
     expect(await scene.open('south', 'east', 'fifth')).not.toBe(OPENED);
   });
 
-  test('an absent member cannot block its own removal, because a quorum without it is enough', async () => {
+  test('an offline member cannot block its own removal, because a quorum without it is enough', async () => {
     const scene = await grown();
     const others = ['east', 'south', 'west', 'fifth'];
     await scene.settle(...others);
@@ -69,7 +69,7 @@ describe('a member’s removal waits for its shares to be re-shared', () => {
     scene.leave('north', 'west', 'south', 'east', 'fifth');
   });
 
-  test('a node can finish only once, only for the current epoch, and only once the rules are in force', async () => {
+  test('a node can report its re-sharing as finished only once, for the current epoch, and after the rules are in force', async () => {
     const early = await ResharingFixture.create();
     expect(early.send('north', 'reshare.finish', { epoch: 1 })).toBe('rules-not-in-force');
     const scene = await grown();

@@ -19,7 +19,7 @@ import { backend, DAY_MS, INSTITUTIONS, node, person } from '../../ledger/consor
 import { ProxyFixture } from './proxy-fixture.ts';
 
 describe('a proxy', () => {
-  test('converts the records in a committed access request, and three proven, signed answers open a record', async () => {
+  test('converts the records of a committed access request, and three signed answers with proofs decrypt a record', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const grant = readGrant(world.chain.get, world.grantId)!;
@@ -63,7 +63,7 @@ describe('a proxy', () => {
   });
 });
 
-describe('a proxy’s checks', () => {
+describe('a proxy’s authorization checks', () => {
   test('refuse an access request that is not committed, so that every conversion is audited', async () => {
     const world = await ProxyFixture.create();
     for (const name of INSTITUTIONS) {
@@ -143,7 +143,7 @@ describe('a proxy’s checks', () => {
     expect(world.chain.apply(world.requestFor(['toms']))).toBe('other-patient');
   });
 
-  test("refuse junk anchored around another record's capsule, and a header re-anchored under another name", async () => {
+  test("refuse a forged record that reuses another record's capsule, and a header re-anchored under another name", async () => {
     const world = await ProxyFixture.create();
     const target = readRecord(world.chain.get, world.recordId('vital'))!;
     const stolen = decodeRecordHeader(world.blocks.get(target.header.toString())!).slots[0]!;
@@ -229,7 +229,7 @@ describe('a proxy’s checks', () => {
     expect(asked).toBe(6);
   });
 
-  test('refuse malformed requests of every kind in the same way', async () => {
+  test('refuse every kind of malformed request with the same error', async () => {
     const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const signal = new AbortController().signal;

@@ -105,7 +105,7 @@ describe('after a fifth institution has joined', () => {
     expect(report({ payload, signature })).toBe('ok');
   });
 
-  test('a quorum settles without an absent holder after the objection window, and that holder still gets its share', async () => {
+  test('a quorum finishes without an offline holder after the objection window, and that holder still gets its share', async () => {
     const scene = await grown();
     await scene.settle('east', 'south', 'west', 'fifth');
     expect(scene.grant.threshold).toBe(3);
@@ -119,7 +119,7 @@ describe('after a fifth institution has joined', () => {
     expect(await scene.open('north', 'fifth', 'south', 'west')).toBe(OPENED);
   });
 
-  test('a dealer that gives one member an invalid box is left out by all', async () => {
+  test('a dealer that gives one member an invalid box is excluded by all members', async () => {
     const scene = await grown();
     const shares = scene.shares('north');
     const [honest, other] = [scene.deal('north', shares), scene.deal('north', shares)];
@@ -132,7 +132,7 @@ describe('after a fifth institution has joined', () => {
     expect(await scene.open('fifth', 'east', 'south', 'west')).toBe(OPENED);
   });
 
-  test('a member that objects to an honest dealer can change the choice of deals, but cannot block it', async () => {
+  test('a member that objects to an honest dealer can change which deals are chosen, but cannot block the re-sharing', async () => {
     const scene = await grown();
     await scene.turn(...FOUR);
     const { deals = [] } = readResharing(scene.world.chain.get, scene.grant.id) ?? {};
@@ -229,7 +229,7 @@ describe('the ledger', () => {
 });
 
 describe('after an institution has left', () => {
-  test('the remaining members hold the grant, and a delegate opens it with one of them down', async () => {
+  test('the remaining members hold the grant’s shares, and a delegate can use the grant with one of them down', async () => {
     const scene = await grown();
     await scene.settle(...FIVE);
     scene.leave('north', 'west', 'east', 'south', 'fifth');
@@ -247,7 +247,7 @@ describe('after an institution has left', () => {
     expect(readInstitution(scene.world.chain.get, node('north').id)?.untilHeight).not.toBeNull();
   });
 
-  test('its replacement serves the same grants, even if the leaver’s disk is lost', async () => {
+  test('the institution that replaces it serves the same grants, even if the former member’s disk is lost', async () => {
     const scene = await ResharingFixture.create();
     scene.join('fifth', 'west', 'south', 'east');
     scene.leave('north', 'west', 'south', 'east', 'fifth');

@@ -67,12 +67,12 @@ async function read(
   }
 }
 
-describe('a grant wider than its grantor’s own right', () => {
+describe('a grant that exceeds its issuer’s own access', () => {
   test('control: a grant from a holder of the seed opens the record', async () => {
     expect(await read('vital', world, world.vitals)).toBe('plaintext of vital');
   });
 
-  test('is accepted and converted but opens nothing, if a custodian without seeds invents them', async () => {
+  test('a grant made from guessed seeds is accepted and converted, but decrypts nothing', async () => {
     for (const [i, guess] of ['', 'generation', 'generation seed ', 'other seed'].entries()) {
       const made = deriveCompartment(backend, sha256(utf8(guess)), VITALS);
       const grant = world.grantOf('carol', made, { nonce: new Uint8Array(16).fill(20 + i) });
@@ -82,7 +82,7 @@ describe('a grant wider than its grantor’s own right', () => {
     }
   });
 
-  test('opens nothing of a later generation with the seed of an earlier one', async () => {
+  test('a grant made from an earlier generation’s seed decrypts nothing of a later generation', async () => {
     const later = { ...VITALS, generation: 1 };
     const renewed = deriveCompartment(backend, sha256(utf8('renewed seed')), later);
     await world.anchor('alice', 'maria', 'later', renewed);
@@ -94,7 +94,7 @@ describe('a grant wider than its grantor’s own right', () => {
     expect(await read('later', honest, renewed)).toBe('plaintext of later');
   });
 
-  test('converts nothing with the shares and points of another grant, because they are bound to that grant', async () => {
+  test('a grant that copies another grant’s shares and points converts nothing, because they are bound to the original', async () => {
     const { rekeys, shares: held } = readGrant(world.chain.get, world.grantId)!;
     const shares = held.map(({ node, boxes }) => ({ node, box: boxes[0]! }));
     const own = deriveCompartment(backend, sha256(utf8('made up')), VITALS);
@@ -108,7 +108,7 @@ describe('a grant wider than its grantor’s own right', () => {
     expect(await read('vital', { ...points, rekey: world.rekey }, world.vitals)).toBe('share-invalid');
   });
 
-  test('opens no other compartment of the same patient', async () => {
+  test('a grant for one compartment decrypts no other compartment of the same patient', async () => {
     await world.anchor('alice', 'maria', 'lab', world.labs);
     expect(await read('lab', world, world.labs)).toBe('open-failed');
     expect(await read('lab', world, world.vitals)).toBe('open-failed');

@@ -57,7 +57,7 @@ async function fetchChart(count: number, hasBatches: boolean) {
   return { blocks: disk.size, hasFirst: disk.has(kept!), warnings: warn.mock.calls.length, requests };
 }
 
-it('fetches a record again after a failure, and keeps nothing of a record that is erased in transit', async () => {
+it('retries a failed fetch, and stores nothing of a record that is erased in transit', async () => {
   expect(await fetchChart(2, false)).toMatchObject({ blocks: 2, hasFirst: true, warnings: 2 });
 });
 

@@ -37,7 +37,7 @@ function memberWith(through: number, sectionsPerPoll = Infinity) {
   return { member, fetched, poll: (own: number) => poller.follow(member, own, new AbortController().signal) };
 }
 
-test('follows a member with 300 million records, continuing after a timeout', async () => {
+test('syncs the inventory of a member with 300 million records, resuming after a timeout', async () => {
   const records = 300_000_000;
   const { member, fetched, poll } = memberWith(records, 3_000);
   await expect(poll(records)).rejects.toThrow('timeout');
@@ -47,7 +47,7 @@ test('follows a member with 300 million records, continuing after a timeout', as
   expect(fetched).toHaveLength(sectionCount(records));
 });
 
-test('fetches little from a member that claims far more records than exist', async () => {
+test('limits what it fetches from a member that claims far more records than exist', async () => {
   const { member, fetched, poll } = memberWith(2 ** 32);
   await poll(1_000);
   expect([member.holds(999), fetched.length]).toEqual([true, 17]);

@@ -54,7 +54,7 @@ test('after a crash, a node reports its saved inventory and new records first, a
   expect([disk.looks, own.held.has(500)]).toEqual([1_010, false]);
 });
 
-test('a node that stops before it has finished rechecking starts rechecking again', async () => {
+test('a node that stops in the middle of a recheck starts the recheck again', async () => {
   const disk = diskOf(100);
   const first = await disk.start();
   await first.examine(never);

@@ -147,7 +147,7 @@ it('credentials are restored after a disk loss, except those that were removed',
   await world.close();
 });
 
-it('a wrap with a flipped bit is restored from the others, even if its page is changed first', async () => {
+it('a key wrap with a flipped bit is restored from the other members, even if its page is changed first', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
@@ -210,7 +210,7 @@ it('a damaged e-mail address is replaced, and one that no other member has yet i
   await world.close();
 });
 
-it('changes made before the others have answered are merged with their backup, and never replace it', async () => {
+it('changes made before the other members have answered are merged with the backup instead of replacing it', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
@@ -232,7 +232,7 @@ it('changes made before the others have answered are merged with their backup, a
   await world.close();
 });
 
-it('other institutions see neither lookup nor box, and cannot forge a page', async () => {
+it('other institutions can read neither the lookup key nor the box, and cannot forge a backup page', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   world.wraps.put(maria, wrapOf('one'), world.clock.now());

@@ -51,7 +51,7 @@ describe('record numbers', () => {
     for (const store of stores) store.close();
   });
 
-  it('are the same at every node, whatever its step size, and can be looked up by record id', () => {
+  it('are the same at every node, whatever its batch size, and can be looked up by record id', () => {
     const [first, second] = [open(), open()];
     first.follow();
     all(first);

@@ -23,7 +23,7 @@ function setOf(list: readonly boolean[]): RecordBitmap {
   return set;
 }
 
-test('counting a word at a time gives the same result as counting record by record', () => {
+test('counting replicas with word-sized bit operations gives the same result as counting record by record', () => {
   const world = fc.record({
     held: bits,
     gone: bits,
@@ -97,7 +97,7 @@ test('examines only as many individual records as it queues for repair, even if 
   expect(census.work).toHaveLength(1024);
 });
 
-test('hashes a section again when it has changed, and only then', () => {
+test('rehashes an inventory section only when it has changed', () => {
   const set = setOf([true]);
   const changes = [() => set.set(9, true), () => set.replace(0, Uint8Array.of(6)), () => set.clear()];
   for (const change of changes) {

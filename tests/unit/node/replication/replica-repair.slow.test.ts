@@ -13,7 +13,7 @@ const open = (size: number, records = 60): ReplicationFixture => {
 const status = (disk: Disk) => disk.repair.status;
 afterEach(async () => world.close());
 
-describe('copies of records', () => {
+describe('record replicas', () => {
   it.each([4, 7])('are all restored after each of %i disks is lost in turn', async (size) => {
     open(size);
     await world.clock.pass(MINUTE_MS);
@@ -28,7 +28,7 @@ describe('copies of records', () => {
     }
   });
 
-  it('are reported as too few while they cannot be replaced', async () => {
+  it('are reported as under-replicated while they cannot be replaced', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [first, second] = world.disks as [Disk, Disk];
@@ -42,7 +42,7 @@ describe('copies of records', () => {
       expect(status(disk)).toMatchObject({ short, away: 0, lost: 0, secondsLeft: null });
   });
 
-  it('count as complete while new records are written and their last copies are in transit', async () => {
+  it('are not reported as missing while the last copies of new records are still in transit', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [late] = world.disks as [Disk];
@@ -71,7 +71,7 @@ describe('copies of records', () => {
     expect(others.map((disk) => status(disk)?.short)).toEqual(others.map(() => 0));
   });
 
-  it('are replaced after the same outage even if the other members restart meanwhile', async () => {
+  it('are replaced after the same outage duration even if the other members restart meanwhile', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
@@ -113,7 +113,7 @@ describe('copies of records', () => {
     expect(await restart(lose)).toBeGreaterThanOrEqual(2_000);
   });
 
-  it('are made elsewhere when a disk is full', async () => {
+  it('are placed on another node when a disk is full', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [lost, full] = world.disks as [Disk, Disk];
@@ -136,7 +136,7 @@ describe('copies of records', () => {
     expect(world.fewestCopies()).toBe(world.copies);
   });
 
-  it("are restored when the others' challenges find that they vanished from a running node", async () => {
+  it("are restored when other members' challenges find that they have vanished from a running node", async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [emptied] = world.disks as [Disk];
@@ -159,7 +159,7 @@ describe('copies of records', () => {
     }
   });
 
-  it('are neither counted as missing nor made for erased records', async () => {
+  it('are neither reported as missing nor created for erased records', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [lost] = world.disks as [Disk];

@@ -96,7 +96,7 @@ it('finds a corrupt attachment before anybody reads it', async () => {
   expect(node.asked()).toBe(1);
 });
 
-it('finds a damaged record, and the others restore it', async () => {
+it('finds a damaged record, which is then restored from the other members', async () => {
   const world = new ReplicationFixture(4);
   closing.push(() => world.close());
   world.write(500);

@@ -111,7 +111,7 @@ describe('a member after a long outage', () => {
     expect([...heights]).toEqual([LEFT_AT, source.application.height]);
   });
 
-  test('installs a second snapshot before it has the blocks that the first skipped', async () => {
+  test('installs a second snapshot before it has backfilled the blocks that the first snapshot skipped', async () => {
     const chain = await absent();
     await syncInto(chain).lagDetector.installSnapshot();
     await goOn(2);
@@ -221,7 +221,7 @@ describe('a member after a long outage', () => {
     for (const { store } of [chain, newer]) store.close();
   });
 
-  test('notices its lag while running, retries after a failure, and leaves no staged data behind', async () => {
+  test('detects that it is lagging while running, retries after a failure, and leaves no staged data behind', async () => {
     const chain = await absent();
     const rests: number[] = [];
     const events: string[] = [];
@@ -252,7 +252,7 @@ describe('a member after a long outage', () => {
   });
 });
 
-describe('a member that missed an institution joining and leaving', () => {
+describe('a member that was offline while an institution joined and left', () => {
   let changed: SourceChain;
 
   beforeAll(async () => {
@@ -270,7 +270,7 @@ describe('a member that missed an institution joining and leaving', () => {
   afterAll(() => changed.store.close());
 
   test.each([1, 7])(
-    'can prove both changes to others at once, having stopped at block %i',
+    'can immediately prove both membership changes to others after being offline since block %i',
     async (height) => {
       const chain = new TestChain();
       await changed.follow(chain, height);
@@ -298,7 +298,7 @@ describe('a member that missed an institution joining and leaving', () => {
     chain.store.close();
   });
 
-  test('does not store a forged certificate that arrives with a membership change’s block', async () => {
+  test('does not store a forged certificate that a peer sends with the block of a membership change', async () => {
     const chain = new TestChain();
     const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
       const said = decodePeerMessage(bytes);

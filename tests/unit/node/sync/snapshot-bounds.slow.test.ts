@@ -67,7 +67,7 @@ test('a peer cannot extend its deadline by sending tiny pieces', async () => {
   expect(time.nowMs).toBeLessThan(70_000);
 });
 
-test('a member that keeps asking holds an old state only until its deadline', () => {
+test('a peer that keeps requesting pieces pins an old state only until its deadline', () => {
   const state = stateOf(1_000);
   const { time, answer, weight } = serve(state);
   while (time.nowMs < 3_600_000 && answer(1, state.root, new Uint8Array(32)) !== null) {
@@ -86,7 +86,7 @@ test('a range that covers too many staged rows is not read into memory', () => {
   store.close();
 });
 
-test('an outline with any item replaced, added or removed is refused', () => {
+test('a snapshot outline with any item replaced, added or removed is refused', () => {
   const state = stateOf(64);
   const whole = wholePiece(state.root);
   const outline: readonly unknown[] = findPiece(state, whole)!.outline(0, 3);

@@ -44,7 +44,7 @@ async function step(
 }
 
 describe('a patient who moves', () => {
-  test('has her profile checked by the new institution before it accepts her, and is found there afterwards', async () => {
+  test('the new institution checks her profile before accepting her, and can look her up afterwards', async () => {
     const [, east, south] = administrators as [PhrClient, PhrClient, PhrClient];
     const profile = { ...emptyProfile, family: 'Sørensen', given: 'Pia', birthDate: '1961-03-09' };
     await pia.people.move({ home: network.nodes[2]!.id, profile });

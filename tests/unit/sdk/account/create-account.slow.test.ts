@@ -33,7 +33,7 @@ function loseAnswer(lost: string): void {
 }
 
 describe('createAccount', () => {
-  it('registers a patient who can sign in by passphrase or code, and refuses to reuse them for somebody else', async () => {
+  it('registers a patient who can sign in by passphrase or recovery code, and refuses to reuse either for somebody else', async () => {
     const credential = { name: 'pia', passphrase: 'correct horse battery staple' };
     const profile = { given: 'Pia', family: 'Keller' };
     const { client, recoveryCode } = await create({ profile, credential });

@@ -13,7 +13,7 @@ import {
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { rowsInMemory } from '../support/fake-identities.ts';
 
-it('gives an institution one daily allowance for corrections, however many patients it has', async () => {
+it('gives an institution one daily quota for corrections, however many patients it has', async () => {
   const { network, maria } = await openClinic();
   const { backend, nodes, identity } = network;
   const pia = await registerAndApprove(network, 'pia', 'patient');
@@ -43,7 +43,7 @@ it('gives an institution one daily allowance for corrections, however many patie
   expect(guesses(0, pia.keys.id)).toBe(IDENTITY_SEARCHES_PER_DAY);
 });
 
-it('keeps a doctor’s emergency search allowance separate from ordinary searches and enrolments', async () => {
+it('keeps a doctor’s emergency search quota separate from ordinary searches and enrolments', async () => {
   const { network } = await openClinic();
   const { backend, nodes, identity } = network;
   const doctor = (await registerAndApprove(network, 'rescuer', 'doctor')).keys.id;

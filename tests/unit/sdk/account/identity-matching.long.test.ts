@@ -88,7 +88,7 @@ describe('identity matching across institutions', () => {
   });
 
   test.each(['doctor', 'auditor'] as const)(
-    'a %s can find a patient by name and birth date a few times a day, and a patient cannot',
+    'a %s can look up a patient by name and birth date a few times a day, but a patient cannot',
     async (role) => {
       const pia = await approveChecked('pia', 0, PIA);
       const doctor = network.client(network.person('doctor'), { node: 1 });
@@ -177,11 +177,11 @@ const ledger = (): Buffer[] =>
 const isIn = (everything: readonly Buffer[], tag: Uint8Array): boolean =>
   everything.some((bytes) => bytes.includes(Buffer.from(tag)));
 
-describe('the tags of an identity', () => {
+describe('identity tags', () => {
   const identity: Identity = { ...PIA, number: NUMBER };
   const ALL = [0, 1, 2, 3];
 
-  test('match nothing on the ledger with only one institution’s key, even the home institution’s', async () => {
+  test('cannot be matched on the ledger with only one institution’s key, even the home institution’s', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     for (const index of ALL) {
@@ -199,7 +199,7 @@ describe('the tags of an identity', () => {
     }
   });
 
-  test('control: match with the keys of the home institution and a witness, and with no other pair', async () => {
+  test('control: can be matched with the keys of the home institution and a witness, but with no other pair', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     const tags = ALL.map((index) => tagsWith(index, identity));
@@ -236,8 +236,8 @@ describe('the tags of an identity', () => {
   });
 });
 
-describe('guessing', () => {
-  test('needs a new registration on the ledger for every few guesses, with a separate count at each institution', async () => {
+describe('protection against identity guessing', () => {
+  test('an attacker needs a new registration on the ledger for every few guesses, counted separately at each institution', async () => {
     const applicant = await apply('made up', 1);
     const guess = async (day: number): Promise<string[]> => {
       const birthDate = `1961-03-0${day}`;
@@ -252,7 +252,7 @@ describe('guessing', () => {
     expect(registered.filter((kind) => kind === 'person.register')).toHaveLength(1);
   });
 
-  test('can neither use nor exhaust the allowance of another institution’s applications', async () => {
+  test('an institution can neither use nor exhaust the quota of another institution’s applications', async () => {
     const applicant = await apply('pia', 1);
     const { backend, nodes, identity } = network;
     const oracle = new IdentityOracle({
@@ -278,7 +278,7 @@ describe('guessing', () => {
     expect(ask(0)).toEqual({ refused: 'applicant-unknown' });
   });
 
-  test('is limited to an institution’s administrators, and to its applicants and active patients', async () => {
+  test('only an institution’s administrators can run checks, and only for its applicants and active patients', async () => {
     const applicant = await apply('pia', 1);
     const patient = network.client(network.person('pia'), { node: 1 });
     expect(await failureCode(patient.identities.check(applicant, PIA))).toBe('forbidden');
@@ -293,7 +293,7 @@ describe('guessing', () => {
   });
 });
 
-describe('names', () => {
+describe('name normalisation', () => {
   test.each([
     [['Müller', 'MUELLER', 'Muller', 'mu\u0308ller', ' Müller ']],
     [["O'Brien", 'O’BRIEN', 'obrien', 'O`Brien']],
@@ -305,13 +305,13 @@ describe('names', () => {
     [['Şahin', 'SAHIN', 'şahin']],
     [['Nguyễn', 'NGUYEN', 'Nguye\u0302\u0303n']],
     [['St. John', 'ST JOHN']],
-  ])('%j normalise to the same name', (names) => {
+  ])('normalises %j to the same name', (names) => {
     const forms = names.map((name) => nameWords(name).join(''));
     expect(new Set(forms).size).toBe(1);
     expect(forms[0]).not.toBe('');
   });
 
-  test('keeps different names apart, in every script', () => {
+  test('keeps different names distinct, in every writing system', () => {
     const names = ['Meier', 'Maier', 'Meyer', 'Иванов', 'Петров', '王', '李', 'محمد'];
     expect(new Set(names.map((name) => nameWords(name).join(''))).size).toBe(names.length);
   });

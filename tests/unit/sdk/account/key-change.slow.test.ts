@@ -79,7 +79,7 @@ it.each([
   ['pat', 'alice'],
   ['alice', 'pat'],
 ])(
-  'restores to %s the records that %s wrote during the lockout, and reports them as missing until then',
+  'gives %s access to records that %s wrote during the lockout, and reports them as missing until then',
   async (name, other) => {
     using world = await World.open();
     await world.assign('alice');
@@ -142,7 +142,7 @@ it('does not offer a recovered inpatient a new record, under rules 4', async () 
 });
 
 describe('a patient who started a new record', () => {
-  it.each([3, RULES_KNOWN])('accepts a doctor, under rules %i', async (rules) => {
+  it.each([3, RULES_KNOWN])('can accept a doctor under rules %i', async (rules) => {
     using world = await World.open(rules);
     await world.write('pat', 'lab', 'zqold');
     const pat = await world.recover('pat');
@@ -155,7 +155,7 @@ describe('a patient who started a new record', () => {
     expect(resources).toHaveLength(rules < 4 ? 0 : 1);
   });
 
-  it('has an emergency summary that follows erasures and corrections', async () => {
+  it('has an emergency summary that reflects erasures and corrections', async () => {
     using world = await World.open();
     await world.write('pat', 'lab', 'zqold');
     const pat = await world.recover('pat');
@@ -189,7 +189,7 @@ it.each([3, RULES_KNOWN])(
 );
 
 it.each(['replaceKeys', 'recover'] as const)(
-  'ends a share after its delegate’s %s, and tells both sides',
+  'ends a share after its delegate’s %s, and notifies both parties',
   async (change) => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
@@ -243,7 +243,7 @@ describe('a sealed note', () => {
     expect(await pat.sharing.message({ ...request, height: world.network.height + 1 })).toBeUndefined();
   });
 
-  it('is unreadable without an error after a recovery, and opens with the old code', async () => {
+  it('is reported as unreadable after a recovery instead of throwing, and opens with the old recovery code', async () => {
     using world = await World.open();
     const request = await refusedRequest(world);
     const code = (await world.as('rosa')).keys.root.slice();
@@ -253,7 +253,7 @@ describe('a sealed note', () => {
     expect(await (await world.fresh('rosa')).sharing.refusal(request)).toBe('No');
   });
 
-  it('is unreadable without an error when no node has it', async () => {
+  it('is reported as unreadable instead of throwing when no node has it', async () => {
     using world = await World.open();
     const request = await refusedRequest(world);
     world.network.blocks.delete(String(request.reason));

@@ -62,7 +62,7 @@ async function newestGeneration({ network }: Clinic, keys: PersonKeys, patient: 
 
 describe('taking over an account that a registrar made', () => {
   it.each([3, RULES_KNOWN])(
-    'leaves the registrar’s code without access to later records, under rules %i',
+    'the registrar’s recovery code cannot open later records, under rules %i',
     async (rules) => {
       const clinic = await open(rules);
       const { network, node, alice, administrators, recoveryCode } = clinic;
@@ -145,7 +145,7 @@ describe('taking over an account that a registrar made', () => {
 });
 
 describe('replacing keys', () => {
-  it('ends every old credential and session, and refuses the old passphrase and the old code as new ones', async () => {
+  it('invalidates every old credential and session, and refuses to reuse the old passphrase or recovery code', async () => {
     const { node, maria, recoveryCode } = await open();
     const old = await node.connect(maria.keys);
     const oldCode = old.account.recoveryCode();
@@ -179,7 +179,7 @@ describe('replacing keys', () => {
     });
   });
 
-  it('seals each patient’s keyring to a doctor’s new keys, and keeps open those that it cannot seal yet', async () => {
+  it('seals each patient’s keyring to a doctor’s new keys, and reports those that it cannot seal yet as pending', async () => {
     // Version 4 refuses new keys for a suspended patient.
     const clinic = await open(4);
     const { network, node, maria, alice, administrators, recoveryCode } = clinic;
@@ -256,7 +256,7 @@ describe('replacing keys', () => {
     expect(accounts.find(derivePersonKeys(backend, keys.root).id)).toEqual(maria.keys.id);
   });
 
-  it('waits until a recovered patient has her record back', async () => {
+  it('is refused until a recovered patient has regained access to her record', async () => {
     const { network, node, maria, alice, administrators, recoveryCode } = await open();
     const keys = keysUnderId(network.person('maria again'), maria.keys.id);
     const signature = signKeyChange(

@@ -30,22 +30,25 @@ async function loseTwice({ tom, loseKeys }) {
   return { older: tom.keys.root, latest: second.keys.root, third: await loseKeys() };
 }
 
-it.each([3, 4])('refuses an older code, and then accepts the latest, under rules %i', async (rules) => {
-  const world = await setUp(rules);
-  const { tom, alice, administrators, patient } = world;
-  // A former doctor's box stays on the ledger, and the older code opens it.
-  await administrators[0].care.assign(patient, alice.keys.id);
-  await tom.care.acceptAssignment(alice.keys.id);
-  await alice.care.startGeneration(patient);
-  await tom.care.endAssignment(patient, alice.keys.id);
-  const { older, latest, third } = await loseTwice(world);
-  await expect(third.recoveries.regainWith(older)).rejects.toMatchObject(OUTDATED);
-  await third.recoveries.regainWith(latest);
-  await world.network.client(third.keys).recoveries.regainWith(older);
-  expect(await world.read(third)).toEqual(['first', 'second']);
-});
+it.each([3, 4])(
+  'refuses an outdated recovery code, and then accepts the latest one, under rules %i',
+  async (rules) => {
+    const world = await setUp(rules);
+    const { tom, alice, administrators, patient } = world;
+    // A former doctor's box stays on the ledger, and the older code opens it.
+    await administrators[0].care.assign(patient, alice.keys.id);
+    await tom.care.acceptAssignment(alice.keys.id);
+    await alice.care.startGeneration(patient);
+    await tom.care.endAssignment(patient, alice.keys.id);
+    const { older, latest, third } = await loseTwice(world);
+    await expect(third.recoveries.regainWith(older)).rejects.toMatchObject(OUTDATED);
+    await third.recoveries.regainWith(latest);
+    await world.network.client(third.keys).recoveries.regainWith(older);
+    expect(await world.read(third)).toEqual(['first', 'second']);
+  },
+);
 
-it('starts a new record from the data that an older code opens, on request', async () => {
+it('starts a new record on request from the data that an outdated recovery code decrypts', async () => {
   const world = await setUp();
   const { older, latest, third } = await loseTwice(world);
   await third.recoveries.regainWith(older, { startAnew: true });
@@ -54,7 +57,7 @@ it('starts a new record from the data that an older code opens, on request', asy
   await expect(third.recoveries.regainWith(latest)).rejects.toMatchObject({ code: 'record-invalid' });
 });
 
-it('does not start a new record because a device still remembers the keys', async () => {
+it('does not start a new record from a device that still holds the former keys', async () => {
   const { network, tom, patient, loseKeys, get } = await setUp();
   const { keys } = await loseKeys();
   const device = network.client({ ...keys, seal: { ...keys.seal, former: [tom.keys.seal] } });
@@ -62,7 +65,7 @@ it('does not start a new record because a device still remembers the keys', asyn
   expect(readRestartHeight(get, patient)).toBe(0);
 });
 
-it('lets a recovered patient who never had a record write her first', async () => {
+it('lets a recovered patient who never had a record write her first entry', async () => {
   const { network } = await setUp();
   const { keys } = await registerAndApprove(network, 'ute', 'patient');
   const ute = await recover(network, keys.id, 'ute 2');
@@ -70,7 +73,7 @@ it('lets a recovered patient who never had a record write her first', async () =
   expect((await ute.searchResources({ patient: keys.id })).resources).toHaveLength(1);
 });
 
-it('waits for an unavailable box instead of restoring only part of the record', async () => {
+it('waits for an unavailable key box instead of restoring only part of the record', async () => {
   const { network, tom, patient, loseKeys, read, get } = await setUp();
   await tom.care.startGeneration(patient);
   await write(tom, 'second');
@@ -99,14 +102,14 @@ it('renews a used deposit, so that a second recovery is possible', async () => {
   expect(readRecoverySharing(get, patient).threshold).toBe(4);
 });
 
-it('withdraws a deposit of the former keys when a code restores the record', async () => {
+it('withdraws a deposit of the former keys when a recovery code restores the record', async () => {
   const { tom, patient, loseKeys, get } = await setUp();
   await tom.recoveries.deposit({ passphrase: null });
   await (await loseKeys()).recoveries.regainWith(tom.keys.root);
   expect(readRecoverySharing(get, patient).endedHeight).not.toBeNull();
 });
 
-it('neither counts nor uses a deposit from before a doctor restored the record', async () => {
+it('ignores a recovery deposit that was made before a doctor restored access to the record', async () => {
   const { network, maria, alice } = await setUp();
   const patient = maria.keys.id;
   await maria.recoveries.deposit({ passphrase: null });

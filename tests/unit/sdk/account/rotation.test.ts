@@ -12,13 +12,13 @@ import {
   type Clinic,
 } from '../support/clinic.ts';
 
-describe('replaced keys', () => {
+describe('after a key replacement', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
   });
 
-  it('let a doctor keep working, and what she signed and sealed before stays readable', async () => {
+  it('a doctor can keep working, and everything she signed and sealed before stays readable', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await alice.records.upload({ patient, records: wearableReadings(2) });
@@ -43,7 +43,7 @@ describe('replaced keys', () => {
     expect(await failureCode(alice.submit('access.report', report))).toBe('signature-invalid');
   });
 
-  it('keep a delegate’s receipts valid, whether they were built before or after the change', async () => {
+  it('a delegate’s receipts stay valid, whether they were built before or after the change', async () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(1) });
@@ -77,29 +77,32 @@ describe('replaced keys', () => {
     expect(await failureCode(late)).toBe('signature-invalid');
   });
 
-  it.each([true, false])('open a share that is given afterwards (includeNew: %s)', async (includeNew) => {
-    const { network, maria, alice, bob: before } = await openClinic();
-    const patient = maria.keys.id;
-    await maria.records.upload({ patient, records: wearableReadings(2) });
-    const { keys } = await before.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('bob 2'))));
-    const bob = network.client(keys, { node: 1 });
-    const { grant } = await alice.sharing.grant({
-      patient,
-      delegate: keys.id,
-      categories: ['vital-signs'],
-      months: [NOVEMBER],
-      expiresAtMs: network.timeMs + 86_400_000,
-      includeNew,
-    });
-    await alice.care.startGeneration(patient);
-    await alice.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 23)) });
+  it.each([true, false])(
+    'a delegate can open a share that is created afterwards (includeNew: %s)',
+    async (includeNew) => {
+      const { network, maria, alice, bob: before } = await openClinic();
+      const patient = maria.keys.id;
+      await maria.records.upload({ patient, records: wearableReadings(2) });
+      const { keys } = await before.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('bob 2'))));
+      const bob = network.client(keys, { node: 1 });
+      const { grant } = await alice.sharing.grant({
+        patient,
+        delegate: keys.id,
+        categories: ['vital-signs'],
+        months: [NOVEMBER],
+        expiresAtMs: network.timeMs + 86_400_000,
+        includeNew,
+      });
+      await alice.care.startGeneration(patient);
+      await alice.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 23)) });
 
-    expect((await bob.searchResources({ grant })).resources).toHaveLength(includeNew ? 3 : 2);
-    // Whoever stole the former keys gains nothing from the new share.
-    expect(await failureCode(before.sharing.open(grant))).toBe('record-invalid');
-  });
+      expect((await bob.searchResources({ grant })).resources).toHaveLength(includeNew ? 3 : 2);
+      // Whoever stole the former keys gains nothing from the new share.
+      expect(await failureCode(before.sharing.open(grant))).toBe('record-invalid');
+    },
+  );
 
-  it('are installed by two administrators after the waiting period, unless somebody vetoes', async () => {
+  it('two administrators can install new keys after the waiting period, unless somebody vetoes', async () => {
     const { network, maria, administrators } = clinic;
     const next = derivePersonKeys(network.backend, sha256(utf8('maria 2')));
     const { id } = maria.keys;

@@ -76,7 +76,7 @@ describe('a record that is sealed to lost keys', () => {
     expect(await opened(alice, patient)).toHaveLength(3);
   });
 
-  it('opens with the former root, and with no other', async () => {
+  it('opens with the former root key, and with no other key', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -120,7 +120,7 @@ describe('a record that is sealed to lost keys', () => {
   });
 });
 
-it('restores the new record from the doctor after a second key loss, and the patient chooses its readers again', async () => {
+it('a doctor can restore the new record after a second key loss, and the patient chooses its readers again', async () => {
   const clinic = await openClinic();
   const { network, alice, administrators } = clinic;
   const first = await recover(clinic, await registerAndApprove(network, 'tom', 'patient'));

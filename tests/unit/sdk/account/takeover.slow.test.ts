@@ -54,7 +54,7 @@ it('does not let a guardian appointed only by administrators read or erase until
   expect(await opened(straw, patient)).toBe(5);
 });
 
-it('accepts a suspended patient’s veto of a recovery, and gives the new keys no access until her doctor does', async () => {
+it('accepts a suspended patient’s veto of a recovery, and gives the new keys no access until her doctor grants it', async () => {
   const { network, maria, alice, administrators } = await openClinic();
   const { backend, chainId } = network;
   const [one, two] = administrators as [PhrClient, PhrClient];
@@ -78,7 +78,7 @@ it('accepts a suspended patient’s veto of a recovery, and gives the new keys n
   expect(await opened(recovered, patient)).toBe(5);
 });
 
-it('gives a guardian the keys on acceptance under the earlier rules too', async () => {
+it('gives a guardian the keys when the patient accepts him, under the earlier rules too', async () => {
   const { network, maria, administrators } = await openClinic(3);
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(1) });

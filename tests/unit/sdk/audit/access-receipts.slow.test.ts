@@ -171,7 +171,7 @@ describe('a receipt', () => {
     );
   });
 
-  it('is built before anything is opened, so nothing opens if the node withholds the access’s block', async () => {
+  it('is built before any record is decrypted, so nothing is decrypted if the node withholds the access request’s block', async () => {
     const { network, bob } = clinic;
     network.tampering.ledger = () => network.chain[2]!;
     expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(
@@ -211,7 +211,7 @@ describe('a receipt', () => {
       };
     };
 
-    it('names the honest proxies that replaced it, including one that was late at first', async () => {
+    it('the receipt names the honest proxies that were used instead, including one that missed the first round', async () => {
       const { network, bob } = clinic;
       tell(0);
       network.tampering.isLate = (keys, round) => keys === network.nodes[3] && round === 0;
@@ -237,7 +237,7 @@ describe('a receipt', () => {
       ['a wrong point', lie],
       ['another capsule', (item: ProxyAnswerItem) => ({ ...item, E: item.point })],
       ['an invalid proof', (item: ProxyAnswerItem) => ({ ...item, proof: new Uint8Array(64) })],
-    ])('keeps evidence of %s, which is rejected if a bit is flipped', async (_, change) => {
+    ])('the client keeps evidence of %s, which is rejected if a bit is flipped', async (_, change) => {
       const { network, bob } = clinic;
       tell(1, change);
       const opened = await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
@@ -251,7 +251,7 @@ describe('a receipt', () => {
       }
     });
 
-    it('cannot be altered to blame an honest proxy', async () => {
+    it('the evidence cannot be altered to blame an honest proxy', async () => {
       const { network, bob } = clinic;
       tell(1);
       const opened = await bob.sharing.openShared({ grant, hits: hits.slice(0, 1) });
@@ -265,7 +265,7 @@ describe('a receipt', () => {
       expect(() => verifyFalseConversion(network.backend, network.genesisBytes, blamed)).toThrow(ClientError);
     });
 
-    it('keeps the evidence even if the opening fails', async () => {
+    it('the client keeps the evidence even if it fails to open the record', async () => {
       const { network, bob } = clinic;
       tell(0);
       network.tampering.isLate = (keys) => keys === network.nodes[3];

@@ -25,7 +25,7 @@ describe('audit lines of concurrent callers', () => {
     return { batches, commit, sent, commitNext: () => blocks.shift()?.() };
   };
 
-  it('share blocks, and a single record’s line does not wait for a long list’s lines', async () => {
+  it('are batched into shared blocks, and a single read is not delayed by the audit lines of a long list', async () => {
     const { batches, commit, sent, commitNext } = senderOf();
     const list = [1, 2, 3, 4].map((patient) => commit(patient, { reports: 'openings', together: 2 }));
     await sent(1);
@@ -106,7 +106,7 @@ describe('a batch of independent transactions', () => {
     return { blocks: pool.blocks, done: done.map(({ status }) => status === 'fulfilled') };
   };
 
-  it('is committed in one block', async () => {
+  it('is committed in a single block', async () => {
     expect(await run('a', 'b', 'c')).toEqual({ blocks: [['a', 'b', 'c']], done: [true, true, true] });
   });
 

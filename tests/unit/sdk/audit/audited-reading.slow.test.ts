@@ -127,7 +127,7 @@ describe('reading without a quorum', () => {
     expect(await opened()).toEqual(ids);
   });
 
-  it('is refused without a store, with a store that fails, and for a former doctor', async () => {
+  it('is refused if the device has no store or the store fails, and for a former doctor', async () => {
     const { network, maria, alice, patient, reportStore, doctor, search, hits } = await scene();
     network.tampering = { isStopped: true };
     expect(await failureCode(alice.records.openAll(hits))).toBe('no-quorum');

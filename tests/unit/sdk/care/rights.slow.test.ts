@@ -19,8 +19,8 @@ const bar = async (world: World, by: string, team: string) =>
 
 const readingOf = (world: World, name: string, grant: Uint8Array) => outcomeOf(world.read(name, { grant }));
 
-describe('a standing', () => {
-  it('lists the grounds and permitted actions of the caller or another person, and reflects changes', async () => {
+describe('a person’s standing with a patient', () => {
+  it('lists why the caller or another person has access and which actions are permitted, and reflects changes', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     await world.admit('nurse', 'ward');
@@ -76,7 +76,7 @@ describe('while a patient is suspended', () => {
 });
 
 describe('a guardian', () => {
-  it('keeps reading across a renewal, which takes effect only when a doctor vouches', async () => {
+  it('keeps read access when the guardianship is renewed, and the renewal takes effect only when a doctor endorses it', async () => {
     using world = await World.open();
     await world.assign('alice');
     await world.write('alice', 'allergy', 'zqegg');
@@ -113,7 +113,7 @@ describe('a guardian', () => {
 });
 
 describe('cover', () => {
-  it.each(['alice', 'gp'])('arranged by %s allows reading and referring', async (by) => {
+  it.each(['alice', 'gp'])('cover arranged by %s lets the covering doctor read and refer', async (by) => {
     using world = await World.open();
     await (by === 'gp' ? world.enrol() : world.assign(by));
     await world.write(by, 'allergy', 'zqegg');
@@ -182,7 +182,7 @@ describe('the home doctors of a patient who has only a card', () => {
 
 describe('a wearable of a patient who has only a card', () => {
   it.each(['gp', 'chief'])(
-    'alerts the patient’s doctor when enrolled by %s, even after a discharge',
+    'alerts the patient’s doctor when it was enrolled by %s, even after a discharge',
     async (by) => {
       using world = await World.open();
       const { patient } = await world.enrol();
@@ -218,20 +218,23 @@ describe('a wearable of a patient who has only a card', () => {
   });
 });
 
-describe('a bar', () => {
-  it.each(['after', 'before', 'without'])('ends the shares that a team created %s the vote', async (when) => {
-    using world = await World.open(when === 'after' ? undefined : 4);
-    await world.enrol();
-    await world.write('gp', 'allergy', 'zqegg');
-    await world.admit('nurse', 'ward');
-    await world.refer('chief', 'casualty');
-    const ended = [await world.share('chief', 'alice'), await world.share('erik', 'alice')];
-    const kept = await world.share('gp', 'alice');
-    if (when === 'before') await world.voteRules();
-    await bar(world, 'gp', 'ward');
-    for (const grant of ended) expect(await readingOf(world, 'alice', grant)).toBe('grant-revoked');
-    expect(await world.read('alice', { grant: kept })).toMatchObject({ tokens: ['zqegg'] });
-  });
+describe('barring a team', () => {
+  it.each(['after', 'before', 'without'])(
+    'ends the shares that the team created %s the rules upgrade',
+    async (when) => {
+      using world = await World.open(when === 'after' ? undefined : 4);
+      await world.enrol();
+      await world.write('gp', 'allergy', 'zqegg');
+      await world.admit('nurse', 'ward');
+      await world.refer('chief', 'casualty');
+      const ended = [await world.share('chief', 'alice'), await world.share('erik', 'alice')];
+      const kept = await world.share('gp', 'alice');
+      if (when === 'before') await world.voteRules();
+      await bar(world, 'gp', 'ward');
+      for (const grant of ended) expect(await readingOf(world, 'alice', grant)).toBe('grant-revoked');
+      expect(await world.read('alice', { grant: kept })).toMatchObject({ tokens: ['zqegg'] });
+    },
+  );
 
   it('keeps a share that a team member created as the patient’s doctor in charge', async () => {
     using world = await World.open(4);
@@ -255,7 +258,7 @@ describe('a bar', () => {
   });
 
   it.each(['stands', 'was lifted'])(
-    'that %s is reapplied to the team’s shares and referrals after a restart',
+    'a bar that %s is reapplied to the team’s shares and referrals after a network restart',
     async (fate) => {
       using world = await World.open();
       await world.as('pat');

@@ -161,7 +161,7 @@ it('refuses a doctor’s update that would overwrite a correction which she has 
   await expect(doctor.update(entry, drug('Lithium', 'three'))).rejects.toMatchObject({ code: 'refused' });
 });
 
-it('keeps the drug that a doctor’s prescription refers to, and a doctor’s urgent result', async () => {
+it('does not let the patient override the drug of a doctor’s prescription, or a doctor’s urgent result', async () => {
   const product = (text) => ({ resourceType: 'Medication', id: 'product', code: { text } });
   const written = await doctor.create(product('Tramadol 50 mg'));
   const { medicationCodeableConcept: _, ...order } = prescription('by-reference', '', 'one');
@@ -202,7 +202,7 @@ it('keeps a disputed allergy in the banner, the checkpoint and the emergency sum
   expect(await linesOf(locum.chart({ emergency }), 'Penicillin')).toEqual(expected);
 });
 
-it('warns of a note on the allergy line only if it may name an allergy', async () => {
+it('the banner’s allergy line warns about an unread note only if the note may mention an allergy', async () => {
   const bannerAfter = async (text) => {
     const date = new Date(network.timeMs + DAY_MS).toISOString();
     await alice.records.upload({
@@ -307,7 +307,7 @@ it('changes a dose, stops a medicine by its name, and resolves a condition', asy
   expect(await linesOf(shared, 'Gout')).toEqual([]);
 });
 
-it('says who confirmed the medication list and what changed since', async () => {
+it('reports who confirmed the medication list and what has changed since', async () => {
   await expect(own.confirmMedication()).rejects.toMatchObject({ code: 'no-access' });
   const stateOf = async (chart) =>
     (await chart.keyInformation()).sections

@@ -128,14 +128,14 @@ async function openEmergency() {
   };
 }
 
-it('opens only the displayed records, and still counts the history', async () => {
+it('a chart with a checkpoint decrypts only the displayed records, and still counts the history', async () => {
   expect(onLedger()?.author).toEqual(gp.keys.id);
   const { text, opened, isShort } = await readOnNewDevice();
   expect(text).toMatch(new RegExp(`Penicillin.*Asthma.*not shown: ${RESOLVED} ended`, 's'));
   expect([isShort, opened <= 6]).toEqual([true, true]);
 });
 
-it('shows what a program without checkpoints writes afterwards, under any month', async () => {
+it('shows entries that a client without checkpoint support writes later, under any month', async () => {
   const drug = {
     resourceType: 'MedicationRequest',
     status: 'active',
@@ -185,7 +185,7 @@ it('does not revive a resolved condition when an older version of it is imported
   expect((await readOnNewDevice()).text).not.toContain('Cold 3');
 });
 
-it('is renewed incrementally, along with the summary, as notes are saved', async () => {
+it('the checkpoint and the summary are updated incrementally as notes are saved', async () => {
   const [writer, height] = [fresh(consultant), onLedger()?.height];
   const chart = writer.chart({ patient });
   await chart.keyInformation();
@@ -215,7 +215,7 @@ it('does not let a node hide a record that was written after the checkpoint', as
   await expect(chartOf(consultant).keyInformation()).rejects.toMatchObject({ code: 'proof-invalid' });
 });
 
-it('is skipped if no node can supply it', async () => {
+it('a checkpoint is skipped if no node can supply it', async () => {
   network.blocks.delete(String(onLedger()?.block));
   expect(await readOnNewDevice()).toMatchObject({
     text: expect.stringContaining('Penicillin'),
@@ -224,7 +224,7 @@ it('is skipped if no node can supply it', async () => {
 });
 
 it.each(['key', 'banner', 'summaries'])(
-  'is replaced when the whole chart shows that its list %s lacks an entry',
+  'a checkpoint is replaced when a full read of the chart shows that its %s list lacks an entry',
   async (list) => {
     const author = fresh(dayNurse);
     const { checkpoint, erasures } = await author.checkpoints.load(patient);
@@ -245,7 +245,7 @@ it.each(['key', 'banner', 'summaries'])(
   },
 );
 
-it('is repaired together with any summary that was written from its false contents', async () => {
+it('a false checkpoint is repaired, together with any summary that was written from it', async () => {
   const author = fresh(dayNurse);
   const { checkpoint, erasures } = await author.checkpoints.load(patient);
   const key = checkpoint.lists.key.filter(({ compartment }) => compartment.category !== 'allergy');
@@ -262,7 +262,7 @@ it('is repaired together with any summary that was written from its false conten
   });
 });
 
-it('is ignored if it claims to cover the future', async () => {
+it('a checkpoint is ignored if it claims to cover the future', async () => {
   const author = fresh(dayNurse);
   const { checkpoint, erasures } = await author.checkpoints.load(patient);
   await author.checkpoints.save(patient, { ...checkpoint, erasures, timeMs: network.timeMs + 86_400_000 });
@@ -291,7 +291,7 @@ it('lets an emergency doctor find the summary, and entries missing from it, with
   });
 });
 
-it('is neither written nor fully opened with the summary scope, and never given to a delegate', async () => {
+it('a summary-only team cannot write a checkpoint and reads only part of it, and a delegate never receives one', async () => {
   const [lead, member] = [fresh(rescuer), fresh(helper)];
   const team = await createTeam(network, 'Ambulance', 2, [lead, member]);
   await fresh(gp).carePeriods.open({ patient, team, scope: 'summary' });
@@ -318,7 +318,7 @@ it('is neither written nor fully opened with the summary scope, and never given 
   expect((await fresh(rescuer).checkpoints.load(patient)).checkpoint).toBeUndefined();
 });
 
-it('lists undated measurements and distant appointments', async () => {
+it('a checkpoint lists undated measurements and appointments far in the future', async () => {
   const { hits, complete } = await findRecentMeasurements(
     chartOf(consultant).records,
     [new Date(network.timeMs).toISOString().slice(0, 7)],

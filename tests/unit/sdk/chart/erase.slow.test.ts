@@ -78,7 +78,7 @@ describe('chart.erase', () => {
     expect(await maria.emergencies.summaryStatus(patient)).toBe('current');
   });
 
-  it('replaces the summary after emergency access was turned off, even for an entry that is already erased', async () => {
+  it('replaces the emergency summary even if emergency access was turned off or the entry is already erased', async () => {
     const { recordId } = await chart.create(condition('private'));
     await maria.emergencies.unshare(patient);
     await maria.submit('record.erase', { patient, records: [recordId] });
@@ -174,7 +174,7 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['east', 'kept']);
   });
 
-  it('does not orphan a file that the node cannot fetch, unless told to', async () => {
+  it('fails instead of orphaning a file that the node cannot fetch, unless ignoreUnavailable is set', async () => {
     const init = { id: 'a', subject: 'Patient/a', contentType: 'text/plain', title: 'Scan', date: DATE };
     const { reference, binary } = attach({ ...init, bytes: utf8('zqfile') });
     const entry = await chart.create(reference);

@@ -90,7 +90,7 @@ describe('chart.export', () => {
     expect(reasonsOf(await chart.export({ months: ['2026-09', '2026-10'] }))).toContain('not-shared');
   });
 
-  it('reports a record that claims to be FHIR but is not, and exports the rest', async () => {
+  it('reports a record that is marked as FHIR but is not valid FHIR, and exports the rest', async () => {
     const { maria } = await openClinic();
     const record = { category: 'document', month: '2026-11', keywords: [], resource: utf8('{ cut off') };
     const records = [record, { ...record, mediaType: 'text/plain' }];

@@ -133,7 +133,7 @@ describe('filing in a chart', () => {
     ]);
   });
 
-  it('shares the drug that a new prescription refers to, but not an ended prescription’s drug', async () => {
+  it('shares the drug that an active prescription refers to, but not the drug of a stopped prescription', async () => {
     const shared = await share(['medication'], ['2026-11']);
     const prescribed = (state) => [
       { resourceType: 'Medication', id: state, code: { text: `Drug ${state}` } },

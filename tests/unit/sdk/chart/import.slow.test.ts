@@ -146,14 +146,14 @@ describe('chart.import', () => {
     });
   });
 
-  it('stores the entries before the point where the input breaks off, and then fails', async () => {
+  it('stores the entries that precede the end of a truncated input, and then fails', async () => {
     const chart = (await openClinic()).maria.chart();
     const cut = utf8(JSON.stringify(bundle(allergy('Latex'), allergy('Peanut'))).slice(0, -30));
     await expect(chart.import(cut)).rejects.toMatchObject({ code: 'breaks-off' });
     expect(await allergies(chart)).toEqual(['Latex']);
   });
 
-  it('sends nothing that it could not journal', async () => {
+  it('sends no entry that it could not first write to the journal', async () => {
     const { maria, network } = await openClinic();
     const left = watchAnchors(network);
     const journal = { read: () => [], append: () => Promise.reject(new Error('disk full')) };
@@ -174,7 +174,7 @@ describe('chart.import', () => {
     expect(await failureCode(consultant.chart({ patient }).import(input))).toBe('no-access');
   });
 
-  it('refuses a delegate, and resumes and undoes across a new generation of keys', async () => {
+  it('refuses a delegate, and can resume and undo an import across a key generation change', async () => {
     const { network, maria, bob } = await openClinic();
     const chart = maria.chart();
     const { grant } = await maria.sharing.grant({

@@ -111,7 +111,7 @@ describe('chart.share', () => {
     ]);
   });
 
-  it('adds no month for a current entry that is filed in a shared month too', async () => {
+  it('does not add a month to the share for a current entry that is also filed in a shared month', async () => {
     const { network, chart, terms, read } = await setUp();
     const first = await chart.create(allergy('Latex'));
     wait(network, 20 * DAY_MS);
@@ -144,26 +144,29 @@ describe('chart.share', () => {
     expect(network.height).toBe(height);
   });
 
-  it.each([3, 4])('splits, resumes and revokes a large share as one under rules %i', async (rules) => {
-    const { maria, patient, chart, terms, read, listOnNewDevice } = await setUp(rules);
-    await chart.create(allergy('Latex'));
-    await maria.care.startGeneration(patient);
-    await chart.create(allergy('Penicillin'));
-    interruptGrant(2, 'before');
-    await expect(chart.share({ ...terms, ...LARGE })).rejects.toThrow('interrupted');
-    expect(await read((await listOnNewDevice())[0]!)).toContain('not-shared');
-    const share = await chart.share({ ...terms, ...LARGE });
-    expect(await read(share)).toEqual(['Latex', 'Penicillin']);
-    expect(await listOnNewDevice()).toMatchObject([
-      { parts: [{}, {}], terms: { scope: [{ months: LARGE.months }] } },
-    ]);
-    await chart.revoke(share.grant);
-    expect(await listOnNewDevice()).toMatchObject([{ state: 'revoked' }]);
-  });
+  it.each([3, 4])(
+    'splits a large share into several grants, and resumes and revokes them together, under rules %i',
+    async (rules) => {
+      const { maria, patient, chart, terms, read, listOnNewDevice } = await setUp(rules);
+      await chart.create(allergy('Latex'));
+      await maria.care.startGeneration(patient);
+      await chart.create(allergy('Penicillin'));
+      interruptGrant(2, 'before');
+      await expect(chart.share({ ...terms, ...LARGE })).rejects.toThrow('interrupted');
+      expect(await read((await listOnNewDevice())[0]!)).toContain('not-shared');
+      const share = await chart.share({ ...terms, ...LARGE });
+      expect(await read(share)).toEqual(['Latex', 'Penicillin']);
+      expect(await listOnNewDevice()).toMatchObject([
+        { parts: [{}, {}], terms: { scope: [{ months: LARGE.months }] } },
+      ]);
+      await chart.revoke(share.grant);
+      expect(await listOnNewDevice()).toMatchObject([{ state: 'revoked' }]);
+    },
+  );
 });
 
-describe('a shared list', () => {
-  it('may be incomplete unless its issuer checked it', async () => {
+describe('a list read through a share', () => {
+  it('is reported as incomplete if the share covers only some months and its issuer did not check the others', async () => {
     const { maria, bob, patient, chart, terms, read } = await setUp();
     await chart.create(allergy('Latex'), { month: '2010-05' });
     const { grant } = await maria.sharing.grant({ ...terms, patient, months: [NOVEMBER] });
@@ -175,7 +178,7 @@ describe('a shared list', () => {
     expect(await read(await maria.sharing.grant({ ...terms, patient }))).toEqual(['Latex']);
   });
 
-  it('may be incomplete once a month begins that is not shared', async () => {
+  it('is reported as incomplete once a month begins that the share does not cover', async () => {
     const { network, maria, patient, chart, terms, read } = await setUp();
     const share = await maria.sharing.grant({ ...terms, patient });
     wait(network, 20 * DAY_MS);
@@ -184,7 +187,7 @@ describe('a shared list', () => {
   });
 });
 
-describe("the patient's copy of the terms", () => {
+describe("the patient's copy of a share's terms", () => {
   it.each(['TREAT', `HRESCH PHR-2026-1 ${'نوم 💤 '.repeat(12)}`])(
     'survives an interruption right after the grant: %s',
     async (purpose) => {

@@ -214,7 +214,7 @@ describe('a client that was offline while the membership changed', () => {
     return { header: encodeHeader(header), certificate: encodeCertificate(certificate) };
   }
 
-  it('catches up over several changes, and then rejects heads from removed validators', async () => {
+  it('catches up on several membership changes, and then rejects heads signed by removed validators', async () => {
     const { network, maria } = clinic;
     await admitFifth();
     await removeFirst();

@@ -81,7 +81,7 @@ const settle = async (): Promise<void> => {
 };
 const get = (key: Uint8Array): Uint8Array | undefined => clinic.network.state.get(key);
 
-describe('a doctor who opens an emergency', () => {
+describe('opening an emergency during a re-sharing', () => {
   let bob: PhrClient;
   let emergency: Uint8Array;
 
@@ -117,14 +117,14 @@ describe('a doctor who opens an emergency', () => {
     );
   }
 
-  it('uses the new holders if they took over after the request', async () => {
+  it('the client uses the new holders if they took over after the request', async () => {
     await admitFifthNode(clinic, fifth);
     await settle();
     expect(heldBy()).toMatchObject({ threshold: 4, epoch: 1 });
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('asks the new holders if the deposit is re-shared after he read its holders', async () => {
+  it('the client asks the new holders if the deposit is re-shared after it looked up the holders', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', run: settle }];
     const opening = await bob.emergencies.open(emergency);
@@ -143,7 +143,7 @@ describe('a doctor who opens an emergency', () => {
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('gets the index’s receipt from the old holders and the records’ receipt from the new ones', async () => {
+  it('gets the receipt for the index from the old holders, and the receipt for the records from the new holders', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [{ when: 'before', path: '/releases', body: '"items":[{', run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([3, 4]);
@@ -167,7 +167,7 @@ describe('a doctor who opens an emergency', () => {
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
 
-  it('follows two changes in one opening', async () => {
+  it('succeeds when the holders change twice during one call', async () => {
     await admitFifthNode(clinic, fifth);
     moments = [
       { when: 'before', path: '/releases', run: settle },
@@ -184,7 +184,7 @@ describe('a doctor who opens an emergency', () => {
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 3]);
   });
 
-  it('cannot open a new deposit that the patient makes meanwhile, and is told why', async () => {
+  it('fails with an explanation if the patient replaces the deposit meanwhile', async () => {
     await admitFifthNode(clinic, fifth);
     const { maria } = clinic;
     moments = [
@@ -231,7 +231,7 @@ describe('a doctor who opens an emergency', () => {
   });
 });
 
-describe('a delegate who opens records under a grant', () => {
+describe('opening records under a grant during a re-sharing', () => {
   let bob: PhrClient;
   let grant: Uint8Array;
 
@@ -273,12 +273,12 @@ describe('a delegate who opens records under a grant', () => {
 
   const thresholdNow = (): number => readGrant(get, grant)!.threshold;
 
-  it('requests again if the holders changed before they were asked, giving two audit lines and one receipt', async () => {
+  it('repeats the access request if the holders changed before they were asked, giving two audit lines and one receipt', async () => {
     moments = [{ when: 'before', path: '/conversions', run: settle }];
     expect(await checked(await open())).toEqual([2, 4]);
   });
 
-  it('requests again before asking any proxy if the holders changed after his request', async () => {
+  it('repeats the access request before asking any proxy if the holders changed after the first request', async () => {
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
     moments = [{ when: 'after', path: '/transactions', run: settle }];
     expect(await checked(await bob.sharing.openShared({ grant, hits }))).toEqual([2, 4]);
@@ -294,7 +294,7 @@ describe('a delegate who opens records under a grant', () => {
     expect(() => verifyReceipt(nobleBackend, clinic.network.genesisBytes, receipt!)).not.toThrow();
   });
 
-  it('requests again if the holders changed between the conversions and the request’s proof', async () => {
+  it('repeats the access request if the holders changed between the conversions and the request’s proof', async () => {
     const { network } = clinic;
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
     // The receipt's state is from after the change, while the answering proxies are still behind it.
@@ -320,7 +320,7 @@ describe('a delegate who opens records under a grant', () => {
     expect(await checked(await bob.sharing.openShared({ grant, hits }))).toEqual([2, 4]);
   });
 
-  it('follows two changes in one opening', async () => {
+  it('succeeds when the holders change twice during one call', async () => {
     moments = [
       { when: 'before', path: '/conversions', run: settle },
       {
@@ -335,7 +335,7 @@ describe('a delegate who opens records under a grant', () => {
     expect(await checked(await open())).toEqual([3, 3]);
   });
 
-  it('gets an error when too few of the new holders answer, and accuses nobody', async () => {
+  it('fails when too few of the new holders answer, and accuses no proxy', async () => {
     const { network } = clinic;
     const [first, second] = network.nodes;
     network.tampering = { isLate: (node) => node === first || node === second };
@@ -346,8 +346,8 @@ describe('a delegate who opens records under a grant', () => {
   });
 });
 
-describe('a patient who recovers', () => {
-  it('gets her root from the new holders if they took over during her request', async () => {
+describe('account recovery during a re-sharing', () => {
+  it('gets the root key from the new holders if they took over during the request', async () => {
     const { maria, network, administrators } = clinic;
     const { id } = maria.keys;
     await maria.recoveries.deposit({ passphrase: null });

@@ -64,7 +64,7 @@ describe('emergencies and erasure', () => {
     await alice.records.open(kept!);
   });
 
-  it('opens no record of an erased patient, although none was erased individually', async () => {
+  it('cannot open any record of an erased patient, even though no record was erased individually', async () => {
     const { network, alice, administrators } = clinic;
     const tom = await registerAndApprove(network, 'tom', 'patient');
     const patient = tom.keys.id;

@@ -77,7 +77,7 @@ describe('an emergency', () => {
     ({ emergency } = await bob.emergencies.request(request()));
   });
 
-  it('opens nothing until an administrator of the institution has countersigned', async () => {
+  it('grants no access until an administrator of the institution has countersigned', async () => {
     expect(await reasons(clinic.bob, emergency)).toBe('no-access');
     expect((await vouching.emergencies.notices())[0]).toMatchObject({ duty: 'countersign' });
     await vouching.emergencies.countersign(emergency);
@@ -128,7 +128,7 @@ describe('an emergency', () => {
     expect(verify([0, 1, 1])).toThrow('out of order or repeated');
   });
 
-  it('does not open for a colleague who requests it, or for somebody who intercepts the answers', async () => {
+  it('cannot be used by a colleague of the requesting doctor, or by somebody who intercepts the answers', async () => {
     const { network, alice } = clinic;
     expect(await failureCode(alice.emergencies.open(emergency))).toBe('not-found');
     let seen: Uint8Array | undefined;
@@ -227,7 +227,7 @@ describe('an emergency', () => {
     expect(await reasons(bob, emergency)).toBe('emergency-over');
   });
 
-  it('opens nothing once it has expired by block time', async () => {
+  it('grants no access once it has expired according to block time', async () => {
     const { bob, network } = clinic;
     const id = await begun();
     expect(await reasons(bob, id)).toBe('opened');
@@ -236,7 +236,7 @@ describe('an emergency', () => {
     expect(await reasons(bob, id)).toBe('emergency-over');
   });
 
-  it('opens nothing after the patient has opted out, or under a deposit that was replaced', async () => {
+  it('grants no access after the patient has opted out or the deposit was replaced', async () => {
     const { bob, maria } = clinic;
     const patient = maria.keys.id;
     const replaced = await begun();
@@ -249,7 +249,7 @@ describe('an emergency', () => {
     await bob.emergencies.end(ended);
   });
 
-  it('opens no record of another patient', async () => {
+  it('grants no access to another patient’s records', async () => {
     const { bob, maria, network } = clinic;
     await maria.emergencies.optIn({ patient: maria.keys.id });
     const tom = await registerAndApprove(network, 'tom', 'patient');
@@ -271,7 +271,7 @@ describe('an emergency', () => {
     await bob.emergencies.end(id);
   });
 
-  it('is followed by a new generation, so its doctor sees no later records and the next emergency doctor sees everything', async () => {
+  it('triggers a new key generation, so its doctor sees no later records and the next emergency doctor sees everything', async () => {
     const { bob, maria, network, alice } = clinic;
     const patient = maria.keys.id;
     const old = await begun();

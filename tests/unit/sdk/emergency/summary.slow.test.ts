@@ -153,8 +153,8 @@ describe('the emergency summary', () => {
   );
 });
 
-describe('an emergency reports the summary as incomplete', () => {
-  it('after a writer skipped the summary update, until the next write', async () => {
+describe('an emergency doctor’s view of the summary', () => {
+  it('is incomplete after a writer skipped the summary update, until the next write', async () => {
     const { alice, patient, enter, begin, read } = await scene();
     await enter(alice, 'Penicillin', WITHOUT_SUMMARY);
     const emergency = await begin();
@@ -163,7 +163,7 @@ describe('an emergency reports the summary as incomplete', () => {
     expect(await read(emergency)).toEqual(CURRENT);
   });
 
-  it('when a new generation began during the emergency, although the summary stays readable', async () => {
+  it('is incomplete but still readable when a new generation began during the emergency', async () => {
     const { alice, patient, enter, begin, read, pass, inEmergency } = await scene();
     const emergency = await begin();
     await alice.care.startGeneration(patient);
@@ -174,7 +174,7 @@ describe('an emergency reports the summary as incomplete', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('when a device has written since the last update', async () => {
+  it('is incomplete when a device has written since the last update', async () => {
     const { network, maria, patient, inEmergency } = await scene();
     const keys = network.person('watch');
     const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
@@ -183,20 +183,20 @@ describe('an emergency reports the summary as incomplete', () => {
     expect(await inEmergency()).toEqual({ ...BEHIND, summary: 'devices' });
   });
 
-  it('when an allergy is not FHIR, so that no summary can show it', async () => {
+  it('is incomplete when an allergy is not stored as FHIR, because no summary can show it', async () => {
     const { alice, patient, inEmergency } = await scene();
     const note = { resource: utf8('Penicillin'), mediaType: 'text/plain', keywords: ['note'] };
     await alice.records.upload({ patient, records: [{ ...note, category: 'allergy', month: 'all' }] });
     expect(await inEmergency()).toEqual(BEHIND);
   });
 
-  it('when keywords narrow the search', async () => {
+  it('is incomplete when keywords narrow the search', async () => {
     const { bob, begin } = await scene();
     const opening = await bob.emergencies.open(await begin(), { keywords: 'latex' });
     expect(opening).toMatchObject({ records: [], complete: false });
   });
 
-  it('under rules version 3, where only the patient can renew the deposit', async () => {
+  it('is incomplete under rules version 3, where only the patient can renew the deposit', async () => {
     const { alice, maria, patient, enter, endShare, inEmergency } = await scene({ rules: 3 });
     await endShare();
     await enter(alice, 'Penicillin');

@@ -25,12 +25,12 @@ const findings = (...emergencies: ReturnType<typeof shift>[]) =>
     NOW_MS,
   ).map(({ doctor, emergencies: ids }) => `${doctor ? `doctor ${doctor[0]}` : 'institution'}: ${ids.length}`);
 
-it('flags five in a day where there are normally none, but not four', () => {
+it('flags five emergencies in a day where there are normally none, but not four', () => {
   expect(findings(shift(1, 1, 4))).toEqual([]);
   expect(findings(shift(1, 1, 5))).toEqual(['institution: 5', 'doctor 1: 5']);
 });
 
-it('flags twelve that span midnight, are spread over doctors, or follow a few the day before', () => {
+it('flags twelve emergencies even if they span midnight, involve several doctors, or follow a few on the day before', () => {
   expect(findings(shift(1, 1.1, 12))).toEqual(['institution: 12', 'doctor 1: 12']);
   expect(findings(shift(1, 1, 4), shift(2, 1, 4), shift(3, 1, 4))).toEqual(['institution: 12']);
   expect(findings(shift(1, 3, 4), shift(1, 1, 12))).toEqual(['institution: 12', 'doctor 1: 12']);
@@ -41,7 +41,7 @@ it('flags a second burst a week after the first, and forgets a burst after 30 da
   expect(findings(shift(1, 31, 12))).toEqual([]);
 });
 
-it('does not flag a busy emergency department, its bad day or its new doctor', () => {
+it('does not flag a busy emergency department, even on an unusually busy day or with a new doctor', () => {
   expect(findings(department(60))).toEqual([]);
   expect(findings(department(60), shift(20, 2, 12), shift(21, 2, 12))).toEqual([]);
 });

@@ -35,7 +35,7 @@ describe('a reinstated reader', () => {
     },
   );
 
-  it('can read on a client that stayed open and made a failed attempt during the suspension', async () => {
+  it('can read from a client that stayed open and failed to read during the suspension', async () => {
     using world = await World.open();
     await world.assign('alice');
     const alice = await world.as('alice');
@@ -146,7 +146,7 @@ describe('the locked box kept for a suspended reader', () => {
     expect(await outcomeOf(pat.submit('key.request', { networkKey: 1, items }))).toBe('not-in-care');
   });
 
-  it('does not trigger further generations', async () => {
+  it('does not cause any further key generation to start', async () => {
     const { world } = await scene();
     using _ = world;
     const before = serialOf(world);
@@ -225,7 +225,7 @@ it.each([
   ['a receptionist', 'trainee', 1],
   ['a nurse', 'nurse', 0],
 ])(
-  'renews the keys immediately only if a receptionist admitted the patient: %s',
+  'renews the keys immediately after an admission only if a receptionist made it: %s',
   async (_, name, started) => {
     using world = await World.open();
     await world.enrol();
@@ -241,7 +241,7 @@ it.each([
   },
 );
 
-describe('a nurse who keeps only the summary scope', () => {
+describe('a nurse whose access is reduced to the summary scope', () => {
   async function scene() {
     const world = await World.open();
     await world.enrol();
@@ -254,7 +254,7 @@ describe('a nurse who keeps only the summary scope', () => {
     return world;
   }
 
-  it('loses the full keys after a day, even while the lead is away', async () => {
+  it('loses the full keys after a day, even if the team lead does not sign in', async () => {
     using world = await scene();
     const before = serialOf(world);
     world.wait(2);
@@ -303,7 +303,7 @@ describe('the last holder of a patient’s keys', () => {
     },
   );
 
-  it('can insist', async () => {
+  it('can leave anyway with allowKeyLoss', async () => {
     using world = await World.open();
     const { leave } = await departures.doctor(world);
     await world.recover('pat');
@@ -334,7 +334,7 @@ describe('the last holder of a patient’s keys', () => {
     expect(await world.read('carl')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is not reported in an ordinary discharge, and the check requests no keys', async () => {
+  it('an ordinary discharge reports no last key holder, and the check does not request any keys', async () => {
     using world = await World.open();
     await world.enrol();
     await world.refer('gp', 'ward');

@@ -54,7 +54,7 @@ describe('the change list', () => {
     expect(await changed()).toEqual([true, false]);
   });
 
-  it('returns changes since a given time, unless that time precedes the vote or a dropped change', async () => {
+  it('returns the changes since a given time, unless that time precedes the rules upgrade or an evicted change', async () => {
     using world = await World.open(4);
     await world.enrol();
     const [{ changes }, team, beforeMs] = [await world.as('gp'), await world.team('practice'), world.now];
@@ -78,7 +78,7 @@ describe('the change list', () => {
     expect([await since(afterMs), await since(afterMs + 1)]).toEqual([undefined, 1]);
   });
 
-  it('returns no result for a cursor from before a restart', async () => {
+  it('returns no result for a cursor from before a network restart', async () => {
     using world = await World.open();
     await world.enrol();
     world.backUp();

@@ -57,7 +57,7 @@ describe('the directory', () => {
   it.each([
     ['of an older release', { isWithoutDirectory: true }],
     ['that no quorum confirms', { isAlone: true }],
-  ])('builds the same lists from all blocks at a node %s', async (_, tampering) => {
+  ])('builds the same lists by scanning all blocks at a node %s', async (_, tampering) => {
     const { ids, kinds } = await heard();
     clinic.network.commit([]);
     const { paths, ...said } = await heard(tampering);

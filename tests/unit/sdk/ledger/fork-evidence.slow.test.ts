@@ -109,7 +109,7 @@ describe('evidence of two certificates signed by an institution that joined late
     expect(signedByFifth(await keptWhen(shown))).toBe(toHex(fifth.id));
   });
 
-  it('is rejected with a changed byte, a changed name in its facts, or a proof of names that it does not need', () => {
+  it('is rejected if a byte or an institution’s name is changed, or if it includes an unnecessary proof of names', () => {
     const { network } = clinic;
     const file = encodeTwoCertificates(nobleBackend, network.genesis, heads(), {
       changes: changes(),

@@ -80,7 +80,7 @@ it('renews the keys once after an unknown audit line, which may have ended someb
   expect([await serialAfterWrite(), await serialAfterWrite()]).toEqual([before + 1, before + 1]);
 });
 
-it('proves its own transaction in a block where unknown ones precede it, and lists the block’s subjects', async () => {
+it('proves its own transaction in a block where transactions of unknown kinds precede it, and lists the block’s subjects', async () => {
   using world = await World.open();
   await world.write('pat', 'allergy', 'zqlatex');
   const [pat, { patient }] = [await world.as('pat'), world];

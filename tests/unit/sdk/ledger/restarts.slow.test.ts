@@ -41,7 +41,7 @@ async function share({ network, maria, bob }: Clinic): Promise<Uint8Array> {
   return (await maria.sharing.grant({ ...terms, ...parties, expiresAtMs: network.timeMs + DAY_MS })).grant;
 }
 
-describe('a client after a restart by agreement', () => {
+describe('a client after an agreed network restart', () => {
   it('discards the keys, counters and logs of the abandoned branch', async () => {
     const { network, maria, alice } = await openClinic();
     const patient = maria.keys.id;
@@ -241,7 +241,7 @@ describe('a client after a restart by agreement', () => {
     ['revoked', []],
     ['active', ['written since']],
   ])(
-    'leaves an erased account %s if the records %j were written after the restart',
+    'after a restart rolls back an account’s erasure, its status is %s if the records %j were written since',
     async (status, texts) => {
       const { network, maria, alice } = await openClinic();
       const restore = network.backUp();
@@ -253,7 +253,7 @@ describe('a client after a restart by agreement', () => {
     },
   );
 
-  it('tells a user whose registration was rolled back', async () => {
+  it('notifies a user whose registration was rolled back', async () => {
     const { network } = await openClinic();
     const restore = network.backUp();
     const newcomer = await registerAndApprove(network, 'newcomer', 'patient');

@@ -61,7 +61,7 @@ describe('the outbox', () => {
     expect([await stored(), await start().list()]).toEqual([[70, 95], []]);
   });
 
-  it('stores an entry once, whichever response is lost first', async () => {
+  it('stores an entry exactly once, whichever response is lost', async () => {
     const { network, alice, offlineStore, start, pulse, stored } = await scene();
     const values: number[] = [];
     for (let kind = 'pending'; kind === 'pending';) {
@@ -123,7 +123,7 @@ describe('the outbox', () => {
     for (const { compartment } of (await chart()).hits) expect(compartment.generation).toBeGreaterThan(0);
   });
 
-  it('never reports an entry as pending that is not on the disk', async () => {
+  it('never reports an entry as pending unless it is saved on disk', async () => {
     const { network, alice, offlineStore, start, pulse } = await scene();
     network.tampering = { isStopped: true };
     const { patient, records } = pulse(70);

@@ -152,11 +152,11 @@ describe('the data paths of a node', () => {
     });
   });
 
-  it('are all listed here, and every listed one exists', () => {
+  it('every data path is listed in this test, and every listed path exists', () => {
     expect(Object.keys(PATHS).toSorted()).toEqual([...ROUTE_NAMES, ...spoken()].toSorted());
   });
 
-  it('expose no record text in any block, state value or ledger block when marked sealed or pseudonymous', async () => {
+  it('paths marked sealed or pseudonymous expose no record text in any block, state value or ledger block', async () => {
     const { network } = clinic;
     const shown: Uint8Array[] = [];
     for (const cid of network.blocks.keys()) shown.push(await ask('GET', `/store/${cid}`));
@@ -182,7 +182,7 @@ describe('the data paths of a node', () => {
     ).toBe(true);
   });
 
-  it('require a committed request when marked audited, and write one audit line per request', async () => {
+  it('paths marked audited require a committed request, and write one audit line per request', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
@@ -225,7 +225,7 @@ describe('the data paths of a node', () => {
     expect(ReencryptionProxy.request(access).length).toBeLessThan(128);
   });
 
-  it('rely on the client to report reads, searches, exports and prints that use its own keys', async () => {
+  it('reads, searches, exports and prints that use a client’s own keys are reported by the client itself', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -258,7 +258,7 @@ describe('the data paths of a node', () => {
     expect(linesOf(patient)).toHaveLength(before + 4);
   });
 
-  it('are closed when an assignment ends: the former doctor can open nothing, and her search is audited', async () => {
+  it('after an assignment ends, the former doctor can open nothing, and her search is audited', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await maria.care.endAssignment(patient, alice.keys.id);

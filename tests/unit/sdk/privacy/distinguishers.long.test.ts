@@ -160,17 +160,20 @@ describe('the subject of a new record', () => {
       having: ofDelegate,
       end: ({ network }: Clinic) => void (network.timeMs += 2 * DAY_MS),
     },
-  ])('is hidden from the node colluding with $who, but not before that access ended', async (accomplice) => {
-    const clinic = await openClinic();
-    const records = [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')];
-    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
-    const dictionary = await accomplice.having(clinic);
-    expect(await guessed(clinic, FEW, { dictionary })).toBeGreaterThan(chanceBound(FEW));
-    await accomplice.end(clinic);
-    expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceBound(TRIALS));
-  });
+  ])(
+    'is hidden from a node colluding with $who, although it was visible while the access lasted',
+    async (accomplice) => {
+      const clinic = await openClinic();
+      const records = [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')];
+      await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
+      const dictionary = await accomplice.having(clinic);
+      expect(await guessed(clinic, FEW, { dictionary })).toBeGreaterThan(chanceBound(FEW));
+      await accomplice.end(clinic);
+      expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceBound(TRIALS));
+    },
+  );
 
-  it('is hidden from the node colluding with a watch, which recognises only the words that it wrote itself', async () => {
+  it('is hidden from a node colluding with a smartwatch, which recognises only the keywords that it wrote itself', async () => {
     const clinic = await openClinic();
     const { watch, dictionary } = await ofWatch(clinic);
     expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, recordAbout(HIV)))).toEqual([]);
@@ -187,7 +190,7 @@ describe('a search', () => {
     return seen.map(({ question }: ObservedRequest) => question).join('\n');
   };
 
-  it('hides its word from a node with a doctor’s, delegate’s or watch’s keys, unless it is matched on the node', async () => {
+  it('hides its keyword from a node that has a doctor’s, delegate’s or smartwatch’s keys, unless the node does the matching', async () => {
     const clinic = await openClinic();
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: [recordAbout(HIV)] });
     const { dictionary } = await ofWatch(clinic);
@@ -204,7 +207,7 @@ describe('a search', () => {
     // Both later records are in the month and category that were searched.
     { matching: 'questions', count: 2 },
   ] as const)(
-    'with $matching matching lets a node recognise $count of two later records',
+    'a search with $matching matching lets the node recognise $count of two records written later',
     async ({ matching, count }) => {
       const clinic = await openClinic();
       const { network, maria } = clinic;
@@ -220,7 +223,7 @@ describe('a search', () => {
     },
   );
 
-  it('on the node reveals its size, but not its category or month', async () => {
+  it('a node-side search reveals its size, but not its category or month', async () => {
     const { network } = await openClinic();
     const guessed = async (trials: number, categories: string[], months?: string[]): Promise<number> =>
       guessAccuracy(
@@ -291,7 +294,7 @@ describe('the condition of a running share', () => {
     );
   };
 
-  it('is hidden from a node that sees it created, extended and written to, although its padded size is visible', async () => {
+  it('is hidden from a node that sees the share created, extended and written to, although its padded size is visible', async () => {
     expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
       chanceBound(TRIALS),
     );

@@ -82,7 +82,7 @@ describe('the requests that a node sees', () => {
     expect(shapeOf(once)).toEqual(shapeOf(often));
   });
 
-  it('contain only padded, sorted keyed hashes without a log, which reveal neither category nor month', async () => {
+  it('without a record log, contain only padded, sorted keyed hashes that reveal neither category nor month', async () => {
     clinic.network.tampering = { isWithoutLog: true };
     const categories = ['vital-signs', 'medication', 'condition'];
     const keysIn = (requests: readonly string[]): string[][] =>
@@ -113,7 +113,7 @@ describe('the requests that a node sees', () => {
   });
 });
 
-it('a node that withholds the log learns no word, even with the kit of a revoked watch', async () => {
+it('a node that withholds the record log learns no keyword, even with the writer kit of a revoked smartwatch', async () => {
   const { network, maria } = await openClinic();
   const patient = maria.keys.id;
   const keys = network.person('watch');

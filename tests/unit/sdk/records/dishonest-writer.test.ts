@@ -116,7 +116,7 @@ describe('a custodian who anchors a forged record', () => {
     expect(await opening(await anchor((header) => header))).toBe('record-invalid');
   });
 
-  it('cannot anchor a header under another record id, and it does not open even if holders lie for her', async () => {
+  it('cannot anchor a header under another record id, and the record does not open even if the holders collude', async () => {
     const other = { nonce: new Uint8Array(32).fill(9), plaintext };
     expect(await failureCode(anchor((header) => header, other))).toBe('receipt-invalid');
     expect(await opening(await anchor((header) => header, { ...other, isVouchedFor: true }))).toBe(

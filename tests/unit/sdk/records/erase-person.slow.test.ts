@@ -35,7 +35,7 @@ describe('closing a record', () => {
   it.each([
     ['a death', () => DEATH],
     ['a duplicate', (survivor: Uint8Array) => ({ reason: 'duplicate', survivor }) as const],
-  ])('after %s ends a deposit from rules version 3 and any open emergency', async (_, closure) => {
+  ])('closing for %s ends a deposit from rules version 3 and any open emergency', async (_, closure) => {
     using world = await openWithPatient(3);
     const pat = await world.as('pat');
     await pat.emergencies.optIn({ patient: world.patient });
@@ -80,7 +80,7 @@ describe('erasing an account', () => {
     expect(await readable(world, other)).toEqual(['zqother']);
   });
 
-  it('waits for a duplicate that was merged before the vote, and then erases both records', async () => {
+  it('applies the waiting period to a duplicate that was merged before the rules upgrade, and then erases both records', async () => {
     using world = await openWithPatient(4);
     const twin = await mergeTwin(world);
     await world.voteRules();

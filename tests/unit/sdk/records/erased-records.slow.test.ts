@@ -89,7 +89,7 @@ it.each(['header', 'bodyCid'] as const)(
 );
 
 it.each(['device', 'questions'] as const)(
-  'a search finds nothing of an erased patient, matching by %s',
+  'a search finds no records of an erased patient, matching by %s',
   async (matching) => {
     const { maria, alice, network } = await openClinic();
     const patient = maria.keys.id;

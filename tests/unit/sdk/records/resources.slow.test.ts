@@ -61,7 +61,7 @@ describe('createResource', () => {
     ['as JSON', circular],
     ['too large', { resourceType: 'Binary', data: 'A'.repeat(17 * 2 ** 20) }],
     ['another patient', { ...pulse(60), subject: { reference: `Patient/${'ab'.repeat(32)}` } }],
-  ])('says "%s"', async (message, resource) => {
+  ])('rejects an invalid resource with "%s"', async (message, resource) => {
     await expect(clinic.maria.createResource(resource)).rejects.toThrow(message);
   });
 
@@ -112,7 +112,7 @@ describe('searchResources', () => {
     ['YYYY-MM', { months: ['2026-13'] }],
     ['YYYY-MM', { months: [] }],
     ['positive integer', { limit: 0 }],
-  ])('says "%s"', async (message, query) => {
+  ])('rejects an invalid query with "%s"', async (message, query) => {
     await expect(clinic.maria.searchResources(query)).rejects.toThrow(message);
   });
 });
@@ -151,7 +151,7 @@ describe('a grant without months and purpose', () => {
     ['allergy', 'AllergyIntolerance', undefined],
     ['laboratory', 'Observation', undefined],
     ['laboratory', 'DiagnosticReport', undefined],
-  ])('of %s makes a search for %s report the gap %s', async (category, type, expected) => {
+  ])('a grant of %s makes a search for %s report the gap %s', async (category, type, expected) => {
     const { grant } = await clinic.alice.sharing.grant({ ...init(), categories: [category] });
     const { complete, gap } = await clinic.bob.searchResources({ grant, type });
     expect({ complete, gap }).toEqual({ complete: expected === undefined, gap: expected });
@@ -168,16 +168,19 @@ describe('accepting a doctor', () => {
   it.each([
     [{ writeName: true }, [[{ use: 'official', family: 'Keller', given: ['Pia'] }]]],
     [{}, []],
-  ])('with %o shares the expected names with the doctor, even when repeated', async (options, names) => {
-    const { network, alice, administrators } = clinic;
-    const pia = network.client(network.person(`pia ${names.length}`));
-    const profile = { ...emptyProfile, given: 'Pia', family: 'Keller' };
-    await pia.people.register({ role: 'patient', home: pia.nodeId, profile });
-    await administrators[0]!.people.approve(pia.keys.id);
-    await administrators[0]!.care.assign(pia.keys.id, alice.keys.id);
-    await pia.care.acceptAssignment(alice.keys.id, options);
-    await pia.care.acceptAssignment(alice.keys.id, options);
-    const { resources } = await alice.searchResources({ patient: pia.keys.id, type: 'Patient' });
-    expect(resources.map(({ name }) => name)).toEqual(names);
-  });
+  ])(
+    'accepting with %o shares the expected names with the doctor, even when repeated',
+    async (options, names) => {
+      const { network, alice, administrators } = clinic;
+      const pia = network.client(network.person(`pia ${names.length}`));
+      const profile = { ...emptyProfile, given: 'Pia', family: 'Keller' };
+      await pia.people.register({ role: 'patient', home: pia.nodeId, profile });
+      await administrators[0]!.people.approve(pia.keys.id);
+      await administrators[0]!.care.assign(pia.keys.id, alice.keys.id);
+      await pia.care.acceptAssignment(alice.keys.id, options);
+      await pia.care.acceptAssignment(alice.keys.id, options);
+      const { resources } = await alice.searchResources({ patient: pia.keys.id, type: 'Patient' });
+      expect(resources.map(({ name }) => name)).toEqual(names);
+    },
+  );
 });

@@ -36,7 +36,7 @@ describe('a write', () => {
   }
 
   it.each(['maria', 'alice'] as const)(
-    'by %s takes five requests, and six after a new audit line',
+    'a write by %s takes five requests, or six after a new audit line',
     async (who) => {
       await write(clinic[who], 'first');
       const five = ['state', 'store', 'receipts', 'transactions', 'state'];
@@ -51,7 +51,7 @@ describe('a write', () => {
     expect(await requestsOf(() => write(clinic.alice, 'first'))).toHaveLength(8);
   });
 
-  it('of 256 imported records takes at most 24 requests, and does not download earlier anchors', async () => {
+  it('importing 256 records takes at most 24 requests, and does not download earlier anchors', async () => {
     await write(clinic.maria, 'first');
     const records = Array.from({ length: 256 }, (_, i) => note(`word${i}`));
     const requests = await requestsOf(() => clinic.maria.records.uploadOnce({ patient, records }));
@@ -135,7 +135,7 @@ describe('a state snapshot', () => {
     ['present', Uint8Array.of(2)],
     ['present', undefined],
     ['absent', Uint8Array.of(1)],
-  ])('closes when the %s key is proven to be %s', (name, value) => {
+  ])('is invalidated when a newer proof shows that the %s key is %s', (name, value) => {
     snapshot.closeIfContradicted(new Map([[name, value]]));
     expect(snapshot.covering(['present'])).toBeUndefined();
   });

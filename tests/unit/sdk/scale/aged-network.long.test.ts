@@ -113,7 +113,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true });
 });
 
-test('control: a page that has to read the blocks costs more', async () => {
+test('control: a page that has to scan the blocks costs more than one that does not', async () => {
   network.tampering = { ...HONEST, isWithoutDirectory: true };
   const excess = await excessOf(HOME_PAGE_CALLS[1]!);
   network.tampering = HONEST;
@@ -129,12 +129,9 @@ describe('with many blocks and keys', () => {
     if (IS_FULL) writeLedgerFiles(network, node.ledger);
   }, LONG_MS);
 
-  test.each(HOME_PAGE_CALLS)(
-    '%s costs hardly more on an old network than on a young one',
-    async (...page) => {
-      expect(await excessOf(page)).toEqual([]);
-    },
-  );
+  test.each(HOME_PAGE_CALLS)('%s costs about the same on an old network as on a new one', async (...page) => {
+    expect(await excessOf(page)).toEqual([]);
+  });
 });
 
 describe('with long lists and a long chart as well', { timeout: LONG_MS }, () => {
@@ -179,7 +176,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
     database.exec('CREATE TABLE wraps (box BLOB)');
   });
 
-  test('control: reports each ceiling that is exceeded', async () => {
+  test('control: reports each cost limit that is exceeded', async () => {
     const words = ['status', '--config', node.config];
     const excess = await over({ words, cwd, nowMs: network.timeMs }, [0, 0, Number.NEGATIVE_INFINITY]);
     expect(excess.map((one) => one.split(' ')[1])).toEqual(['requests', 'kilobytes', 'megabytes']);
@@ -210,7 +207,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
   }
 
   test.for([...PAGE_BUDGETS, ...(IS_FULL ? FULL_PAGE_BUDGETS : [])])(
-    '%s: %s stays under its ceilings',
+    '%s: %s stays within its cost limits',
     async (page) => expect(await pageOver(page)).toEqual([]),
   );
 
@@ -233,7 +230,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
   }
 
   test.for([...COMMAND_BUDGETS, ...(IS_FULL ? FULL_COMMAND_BUDGETS : [])])(
-    '%s: phr %s stays under its ceilings',
+    '%s: phr %s stays within its cost limits',
     async (command) => expect(await commandOver(command)).toEqual([]),
   );
 
@@ -260,24 +257,24 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
   );
 
   test.for(WRITING_COMMAND_BUDGETS)(
-    '%s: the write command phr %s stays under its ceilings',
+    '%s: the write command phr %s stays within its cost limits',
     async (command) => expect(await commandOver(command)).toEqual([]),
   );
 
-  test.for(WRITE_BUDGETS)('%s: the write call %s stays under its ceilings', async (page) =>
+  test.for(WRITE_BUDGETS)('%s: the write call %s stays within its cost limits', async (page) =>
     expect(await pageOver(page)).toEqual([]),
   );
 
   describe('with a care team as well', () => {
     beforeAll(async () => void Object.assign(ids, await addCareTeam(clinic)), LONG_MS);
 
-    test.for(TEAM_BUDGETS)('%s: %s stays under its ceilings', async (page) =>
+    test.for(TEAM_BUDGETS)('%s: %s stays within its cost limits', async (page) =>
       expect(await pageOver(page)).toEqual([]),
     );
   });
 });
 
-test('every page call and command has a ceiling, or a stated reason for having none', async () => {
+test('every page call and command has a cost limit, or a stated reason for having none', async () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
     ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS, ...TEAM_BUDGETS].map(([, call]) => call),

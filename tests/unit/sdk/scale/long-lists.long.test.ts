@@ -80,14 +80,14 @@ describe('a list with thousands of entries', () => {
     expect(await audit.newest(keys.id, { limit: 0 })).toMatchObject({ entries: [], older: 600 });
   });
 
-  test('a request for a doctor in charge is not hidden by older ones', async () => {
+  test('a new request for a doctor in charge is listed despite many older requests', async () => {
     const home = clinic.network.nodes[0]!.id;
     const newest = growList(clinic.network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
     // All are for the same patient and doctor, and only the newest of a pair can be open.
     expect(idsOf(await clinic.administrators[0]!.care.assignmentRequests(home))).toEqual([toHex(newest)]);
   });
 
-  test('an emergency that awaits a countersignature is not hidden by old ones, and emergencies are read in batches', async () => {
+  test('an emergency that awaits a countersignature is listed despite many old ones, and emergencies are read in batches', async () => {
     const home = clinic.network.nodes[1]!.id;
     const newest = growList(clinic.network, 'emergencies-at', home, stateKeys.emergency);
     const { value, requests } = await asked(() => administrator.emergencies.notices());

@@ -40,7 +40,7 @@ describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
     expect(found).toMatchObject({ complete: true, resources: { length: 30 * stays } });
   });
 
-  test('the jobs on one chart stay within their budgets', async () => {
+  test('the common tasks on one chart stay within their budgets', async () => {
     expect(await excessOf(chartJobs(await openWard(CHART)), CHART_BUDGETS)).toEqual([]);
   });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { World } from '../../../sim/lifetimes/world.ts';
 
-it('finds a first entry from another device, after a search of the empty record', async () => {
+it('finds a patient’s first entry, written on another device after a search of the empty record', async () => {
   using world = await World.open();
   const phone = await world.as('pat');
   expect(await world.read(phone)).toMatchObject({ tokens: [], complete: true });

@@ -37,7 +37,7 @@ async function listAll(clinic: Clinic) {
   };
 }
 
-it('files from several devices do not make a search try other years, and their anchors look like any other', async () => {
+it('file parts from several devices do not make a search try other years, and their anchors look like ordinary anchors', async () => {
   const clinic = await openClinic();
   await attach(clinic.maria, 'first');
   await attach(newDevice(clinic), 'second');
@@ -50,7 +50,7 @@ it('files from several devices do not make a search try other years, and their a
   expect(tags.filter(({ length }) => length === 2 * SEARCH_TAG_BYTES)).toHaveLength(9);
 });
 
-it('finds records of distant years beside marked and unmarked parts', async () => {
+it('finds records from distant years when the chart also has marked and unmarked file parts', async () => {
   const clinic = await openClinic();
   const { maria } = clinic;
   await maria.records.upload({ patient: maria.keys.id, records: [note('1931-02'), note('2033-01')] });

@@ -14,7 +14,7 @@ interface Sealed {
   readonly period: string;
 }
 
-describe('records of a category that the first release renewed less often than the serial implies', () => {
+describe('records in a category that the first release skipped in some key renewals', () => {
   /** Seeds numbered as by a client that assumes every renewal covered all categories. */
   const seedsOf = (newest: number, serial: number) =>
     Array.from({ length: newest + 1 }, (_, generation) => ({

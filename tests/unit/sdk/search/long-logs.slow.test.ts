@@ -59,7 +59,7 @@ function deviceOf({ network, alice, maria }: Clinic) {
 }
 
 describe('the log of a chart with many writers', () => {
-  it('proves only the lanes that grew, or all lanes if more grew than the head lists', async () => {
+  it('requests proofs only for lanes with new records, or for all lanes if more changed than the log head can list', async () => {
     const clinic = await openClinic();
     const doctors = [];
     for (let i = 0; i < 6; i++) doctors.push(await addDoctor(clinic));
@@ -91,7 +91,7 @@ describe('the log of a chart with many writers', () => {
     expect(await search()).toMatchObject({ found: 3, complete: true });
   });
 
-  it('finds records written just before the vote, which no head lists', async () => {
+  it('finds records written just before the rules upgrade, which no log head lists', async () => {
     const clinic = await openClinic(4);
     const { network, maria, alice } = clinic;
     const sinceMs = network.timeMs;
@@ -104,7 +104,7 @@ describe('the log of a chart with many writers', () => {
     expect(await deviceOf(clinic).unlock()({ sinceMs })).toMatchObject({ found: 2, complete: true });
   });
 
-  it('notices a node that withholds the anchor of a lane that grew', async () => {
+  it('detects a node that withholds a lane’s newest anchor', async () => {
     const clinic = await openClinic();
     await write(clinic, clinic.maria);
     const search = deviceOf(clinic).unlock();
@@ -115,8 +115,8 @@ describe('the log of a chart with many writers', () => {
   });
 });
 
-describe('a long log on a known device', () => {
-  it('is not fetched again after a lock, and shows what was written and erased meanwhile', async () => {
+describe('a long log that the device has cached', () => {
+  it('is not fetched again after the device was locked, and reflects what was written and erased meanwhile', async () => {
     const clinic = await openClinic();
     const { maria, alice } = clinic;
     const [first, second] = await write(clinic, maria, 70);

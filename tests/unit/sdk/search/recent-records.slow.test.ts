@@ -43,7 +43,7 @@ describe('a search of a patient’s recent records', () => {
     return { found, anchors, whole };
   };
 
-  it('fetches little of a long log, and is complete', async () => {
+  it('fetches only a small part of a long log, and returns a complete result', async () => {
     for (const [keywords, count] of [
       ['*', 4],
       ['heart', undefined],

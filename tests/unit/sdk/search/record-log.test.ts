@@ -129,7 +129,7 @@ describe('a node that serves a patient’s record log', () => {
     expect(await failureCode(list(client))).toBe('stale-head');
   });
 
-  it('is searched through its index if it has no log, and the result says so', async () => {
+  it('the client falls back to the node’s index if the node has no log, and the result says so', async () => {
     const expected = await list(newcomer());
     clinic.network.tampering.isWithoutLog = true;
     const asked = await list(newcomer());
@@ -156,7 +156,7 @@ describe('a node that serves a patient’s record log', () => {
     expect(await failureCode(newcomer().records.open(found!))).not.toBe('nothing thrown');
   });
 
-  it('returns all of a lane that grows while it is read', async () => {
+  it('returns every record of a lane that grows while it is being read', async () => {
     const { network, maria } = clinic;
     const patient = maria.keys.id;
     const before = (await list(newcomer())).hits.length;

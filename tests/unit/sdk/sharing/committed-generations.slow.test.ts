@@ -147,7 +147,7 @@ describe('the ledger', () => {
     expect(await failureCode(start)).toBe('kit-serial-wrong');
   });
 
-  it('no longer accepts new keys through an update, or a box for a stranger', async () => {
+  it('no longer accepts new keys through a keyring update, or a box for an unrelated person', async () => {
     const { network, maria, alice, bob } = await openClinic();
     const patient = maria.keys.id;
     const { entries } = generationOf(network, patient, 0);
@@ -160,7 +160,7 @@ describe('the ledger', () => {
     );
   });
 
-  it('keeps the migration’s and the patient’s supplements, however many others are added', async () => {
+  it('keeps the key supplements from the migration and from the patient, however many others are added', async () => {
     const { network, patient, maria, alice, assign, write, read } = await scene(3);
     await adoptNewestRules(network);
     await alice.care.startGeneration(patient);

@@ -44,7 +44,7 @@ async function searchAnew({ network, maria }, person = maria) {
 
 describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => {
   it.each(['maria', 'alice'])(
-    'cannot take away the records that %s wrote under her generation',
+    'cannot make the records that %s wrote under her key generation unreadable',
     async (writer) => {
       const clinic = await openClinicWithSeedLists(rules);
       const { network, maria, alice, administrators } = clinic;

@@ -91,7 +91,7 @@ describe.each([3, 4])('under rules %i', (rules) => {
     expect(await generations()).toEqual([1, 1, 1]);
   });
 
-  it('a reader finds readings that were sealed under older keys than their anchors name', async () => {
+  it('a reader finds readings that a device sealed under an older key generation than their anchors state', async () => {
     const world = await setUp(rules);
     const { patient, alice, send, generations } = world;
     const gateway = await earlierGateway(world);
@@ -138,7 +138,7 @@ it.each([
   expect(await bob.sharing.search({ grant, keywords: '*' })).toMatchObject(expected);
 });
 
-it('a device keeps the months that a doctor added before she left', async () => {
+it('a device keeps its keys for the months that a doctor added before she left', async () => {
   const world = await setUp();
   const { patient, alice, watch, send, generations } = world;
   await alice.care.giveKits(patient, {

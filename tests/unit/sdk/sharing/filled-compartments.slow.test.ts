@@ -47,7 +47,7 @@ async function setUp(rules?: number) {
 }
 
 describe('a share with more compartments than one grant holds', () => {
-  it('has every slot of every record, whether it is listed from the log or from the index', async () => {
+  it('covers every compartment that holds a record, whether they are listed from the log or from the index', async () => {
     const { network, maria, alice, patient, share, formerIn, write, renew } = await setUp();
     const [erased] = await write(maria, entry('laboratory', '2024-02'));
     await write(maria, entry('laboratory', '2025-01', { labels: ['study-heart'] }));
@@ -79,7 +79,7 @@ describe('a share with more compartments than one grant holds', () => {
     expect(await formerIn(study, 2)).toContain('study-heart/0/2025-01');
   });
 
-  it('has the compartments of a device whose lane is too long for the log', async () => {
+  it('covers the compartments of a device whose lane is too long for the log', async () => {
     const { network, alice, share, formerIn, enrolWatch, write, renew } = await setUp();
     const readings = Array.from({ length: DEVICE_RECORDS_MAX + 1 }, () => entry('vital-signs', NOVEMBER));
     await write(await enrolWatch(), ...readings);
@@ -88,7 +88,7 @@ describe('a share with more compartments than one grant holds', () => {
     expect(await formerIn(grant, 1)).toEqual(['vital-signs/0/2026-11']);
   });
 
-  it('stays whole if a record is erased between its parts', async () => {
+  it('stays complete if a record is erased between the creation of two of its parts', async () => {
     const { network, maria, alice, bob, patient, share, write, renew } = await setUp();
     const records = await write(maria, ...MONTHS.map((month) => entry('laboratory', month)));
     await renew();
@@ -100,7 +100,7 @@ describe('a share with more compartments than one grant holds', () => {
     expect(await search()).toMatchObject({ complete: true, hits: { length: MONTHS.length - 1 } });
   });
 
-  it('says that it is incomplete if a compartment becomes empty between its parts', async () => {
+  it('is reported as incomplete if a compartment becomes empty between the creation of two of its parts', async () => {
     const { network, maria, alice, bob, patient, share, enrolWatch, write, renew } = await setUp();
     const watch = await enrolWatch();
     const reading = { patient, records: [entry('vital-signs', NOVEMBER)] };

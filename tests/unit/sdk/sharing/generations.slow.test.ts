@@ -242,7 +242,7 @@ async function plant(
   await from.submit('keyring.update', { patient, entries, kitSerial: 0 });
 }
 
-describe('keys that a doctor in charge planted for after her departure', () => {
+describe('keys that a doctor in charge planted to use after her departure', () => {
   const SECRET = new Uint8Array(32).fill(7);
   const planted = ({ network }: Clinic, generation: number): Compartment =>
     deriveCompartment(network.backend, SECRET, { category: 'vital-signs', generation, period: NOVEMBER });

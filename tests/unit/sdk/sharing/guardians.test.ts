@@ -13,14 +13,14 @@ import {
 
 const DAY_MS = 24 * 3_600_000;
 
-describe('cover and guardians', () => {
+describe('covering doctors and guardians', () => {
   let clinic: Clinic;
   beforeAll(async () => {
     clinic = await openClinic();
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: wearableReadings(2) });
   });
 
-  it('let a covering doctor read and write once he has the keys, until the cover ends', async () => {
+  it('a covering doctor can read and write once he has the keys, until the cover ends', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     expect(await failureCode(bob.care.fetchKeys(patient))).not.toBe('record-invalid');
@@ -44,7 +44,7 @@ describe('cover and guardians', () => {
     expect(readKeyring(get, patient, bob.keys.id, 'custodian')?.kitSerial).toBe(1);
   });
 
-  it('let a guardian share for the patient once two administrators and her doctor have agreed', async () => {
+  it('a guardian can share the patient’s record once two administrators and her doctor have agreed', async () => {
     const { network, maria, alice, bob, administrators } = clinic;
     const patient = maria.keys.id;
     const gwen = await registerAndApprove(network, 'gwen', 'patient', 1);

@@ -4,7 +4,7 @@ import { CATEGORIES, monthsBetween } from '#client/clinical';
 import { monthOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 
-it('a large share follows more key changes than version 4 of the rules allows', async () => {
+it('a large running share survives more key changes than rules version 4 allows', async () => {
   using world = await World.open();
   await world.write('pat', 'allergy', 'zqlatex');
   const months = ['all', ...monthsBetween(monthOf(world.now - 3 * 365 * DAY_MS), monthOf(world.now))];

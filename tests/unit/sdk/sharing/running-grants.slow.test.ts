@@ -69,7 +69,7 @@ describe('a running share', () => {
     expect(await bobReads()).toEqual({ texts: ['after', 'before', 'in January'], complete: true });
   });
 
-  it('follows the keys by default for treatment, but only within the months that were named', async () => {
+  it('a treatment share extends to new keys by default, but only within the months that it names', async () => {
     const { endAnotherShare, bobReads, write } = await shared({ includeNew: undefined });
     await endAnotherShare();
     await write(result('after'), result('in January', JANUARY));
@@ -166,7 +166,7 @@ describe('a running share', () => {
     expect([hits.length, complete]).toEqual([2, true]);
   });
 
-  it('stops following the keys when its issuer is no longer in charge, and reports that', async () => {
+  it('stops extending to new keys when its issuer is no longer in charge, and reports this', async () => {
     const { administrators, alice, patient, extensions, bobReads, write } = await shared();
     await administrators[0].care.endAssignment(patient, alice.keys.id);
     await write(result('after'));
@@ -230,7 +230,7 @@ describe('a running share', () => {
   });
 });
 
-describe('a share that does not follow the keys', () => {
+describe('a share that does not extend to new keys', () => {
   it.each([
     ['by choice', { includeNew: false }, undefined],
     ['under rules before version 4', {}, 3],

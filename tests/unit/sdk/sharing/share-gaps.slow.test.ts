@@ -33,7 +33,7 @@ async function releasedClient({ network, wire }: World, root: Uint8Array) {
   return sdk.createClient({ ...node, backend, keys, fetch: wire.fetchOf(2, keys.id), members: 'trust-node' });
 }
 
-it('is never complete, for a delegate on the current release or on 0.3.0', async () => {
+it('a share from an issuer who lacks some keys is reported as incomplete, on the current release and on 0.3.0', async () => {
   using world = await withGap();
   const fixed = { includeNew: false, months: [monthOf(world.now)] };
   const partial = [await world.share('alice', 'bob'), await world.share('alice', 'bob', fixed)];
@@ -47,7 +47,7 @@ it('is never complete, for a delegate on the current release or on 0.3.0', async
   }
 });
 
-it('is complete if nothing was written under the missing keys', async () => {
+it('a share is complete if nothing was written under the keys that its issuer lacks', async () => {
   using world = await World.open(4);
   await world.assign('alice');
   await world.write('pat', 'allergy', 'zqlatex');

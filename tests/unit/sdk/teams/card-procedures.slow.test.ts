@@ -44,7 +44,7 @@ describe('a replacement card', () => {
   });
 
   it.each(['blocks', 'accepts'])(
-    'issued by an administrator is on hold for seven days, during which the doctor is notified and %s it',
+    'a card issued by an administrator is on hold for seven days, during which the doctor is notified and %s it',
     async (choice) => {
       const { network, join, gp, partner, patient, write, read } = await openRegion();
       const [administrator] = administratorsAt(network, 0);
@@ -70,7 +70,7 @@ describe('a replacement card', () => {
     },
   );
 
-  it('is printed by a doctor, not an administrator, under rules version 4 too', async () => {
+  it('a doctor can also print a working replacement card under rules version 4', async () => {
     using world = await World.open(4);
     await world.enrol();
     await world.write('gp', 'allergy', 'zqlatex');
@@ -81,7 +81,7 @@ describe('a replacement card', () => {
 });
 
 describe('consent given by card', () => {
-  it('is recorded at the desk, for a claim and a guardian at the same time', async () => {
+  it('can be recorded at the front desk for an account claim and a guardianship at the same time', async () => {
     const { network, join, desk, gp, dayNurse, ward, patient, card, read } = await openRegion();
     const [one, two] = administratorsAt(network, 0);
     const guardian = (await join('dad', 'patient', 0)).keys.id;
@@ -159,7 +159,7 @@ describe('the home team of a patient without an account', () => {
     expect([mails.to(erna), mails.to(partner), await partner.cards.notices()]).toEqual([['news'], [], []]);
   });
 
-  it('is notified of a stranger’s twelve emergencies, which all succeed and are visible to other members’ auditors', async () => {
+  it('is notified of twelve emergencies by an unrelated doctor, which all succeed and are visible to other members’ auditors', async () => {
     const { network, join, desk, gp, practice, read } = await openRegion();
     const [stranger, auditor] = [await join('stranger', 'doctor', 3), await join('auditor', 'auditor', 2)];
     const [countersigner] = administratorsAt(network, 3);

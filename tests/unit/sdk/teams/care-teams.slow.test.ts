@@ -80,8 +80,8 @@ it('a patient who never signs in is referred, treated and discharged, and later 
   expect(await read(partner)).toHaveLength(5);
 });
 
-describe('a card', () => {
-  it('admits a whole ward, whose list then opens with one request', async () => {
+describe('a patient card', () => {
+  it('admitting by card gives the whole ward access, and the ward’s list then opens with one request', async () => {
     const { network, desk, dayNurse, nightNurse, practice, ward, card } = await openRegion();
     const second = await desk.cards.enrol({
       profile: { ...ERNA, family: 'Dahl' },
@@ -110,7 +110,7 @@ describe('a card', () => {
     expect([issued.isActive, await read(nightNurse)]).toEqual([false, ['Berg']]);
   });
 
-  it('is not needed for a claim that another institution approves and her doctor completes', async () => {
+  it('is not needed to claim an account if another institution approves and the patient’s doctor completes the claim', async () => {
     const { network, gp, patient, read } = await openRegion();
     const erna = await recover(network, patient, 'erna', (subject) =>
       administratorsAt(network, 2)[0].cards.consent({ patient, subject }),

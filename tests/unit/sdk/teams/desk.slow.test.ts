@@ -91,7 +91,7 @@ it.each([
   expect(await read(dayNurse, { patient })).toEqual(['Berg']);
 });
 
-it('a claimant cannot replace the keys that her card approved until she has her record', async () => {
+it('a patient who claims her account cannot replace the keys that her card approved until she has her record', async () => {
   const { network, desk } = region;
   const { patient, card } = await desk.cards.enrol(enrolment());
   const erna = await recover(network, patient, 'erna', (subject) =>
@@ -106,7 +106,7 @@ it('a claimant cannot replace the keys that her card approved until she has her 
   expect(await status()).toEqual([null, undefined]);
 });
 
-it('copies a duplicate once, across an interruption, new keys, another doctor and a correction', async () => {
+it('copies a duplicate record exactly once, despite an interruption, new keys, another doctor and a correction', async () => {
   const { network, desk, gp, partner, consultant, patient: survivor, read } = region;
   const { patient } = await desk.cards.enrol(enrolment({ ...ERNA, family: 'Burg' }));
   const subject = { reference: `Patient/${toHex(patient)}` };

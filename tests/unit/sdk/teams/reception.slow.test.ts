@@ -115,8 +115,8 @@ describe('a receptionist', () => {
   });
 });
 
-describe('jobs', () => {
-  it('do not change staff rights until a lead assigns one, and a program cannot close an alert', async () => {
+describe('team jobs', () => {
+  it('staff keep their rights until a lead assigns them a job, and a member with the program job cannot close an alert', async () => {
     const { consultant, dayNurse, nightNurse, ward, patient, card, write } = await openRegion();
     await dayNurse.carePeriods.admit({ card, team: ward });
     await consultant.teams.addMembers(ward, [nightNurse.keys.id], { job: 'program' });
@@ -132,7 +132,7 @@ describe('jobs', () => {
     await dayNurse.alerts.acknowledge(patient, ids);
   });
 
-  it('need version 5 of the rules, without which members join as before', async () => {
+  it('require rules version 5, and under earlier rules members join without a job', async () => {
     using world = await World.open(4);
     const [lead, nurse, ward] = [await world.as('chief'), await world.as('nurse'), await world.team('ward')];
     await expect(lead.teams.addMembers(ward, [nurse.keys.id], { job: 'receptionist' })).rejects.toMatchObject(
@@ -201,7 +201,7 @@ describe('after a restart from a backup', () => {
   });
 });
 
-it('an admission gets the name from the desk’s enrolment without running a search', async () => {
+it('an admission takes the patient’s name from the front desk’s enrolment without running a search', async () => {
   const { dayNurse, ward, card } = await openRegion();
   const search = vi.spyOn(Records.prototype, 'search');
   await dayNurse.carePeriods.admit({ card, team: ward });
@@ -220,7 +220,7 @@ it('a FHIR server recognises the linked login of a receptionist in one of its te
   expect(found).toEqual([true, false, false]);
 });
 
-describe('the roster', () => {
+describe('the team roster', () => {
   it('is filled and corrected whenever a member reads or writes a patient’s details', async () => {
     const { network, gp, desk, clerk, dayNurse, practice, ward, patient, read } = await withReceptionists();
     await gp.carePeriods.open({ patient, team: ward });
@@ -252,7 +252,7 @@ describe('the roster', () => {
     expect(await namesIn(desk, practice)).toEqual(['Berg']);
   });
 
-  it('shows an entry that does not open as missing', async () => {
+  it('shows an entry that cannot be decrypted as missing', async () => {
     const { gp, desk, practice, patient } = await withReceptionists();
     const [entry] = await desk.put([{ codec: 'raw', bytes: new Uint8Array(376) }]);
     await desk.submit('roster.set', { team: practice, patient, keyNumber: 1, entry });

@@ -38,7 +38,7 @@ async function interrupt(kind, isCommitted, act) {
   spy.mockRestore();
 }
 
-it('ends at discharge, and no key that the hospital ever held opens later records', async () => {
+it('a stay ends at discharge, and no key that the hospital ever held opens later records', async () => {
   const stay = await openStay();
   const { network, consultant, dayNurse, nightNurse, gp, ward, practice, patient, card, write, read } = stay;
   const server = await stay.start();
@@ -75,7 +75,7 @@ it('ends at discharge, and no key that the hospital ever held opens later record
   await server.router.close();
 });
 
-it('survives a lost card, once another institution agrees to reactivate the team', async () => {
+it('a stay’s record survives a lost card, once another institution agrees to reactivate the team', async () => {
   const stay = await openStay();
   const { network, consultant, dayNurse, gp, partner, ward, practice, patient, card, write, read } = stay;
   const [[own], [outsider]] = [administratorsAt(network, 1), administratorsAt(network, 2)];
@@ -120,7 +120,7 @@ it('survives a lost card, once another institution agrees to reactivate the team
   expect(await read(partner)).toEqual(['Holm', 'biopsy', 'surgery']);
 });
 
-it('ends when a practice becomes the patient’s home team', async () => {
+it('a patient’s single-stay enrolment ends when a practice becomes her home team', async () => {
   const { network, consultant, dayNurse, gp, ward, practice, patient, card, write, read } = await openStay();
   await dayNurse.carePeriods.end(patient, ward);
   await gp.carePeriods.admit({ card, team: practice });
@@ -136,7 +136,7 @@ it('ends when a practice becomes the patient’s home team', async () => {
   expect(await read(gp)).toEqual(['Holm', 'review', 'surgery']);
 });
 
-it('is listed by the hospital, and ends when the patient claims her account after the stay has expired', async () => {
+it('a single-stay enrolment is listed by the hospital, and ends when the patient claims her account after it has expired', async () => {
   const { network, dayNurse, patient, card, read } = await openStay();
   const { entries } = await administratorsAt(network, 1)[0].people.listed([dayNurse.nodeId], ['patient']);
   expect(entries.map(({ person }) => person.id)).toEqual([patient]);
@@ -167,7 +167,7 @@ it('finishes an enrolment that was interrupted at any step, and never turns it i
   }
 });
 
-it('is refused under rules version 4', async () => {
+it('enrolment for a single stay is refused under rules version 4', async () => {
   using world = await World.open(4);
   const init = { profile: NILS, team: await world.team('ward'), emergency: false, stay: true };
   expect(await refusalOf((await world.as('nurse')).cards.enrol(init))).toBe('rules-not-in-force');

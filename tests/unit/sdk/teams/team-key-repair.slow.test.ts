@@ -68,7 +68,7 @@ describe('a reinstated member', () => {
   it.each([
     ['signs in', (world) => world.signIn('locum')],
     ['writes', (world) => world.write('locum', 'lab', 'zqlatex')],
-  ])('gets the key when any holder %s', async (_, act) => {
+  ])('gets the team key when any key holder %s', async (_, act) => {
     using world = await afterSuspension(writeLatex);
     const gp = await world.as('gp');
     expect(await world.read(gp)).toMatchObject({ complete: false });
@@ -78,7 +78,7 @@ describe('a reinstated member', () => {
     expect(await world.read(gp)).toMatchObject(everything('zqlatex', 'zqpenicillin'));
   });
 
-  it('waits for a lead under rules version 4, and cannot hire', async () => {
+  it('must wait for a lead to give her the team key under rules version 4, and cannot add members', async () => {
     using world = await afterSuspension(writeLatex, 4);
     await world.signIn('locum');
     expect(await outcomeOf(changeByHand(world, 'locum', ['gp']))).toBe('not-a-lead');
@@ -87,7 +87,7 @@ describe('a reinstated member', () => {
     expect(await world.read('gp')).toMatchObject(everything('zqlatex', 'zqpenicillin'));
   });
 
-  it('is the only person to whom a non-lead member can give the key', async () => {
+  it('a member who is not a lead can give the team key only to a reinstated member', async () => {
     using world = await afterSuspension();
     const backLink = world.network.backend.random(32);
     for (const attempt of [
@@ -105,15 +105,15 @@ describe('a reinstated member', () => {
   });
 });
 
-describe('a lead who hires without the current key', () => {
-  it('keeps patients under earlier keys readable for her successors', async () => {
+describe('a lead who adds a member without holding the current team key', () => {
+  it('keeps the records under earlier team keys readable for her successors', async () => {
     using world = await afterSuspension();
     await handOver(world);
     await world.dismiss('alice', 'practice', 'carl');
     expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('cannot lose access to the skipped key’s patients without a warning', async () => {
+  it('the last holder of the skipped team key cannot be removed without a warning', async () => {
     using world = await afterSuspension(writeLatex);
     await handOver(world);
     const [alice, carl, team] = [await world.as('alice'), await world.id('carl'), practiceOf(world).id];
@@ -135,7 +135,7 @@ describe('a lead who hires without the current key', () => {
   });
 });
 
-describe('a random back link, as release 0.3.0 wrote it', () => {
+describe('an invalid link to the previous team key, as written by release 0.3.0', () => {
   async function brokenChain() {
     const world = await World.open();
     await world.enrol();
@@ -161,7 +161,7 @@ describe('a random back link, as release 0.3.0 wrote it', () => {
     expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is not hidden by a false repair', async () => {
+  it('is still repaired after another member has submitted a false repair', async () => {
     using world = await brokenChain();
     const [carl, { id: team }] = [await world.as('carl'), practiceOf(world)];
     const [{ box }] = readTeamKey(stateOf(world), team, 2).boxes;

@@ -47,7 +47,7 @@ describe('a lead who was suspended while the team key changed', () => {
     for (const one of administrators) await one.people.reinstate(gp.keys.id);
   });
 
-  it('removes a member, but leaves the renewal to somebody who has the key', async () => {
+  it('can remove a member, but leaves the key renewal to somebody who has the current key', async () => {
     const { gp, partner, practice } = region;
     await gp.teams.removeMember(practice, partner.keys.id);
     expect(keyNumber()).toBe(2);
@@ -91,7 +91,7 @@ it('a lead who changed her keys and lost the former ones is referred to the othe
   });
 });
 
-describe('a box that no node can supply', () => {
+describe('a team key box that no node can supply', () => {
   it('postpones the renewal of the team key', async () => {
     const { gp, desk, practice } = region;
     const { boxes } = readTeamKey(get, practice, 1);
@@ -103,7 +103,7 @@ describe('a box that no node can supply', () => {
     expect(await readAsNewMember(lead)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('is abandoned only by an explicit reset', async () => {
+  it('is given up only when the team key is explicitly reset', async () => {
     const { gp, practice, patient } = region;
     withhold(readTeamKey(get, practice, 1).boxes);
     const lead = network.client(gp.keys);
@@ -150,7 +150,7 @@ describe('after a restart from a backup', () => {
     expect(keyNumber()).toBe(2);
   });
 
-  it('a new patient keeps her first keys', async () => {
+  it('a patient who registers after the restart needs no key renewal', async () => {
     network.backUp()();
     const maria = await region.join('maria', 'patient', 0);
     for (const text of ['scan', 'suture']) await region.write(maria, text, 'Procedure', maria.keys.id);

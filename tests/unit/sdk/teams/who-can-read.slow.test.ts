@@ -77,7 +77,7 @@ describe('who can read a record with a stay on a ward', () => {
   });
 });
 
-it('an institution can read only a stranger’s summary once it has countersigned an emergency', async () => {
+it('an institution that does not care for a patient can read only her summary, and only after countersigning an emergency', async () => {
   const region = await openRegion();
   const { network, gp, consultant, dayNurse, patient, write } = region;
   await write(gp, 'allergy', 'AllergyIntolerance');

@@ -17,12 +17,12 @@ it('sends a request again after a 408, but only once', async () => {
   expect(fetch).toHaveBeenCalledTimes(2);
 });
 
-it.each([502, 503, 504])('waits for a node whose proxy answers %i', async (status) => {
+it.each([502, 503, 504])('retries a node whose reverse proxy answers %i', async (status) => {
   await expect(request([status]).answer).rejects.toMatchObject({ code: 'unreachable', facts: { status } });
   expect(await request([status], { patienceMs: 60_000 }).answer).toHaveLength(1);
 });
 
-it('does not wait for a server that is not a node', async () => {
+it('does not retry a server that is not a node', async () => {
   await expect(request([404], { patienceMs: 60_000 }).answer).rejects.toMatchObject({
     code: 'answer-malformed',
   });

@@ -75,7 +75,7 @@ describe('a client’s handling of responses', () => {
     expect(sent).toBeLessThan(40);
   });
 
-  it('passes on the details of a refusal', async () => {
+  it('passes the details of a node’s refusal on to the caller', async () => {
     const error = { code: 'rate-limited', message: 'm', safe: 's', action: 'a' };
     const call = against(() => Response.json({ error }, { status: 429 })).status();
     await expect(call).rejects.toMatchObject({ code: 'refused', api: error, facts: { status: 429 } });
@@ -147,7 +147,7 @@ describe('a client’s handling of responses', () => {
     expect((await administrator.people.myself())?.role).toBe('administrator');
   });
 
-  it('throws for a key that was not requested, instead of treating it as absent', async () => {
+  it('throws when reading a state key that was not requested, instead of treating it as absent', async () => {
     const administrator = network.client(network.administrators[0]![0]!);
     const { get } = await administrator.read([new Uint8Array(32)]);
     expect(get(new Uint8Array(32))).toBeUndefined();
