@@ -16,7 +16,8 @@ import {
 } from './sqlite/table-checksums.ts';
 
 /**
- * Every release writes this version. Later releases have only made additions that earlier ones can ignore.
+ * The schema version. It has never changed, because later releases have only made additions that earlier ones
+ * can ignore.
  */
 const SCHEMA_VERSION = 1;
 /** A value of `mail.changed` that marks a row with a bad checksum, so that any member's copy replaces it. */
@@ -140,7 +141,8 @@ export function salvageAccounts(from: string, to: string): number {
         try {
           fresh.prepare(insert).run(...Object.values(row));
         } catch (error) {
-          // A row without a checksum may have a value of the wrong type.
+          // Skip a row that violates a constraint: one that has no checksum may contain a value of the wrong
+          // type.
           if (
             !(
               error instanceof Error &&

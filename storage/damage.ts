@@ -29,7 +29,7 @@ export class DamageError extends StorageError {
 
 export const describeDamage = ({ file, place }: Damage): string => `${file} is damaged (${place})`;
 
-/** The damage that caused an error, if any did. */
+/** The damage that caused an error, if any. */
 export function damageBehind(error: unknown): Damage | undefined {
   if (error instanceof DamageError) return error.damage;
   return error instanceof Error ? damageBehind(error.cause) : undefined;

@@ -4,8 +4,8 @@ import { HL7_ORIGINAL_SYSTEM } from './hl7/names.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
 
 /**
- * The categories by which records are filed and shared (SCHEME 3). They are few, so that a patient can choose among
- * them.
+ * The categories by which records are filed and shared (SCHEME 3). The list is short, so that a patient can
+ * easily choose among them.
  */
 export const CATEGORIES = [
   'demographics',
@@ -109,7 +109,10 @@ export function categoryOf(resource: unknown): Category {
   return categoryAsWritten(toR4(resource));
 }
 
-/** Includes Observations without a category, because external laboratories often send none. */
+/**
+ * Whether a resource is a laboratory result. Observations without a category count, because external
+ * laboratories often send none.
+ */
 export const isLabResult = (resource: unknown): boolean =>
   categoryOf(resource) === 'laboratory' ||
   (resourceTypeOf(resource) === 'Observation' &&

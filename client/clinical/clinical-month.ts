@@ -95,8 +95,8 @@ export function clinicalMonthAsWritten(resource: unknown): string {
 }
 
 /**
- * The clinical date as written, or '' if there is none. A year-only date is accepted, because the fallback
- * fields date other events.
+ * The clinical date as written, or '' if there is none. A year-only date is returned as it is, because the
+ * fallback fields hold the dates of other events.
  */
 export const clinicalDateOf = (resource: unknown): string => dateAsWritten(toR4(resource));
 

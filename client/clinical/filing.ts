@@ -46,7 +46,8 @@ export function filingMonthOf(
   resource: unknown,
   { nowMs, isImported = false }: { readonly nowMs: number; readonly isImported?: boolean },
 ): string {
-  // `clinicalMonthOf` ignores `sent`, and must not change, because it also names imported records.
+  // Handle `sent` here. `clinicalMonthOf` ignores it and must not change, because the ids of imported records
+  // depend on it.
   if (resourceTypeOf(resource) === 'Communication') return clinicalMonthOf({ date: at(resource, 'sent') });
   if (!isListEntry(resource)) return clinicalMonthOf(resource);
   const recordedMs = Date.parse(textOf(at(resource, 'recordedDate') ?? at(resource, 'dateAsserted')) ?? '');

@@ -9,7 +9,7 @@ import { LocalServer } from '../local-server.ts';
 
 const CONNECTIONS_MAX = 16;
 const REQUEST_TIMEOUT_MS = 10_000;
-/** Below Prometheus's default timeout for a scrape. */
+/** Timeout for the query to the node. It is shorter than Prometheus's default scrape timeout. */
 const NODE_ANSWER_MS_MAX = 5_000;
 
 /** A server component that reports metrics and problems. */
@@ -38,7 +38,7 @@ export class MetricsServer extends LocalServer {
     this.#init = init;
     const register = this.#registry;
     collectDefaultMetrics({ register });
-    // Prometheus reserves this suffix for counters.
+    // Remove the default gauges that end in `_total`, because Prometheus reserves that suffix for counters.
     for (const kind of ['handles', 'requests', 'resources'])
       register.removeSingleMetric(`nodejs_active_${kind}_total`);
     this.#ready = new Gauge({

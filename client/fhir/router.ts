@@ -223,7 +223,7 @@ async function get(
 const unknownPath = ({ path }: FhirRequest): FhirError =>
   fhirError(404, 'not-supported', `unsupported resource type or operation: /${path.slice(0, 128)}`);
 
-/** Handles a search sent in the body, which keeps it out of URL logs. */
+/** Handles a search that is sent as a POST body, which keeps its parameters out of URL logs. */
 function formOf(request: FhirRequest): FhirRequest {
   const form = new URLSearchParams(new TextDecoder().decode(request.body));
   return { ...request, query: new URLSearchParams([...request.query, ...form]) };

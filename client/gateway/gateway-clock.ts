@@ -1,6 +1,6 @@
 import { MINUTE_MS } from '#base';
 
-/** The most that a correct clock can be behind the ledger's time. */
+/** Maximum time by which a correct clock can lag behind the ledger's time. */
 const BEHIND_MS_MAX = 2 * MINUTE_MS;
 /** The maximum age of a block that has just been committed. */
 const AHEAD_MS_MAX = 10 * MINUTE_MS;

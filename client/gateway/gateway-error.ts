@@ -6,11 +6,11 @@ export const GATEWAY_ERROR_CODES = [
   'forged',
   /** No enrolment of this gateway has this name, or it was withdrawn. */
   'source-unknown',
-  /** The message names a different patient than its source's lane belongs to. */
+  /** The message names a patient other than the one whose lane the source writes to. */
   'other-patient',
   /** The source has exceeded its rate limit. The fact `retryMs` says when to retry. */
   'too-fast',
-  /** The queue is more than half full, and this source has used its equal share. */
+  /** The queue is more than half full, and this source has used up its share of the space. */
   'share-full',
   /** The message has too many bytes or too many readings. */
   'message-too-large',
@@ -21,8 +21,8 @@ export const GATEWAY_ERROR_CODES = [
   /** The unit of a reading is not that of its code. */
   'unit-mismatch',
   /**
-   * The counter was already used, so the readings are stored. The fact `next` is the counter to continue
-   * with.
+   * The counter was already used, so these readings are already stored. The fact `next` is the counter to
+   * continue with.
    */
   'replayed',
   /** The counters within a message do not increase. */
@@ -35,7 +35,7 @@ export const GATEWAY_ERROR_CODES = [
   'queue-failed',
   /** Another process uses this directory. */
   'already-running',
-  /** The directory has no such enrolment, or already has it. */
+  /** The enrolment does not exist in the directory, or already exists. */
   'not-enrolled',
   'already-enrolled',
   /** The enrolment code is for a different network than the node's. */

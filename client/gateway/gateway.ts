@@ -63,7 +63,7 @@ export interface GatewayInit {
   /** The delay between the end of a day and its compaction. */
   readonly graceMs?: number;
   /**
-   * The institution's local codes. Only their limits apply, because devices send LOINC codes and no flags.
+   * The institution's local codes. Only their limits are used, because devices send LOINC codes and no flags.
    */
   readonly localCodes?: LocalCodes | undefined;
   readonly clock?: ClockSources;

@@ -17,7 +17,10 @@ import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
 import { SourceSecrets } from './intake/source-secrets.ts';
 
-/** The interval between polls for a viewer of the patient: normally, and after the node has reported one. */
+/**
+ * How often to ask the node whether somebody is viewing the patient: normally, and once a viewer has been
+ * reported.
+ */
 const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
 /** The interval between checks of the patient's limits while nothing is sent. */

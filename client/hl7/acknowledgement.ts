@@ -59,7 +59,8 @@ function acknowledgementCode(header: Segment | undefined, error: Hl7Error | unde
   const [accept = '', application = ''] = [header?.at(15), header?.at(16)];
   const isWanted = (condition: string): boolean => condition !== 'NE' && condition !== (error ? 'SU' : 'ER');
   const letter = error === undefined ? 'A' : HL7_CONDITIONS[error.code] < 200 ? 'E' : 'R';
-  // CR is only for the type, version and processing id, whereas AR also covers the receiver's own failures.
+  // CR applies only to errors in the message type, version and processing id, whereas AR also covers the
+  // receiver's own failures.
   if (accept !== '' && isWanted(accept)) return error?.code === 'internal' ? 'CE' : `C${letter}`;
   return isWanted(application) ? `A${letter}` : undefined;
 }

@@ -12,7 +12,9 @@ import { isCertain } from './triage.ts';
 import type { WardVisit } from './visits.ts';
 
 const SYNC_MS = 2_000;
-/** The node forgets a list after five minutes, and when it restarts. */
+/**
+ * Interval for reposting an unchanged list. The node drops a list after five minutes, and when it restarts.
+ */
 const REPOST_MS = 60_000;
 const SEXES = ['female', 'male', 'other'] as const;
 
@@ -44,7 +46,7 @@ export class ArrivalLists {
     return this.#problems;
   }
 
-  /** Arrivals on all lists. */
+  /** The total number of arrivals on all lists. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -113,7 +115,10 @@ export class ArrivalLists {
     return { teams, problems };
   }
 
-  /** Undefined once the patient is in the team's care and the messages match the patient's record. */
+  /**
+   * The arrival entry for a visit. Undefined once the patient is in the team's care and the messages match
+   * the patient's record.
+   */
   #arrivalOf({ id, patient, place, sinceMs }: WardVisit, team: LiveTeam): Arrival | undefined {
     const { census } = this.#feed;
     const [holder, ...others] = census.holders(patient);

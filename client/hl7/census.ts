@@ -9,7 +9,9 @@ import { nameWords } from './identities.ts';
 
 interface Entry {
   readonly id: string;
-  /** The server's current Patient resource. A new object may have the same details. */
+  /**
+   * The server's current Patient resource. It can be replaced without any change to the details in `person`.
+   */
   readonly resource: JsonObject;
   /** The numbers, names, date of birth and sex. */
   readonly person: JsonObject;
@@ -91,7 +93,10 @@ export class Census {
     return this.numbers.of(sent).some((number) => claimTo(number, sent, stored) !== undefined);
   }
 
-  /** Whether somebody without a known number may still be a patient in care, so that a person must decide. */
+  /**
+   * Whether a person with an unknown number resembles a patient in care, in which case staff must review the
+   * message.
+   */
   resembles(sent: JsonObject): boolean {
     const birthDate = textOf(sent['birthDate']);
     const isKnownValue = identifiersOf(sent).some(({ value }) => this.#byNumber.has(value));
@@ -126,7 +131,8 @@ function claimTo(
   if (same.length > 0) return same.some(({ use }) => use !== 'old') ? 'current' : 'merged';
   const withValue = identifiers.filter((one) => one['value'] === value);
   const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
-  // The desk may number patients differently, so the match needs details that can be checked.
+  // The desk may use a different numbering scheme, so a match on a desk number also requires details that can
+  // be compared.
   const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
   return isDeskNumber && isCheckable && ofSystem.length === 0 ? 'desk' : undefined;
 }
@@ -135,7 +141,7 @@ const identifiersOf = (person: JsonObject): JsonObject[] => objectsOf(person['id
 
 function personOf(id: string, resource: JsonObject): JsonObject {
   const { name, birthDate, gender } = resource;
-  // A record cannot claim another account's id.
+  // Ignore account ids in the stored identifiers, so that a record cannot claim to be another account.
   const own = identifiersOf(resource).filter(({ system }) => system !== PERSON_SYSTEM);
   return { identifier: [...own, { system: PERSON_SYSTEM, value: id }], name, birthDate, gender };
 }

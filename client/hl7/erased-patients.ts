@@ -41,7 +41,7 @@ export class ErasedPatients {
     for (const patient of erased) inbox.patients.forget(patient);
   }
 
-  /** Checks every waiting message whose patient is known, since parked ones are never tried again. */
+  /** Checks every waiting message whose patient is known, since parked messages are never retried. */
   async sweep(): Promise<void> {
     const { inbox, onEvent } = this.#init;
     for (let page = inbox.patients.subjectsAfter(0, PAGE_MESSAGES_MAX); page.length > 0;) {

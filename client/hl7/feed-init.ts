@@ -14,16 +14,22 @@ export interface Hl7FeedInit {
   readonly inbox: Inbox;
   readonly settings: Hl7Settings;
   /**
-   * The same codes that the server's client writes with, so that a held message is screened as it will be
-   * when it is filed.
+   * The local codes that the server's client uses for writes, so that a held message is screened with the
+   * same rules as when it is filed.
    */
   readonly localCodes?: LocalCodes | undefined;
   readonly wards?: Wards | undefined;
   /** How long a message stays parked. */
   readonly parkDays: number;
-  /** Changes when the network restarts from backups. A repeated message may then be the only copy. */
+  /**
+   * The network's term, which changes when the network restarts from backups. A resent message may then be
+   * the only remaining copy.
+   */
   networkTerm(): number | undefined;
-  /** Events may name a message's sender and control id, and hold nothing else from it. */
+  /**
+   * Receives log events. An event may include a message's sender and control id, but none of its other
+   * content.
+   */
   onEvent(event: { readonly event: string; readonly [fact: string]: unknown }): void;
 }
 

@@ -21,9 +21,12 @@ import { hasRoomFor, isCertain, triage, withPriorNumbers, type Reading } from '.
 const IDLE_MS = 250;
 const ROUND_MESSAGES_MAX = 256;
 const ROUND_BYTES_MAX = 8 * 1024 * 1024;
-/** A held message is tried again after a hundredth of its age, within these bounds. */
+/** Bounds for the retry delay of a held message. The delay is 1% of the message's age. */
 const RETRY_MS = { min: 2_000, max: 600_000, urgentMax: 10_000 };
-/** How often an idle feed looks for patients who have entered care. Without an index, that takes a request for each. */
+/**
+ * How often an idle feed checks for patients who have entered care. Without an index, this takes one request
+ * per patient.
+ */
 const CENSUS_MS = { indexed: 2_000, unindexed: 30_000 };
 const UPKEEP_MS = 600_000;
 
@@ -70,7 +73,8 @@ export class Hl7Feed {
     if (entry.reason === 'too-large') return skimmed();
     try {
       const [message, ...others] = parseMessage(bytes, settings);
-      // Only the intake splits a message by patient, and checks it for urgent results.
+      // Do not file a message that the intake has not processed: only the intake splits it by patient and
+      // checks it for urgent results.
       if (message === undefined || others.length > 0 || inbox.isUnparsed(entry.id)) return skimmed();
       return { entry, bytes, message, people: [withPriorNumbers(message)] };
     } catch (error) {
@@ -85,7 +89,8 @@ export class Hl7Feed {
       const filing = new Filing(this.#init, this.census, this.#stopped.signal);
       const failure = await this.#refreshCensus(filing).then(
         () => undefined,
-        // An idle feed asks every few seconds, and would repeat the same failure in the log.
+        // Do not log the failure if no message is due, because an idle feed polls every few seconds and would
+        // repeat it.
         (error: unknown) => (inbox.due(1).length === 0 ? 'network' : this.#reasonFor(error)),
       );
       for (const { id } of this.#due()) {
@@ -142,7 +147,10 @@ export class Hl7Feed {
     });
   }
 
-  /** Adds an arrival's numbers to the record whose card the desk has scanned. @returns the reason if it could not */
+  /**
+   * Adds an arrival's numbers to the record of the patient whose card the desk has scanned. @returns the
+   * reason for a failure
+   */
   addNumbers(patient: string, sent: JsonObject): Promise<HoldReason | undefined> {
     return this.#turns.run(() => this.#attempt((filing) => filing.addNumbers(patient, sent)));
   }
@@ -196,7 +204,7 @@ export class Hl7Feed {
     if (isDaily) this.#inCareDueMs = Date.now() + DAY_MS;
   }
 
-  /** Runs a write that a person has asked for. @returns the reason if it failed */
+  /** Runs a write that a staff member requested. @returns the reason for a failure */
   async #attempt(write: (filing: Filing) => Promise<unknown>): Promise<HoldReason | undefined> {
     try {
       const filing = new Filing(this.#init, this.census, this.#stopped.signal);
@@ -210,8 +218,9 @@ export class Hl7Feed {
   }
 
   /**
-   * Parking based on the last census is safe, because the next census releases patients who have entered
-   * care. Urgent alerts cannot wait for it.
+   * Decides a message's state during an outage. Parking it based on the last census is safe, because the next
+   * census releases the messages of patients who have entered care. Urgent alerts cannot wait for the next
+   * census.
    */
   #reasonInOutage(reading: Reading, failure: HoldReason): HoldReason {
     const { entry } = reading;
@@ -226,7 +235,10 @@ export class Hl7Feed {
     const { inbox } = this.#init;
     const byPatient = new Map<string, Pending[]>();
     const [matches, waiting] = [new Map<string, string>(), [] as Outcome[]];
-    /** Numbers that this round's messages may add to a record, such as the new one of a merge. */
+    /**
+     * Patient numbers that this round's messages may add to a record, such as the surviving number of a
+     * merge.
+     */
     const coming = new Set<string>();
     for (const reading of readings) {
       const { message, people } = reading;
@@ -265,7 +277,7 @@ export class Hl7Feed {
         this.#finish(group.splice(0, count), patient);
       } catch (error) {
         const reason = this.#reasonFor(error);
-        // Writing the messages one by one shows which of them the server refuses.
+        // Retry the messages one at a time to find out which of them the server rejects.
         if (size > 1 && (reason === 'failed' || reason === 'erased')) size = 1;
         else {
           const concernsAll = reason === 'network' || reason === 'record-incomplete';

@@ -1,4 +1,7 @@
-/** Writes a message to its patient's record, through the FHIR server's own checks. It never opens care. */
+/**
+ * Writes a message to its patient's record, through the FHIR server's own checks. It never admits a patient
+ * to care.
+ */
 import { utf8 } from '#crypto';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import {
@@ -29,11 +32,11 @@ export const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
 
 /** A staff member's manual choice of patient. */
 export interface Decision {
-  /** The message also wins where it conflicts with the record. */
+  /** Whether the message overrides the record where they conflict. */
   readonly overrule: boolean;
 }
 
-/** One round of filing. It caches records, so make a new one for each round. */
+/** One round of filing. It caches records, so create a new instance for each round. */
 export class Filing {
   readonly records: RecordSet;
   readonly #router: FhirRouter;
@@ -66,7 +69,8 @@ export class Filing {
         if (count > 0 && (error instanceof Hold || error instanceof Hl7Conflict)) break;
         throw error;
       }
-      // A second change to one resource waits, so that each version is in the history.
+      // A second change to the same resource goes into the next transaction, so that each version appears in
+      // the history.
       const fits =
         changes.size + draft.changes.size <= ATOMIC_RESOURCES_MAX &&
         ![...draft.changes.keys()].some((key) => changes.has(key));
@@ -80,8 +84,8 @@ export class Filing {
   }
 
   /**
-   * Adds a sender's numbers to a record that a person has identified by its card.
-   * @throws Hold if the details differ, or a number is somebody else's; FhirError, ClientError
+   * Adds a sender's numbers to a record that staff have identified by the patient's card.
+   * @throws Hold if the details differ, or a number belongs to another patient; FhirError, ClientError
    */
   async addNumbers(patient: string, sent: JsonObject): Promise<void> {
     const stored = await this.#open(patient);

@@ -30,7 +30,7 @@ export function labelsOf(patient: JsonObject): string[] {
   return [...numberLabels(patient), ...names.map((word) => `person ${birthDate} ${word}`)];
 }
 
-/** In lower case and without accents. */
+/** The words of a patient's given or family names, in lower case and without accents. */
 export const nameWords = (patient: JsonObject, part: 'given' | 'family'): string[] =>
   objectsOf(patient['name'])
     .flatMap((name) => name[part])

@@ -39,12 +39,12 @@ export class InboxFile extends SqliteFile {
     }
   }
 
-  /** Joins a running transaction. */
+  /** Runs `work` in a new transaction, or in the current one if there is one. */
   override transaction<T>(work: () => T): T {
     return this.isTransaction ? work() : super.transaction(work);
   }
 
-  /** A transaction that does not wait for the disk, for work that is simply done again if a power cut undoes it. */
+  /** Runs a transaction without fsync, for work that is simply repeated if a power cut undoes it. */
   unsynced<T>(work: () => T): T {
     if (this.isTransaction) return work();
     this.exec('PRAGMA synchronous = NORMAL');
@@ -60,7 +60,7 @@ export class InboxFile extends SqliteFile {
     if (this.run(...statement).changes > 0) this.#hasDeleted = true;
   }
 
-  /** Removes deleted content from the write-ahead log too. */
+  /** Truncates the write-ahead log, so that deleted content does not remain in it. */
   scrub(): void {
     if (!this.#hasDeleted) return;
     this.exec('PRAGMA wal_checkpoint(TRUNCATE)');
@@ -80,7 +80,10 @@ export class InboxFile extends SqliteFile {
     return sealFile(this.#keys, name, content);
   }
 
-  /** Undefined for a missing or damaged row, which must not stop the feed. */
+  /**
+   * Decrypts a row. Returns undefined if it is missing or damaged, so that one bad row does not stop the
+   * feed.
+   */
   unseal(name: string, box: Uint8Array | undefined): Uint8Array | undefined {
     try {
       return box && unsealFile([this.#keys], name, box);

@@ -22,7 +22,7 @@ const LIMITS = {
  * no effect.
  */
 const SEEN_MAX = 1_000_000;
-/** Parked messages that are removed in one transaction. */
+/** Maximum number of parked messages that are removed in one transaction. */
 const REMOVAL_MESSAGES_MAX = 1_000;
 
 /** The due time of a held message that only staff can resolve. */
@@ -78,7 +78,7 @@ const SCHEMA = `
 
 /** The parsed metadata of a saved message, or of one patient's part of it. */
 export interface MessagePart {
-  /** Identifies the content. */
+  /** A digest of the content, for detecting duplicates. */
   readonly digest: string;
   /** The sender and the control id. */
   readonly control: string;
@@ -91,7 +91,7 @@ export interface InboxEntry {
   readonly receivedMs: number;
   readonly urgent: 0 | 1;
   readonly bytes: number;
-  /** Null while it is queued. */
+  /** Why the message is held or parked; null while it is queued. */
   readonly reason: HoldReason | null;
 }
 
@@ -108,7 +108,7 @@ export interface InboxCounts {
   readonly held: number;
   /** Held messages with an urgent result. */
   readonly urgent: number;
-  /** The total for the queued and held messages. */
+  /** The total size of the queued and held messages. */
   readonly bytes: number;
   readonly parked: number;
 }
@@ -148,8 +148,8 @@ export class Inbox {
 
   /**
    * Writes a message to disk as received, and queues it.
-   * @param placement holds the message instead
-   * @returns its id
+   * @param placement if given, the message is held instead of queued
+   * @returns the message's id
    * @throws Hl7Error if the inbox is full
    */
   save(bytes: Uint8Array, placement?: { readonly reason: HoldReason; readonly isUrgent: boolean }): number {
@@ -164,7 +164,7 @@ export class Inbox {
     });
   }
 
-  /** Whether no attempt to parse this message has succeeded yet. */
+  /** Whether this message has not been parsed successfully yet. */
   isUnparsed(id: number): boolean {
     return this.#file.get('SELECT 1 FROM unparsed WHERE id = ?', id) !== undefined;
   }
@@ -202,7 +202,7 @@ export class Inbox {
     return fresh.size === 0 ? 'repeated' : isReused ? 'control-id-reused' : 'new';
   }
 
-  /** Runs several changes in one transaction, without waiting for the disk. */
+  /** Runs several changes in one transaction, without fsync. */
   together<T>(work: () => T): T {
     return this.#file.unsynced(work);
   }
@@ -222,7 +222,7 @@ export class Inbox {
     );
   }
 
-  /** Urgent messages first, then the newest. */
+  /** The held messages: urgent ones first, then newest first. */
   held(offset: number, limit: number): InboxEntry[] {
     return this.#file.all(
       `SELECT * FROM ${UNPARKED} AND reason NOT NULL ORDER BY urgent DESC, id DESC LIMIT ? OFFSET ?`,
@@ -231,7 +231,7 @@ export class Inbox {
     );
   }
 
-  /** The parked and held messages with this label, in the same order. */
+  /** The parked and held messages with this label, in the same order as `held`. */
   labelled(label: string, offset: number, limit: number): InboxEntry[] {
     return this.#file.all(
       `SELECT waiting.* FROM labels JOIN waiting USING (id) WHERE label = ? AND reason NOT NULL
@@ -242,7 +242,7 @@ export class Inbox {
     );
   }
 
-  /** The ids of the urgent messages that are held, or have been queued since `stuckSinceMs` or longer. */
+  /** The ids of the urgent messages that are held, or were queued at or before `stuckSinceMs`. */
   heldUrgent(stuckSinceMs = 0): number[] {
     if (this.totals().every(({ state, urgent }) => state === 'parked' || urgent === 0)) return [];
     return this.#file
@@ -274,8 +274,8 @@ export class Inbox {
   }
 
   /**
-   * The queue time of the oldest queued message, and the arrival time of the oldest held message that is in
-   * no record.
+   * The queue time of the oldest queued message, and the arrival time of the oldest held message that has not
+   * been filed.
    */
   oldest(): Record<'queuedMs' | 'heldMs', number | null> {
     const [row] = this.#file.all<Record<'queuedMs' | 'heldMs', number | null>>(
@@ -289,7 +289,7 @@ export class Inbox {
     const file = this.#file;
     file.transaction(() => {
       for (const { id, reason, dueMs, labels = [] } of placements) {
-        // The results of a partly read message are on the worklist.
+        // A partly read message is no longer urgent here, because its results are already on the worklist.
         file.run(
           "UPDATE waiting SET reason = ?1, dueMs = ?2, urgent = urgent AND ?1 IS NOT 'partly-read' WHERE id = ?3",
           reason,
@@ -314,7 +314,7 @@ export class Inbox {
     );
   }
 
-  /** Makes every held message due, after the new ones. */
+  /** Schedules every held message for a retry, after the new messages. */
   retryAll(): void {
     this.#file.run(
       `UPDATE waiting SET dueMs = 1 WHERE id IN (SELECT id FROM ${UNPARKED} AND dueMs > 1 AND dueMs < ?)`,
@@ -322,12 +322,15 @@ export class Inbox {
     );
   }
 
-  /** Removes messages that are in a record now. */
+  /** Removes messages that have been filed. */
   finish(ids: readonly number[]): void {
     this.#file.erase(`DELETE FROM waiting WHERE id ${IN_LIST}`, JSON.stringify(ids));
   }
 
-  /** Also forgets the messages, so that a mistake can be undone by sending them again. */
+  /**
+   * Discards messages and removes them from duplicate detection, so that one discarded by mistake can be sent
+   * again.
+   */
   discard(ids: readonly number[]): void {
     this.#file.transaction(() => {
       this.finish(ids);
@@ -335,12 +338,15 @@ export class Inbox {
     });
   }
 
-  /** Discards one batch of the messages that were parked before this time. @returns them */
+  /** Discards one batch of the messages that were parked before this time. @returns the discarded messages */
   expireParked(beforeMs: number): InboxEntry[] {
     return this.#discardParked(beforeMs, REMOVAL_MESSAGES_MAX);
   }
 
-  /** Discards one batch of the oldest parked messages if they exceed their quota. @returns them */
+  /**
+   * Discards one batch of the oldest parked messages if they exceed their quota. @returns the discarded
+   * messages
+   */
   evictParked(): InboxEntry[] {
     const { messages = 0, bytes = 0 } = this.totals().find(({ state }) => state === 'parked') ?? {};
     if (messages <= this.limits.parkedMessagesMax && bytes <= this.limits.parkedBytesMax) return [];

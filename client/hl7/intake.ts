@@ -24,7 +24,10 @@ import { codeOf, teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import { numberLabels } from './identities.ts';
 import { mayBeUrgent, originOf, placeOf, rawDigest, type Origin } from './skim.ts';
 
-/** The part of an oversized message that is kept, so that staff can see whom it was about. */
+/**
+ * The number of bytes kept from the start of an oversized message, so that staff can see which patient it was
+ * about.
+ */
 const HEAD_BYTES_MAX = 64 * 1024;
 
 const REMARKS = {
@@ -156,7 +159,7 @@ export class Intake {
   }
 }
 
-/** Any other error's text could quote the message. */
+/** Converts any other error to a generic one, because its text could quote the message. */
 export const asHl7Error = (error: unknown): Hl7Error =>
   error instanceof Hl7Error ? error : new Hl7Error('data-type', 'the server failed to read the message');
 

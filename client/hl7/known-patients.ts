@@ -4,7 +4,7 @@ import { fromHex, toHex } from '#crypto';
 import type { InboxFile } from './inbox-file.ts';
 
 const PATIENT_NAME = 'patient';
-/** Cultures and pathology can be reported weeks after a discharge. */
+/** How long after a discharge results are still expected. Cultures and pathology can take weeks. */
 const LATE_RESULT_MS_MAX = 31 * DAY_MS;
 
 const SCHEMA = `
@@ -13,7 +13,7 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS in_care (number TEXT PRIMARY KEY, atMs INTEGER NOT NULL) STRICT, WITHOUT ROWID;
 `;
 
-/** Patients are named by hex id. */
+/** Remembers which patients the messages belong to. Patients are identified by hex id. */
 export class KnownPatients {
   readonly #file: InboxFile;
 
@@ -65,7 +65,10 @@ export class KnownPatients {
     this.#file.run(sql, this.#seal(patient), id);
   }
 
-  /** Notes that the patients with these labels are in care now, and forgets those who left too long ago. */
+  /**
+   * Records that the patients with these labels are in care now, and deletes the entries of patients whose
+   * care ended too long ago.
+   */
   noteInCare(labels: Iterable<string>): void {
     const [file, nowMs] = [this.#file, Date.now()];
     file.unsynced(() => {

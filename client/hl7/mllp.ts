@@ -8,7 +8,9 @@ import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
 
 const [START, END, CR] = [0x0b, 0x1c, 0x0d];
 const CONNECTIONS_MAX = 32;
-/** Senders keep a connection open for days, so only an unfinished frame has a deadline. */
+/**
+ * Timeout for an unfinished frame. Idle connections have no timeout, because senders keep them open for days.
+ */
 const FRAME_MS_MAX = 120_000;
 const HANDSHAKE_MS_MAX = 10_000;
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
@@ -116,7 +118,8 @@ export class MllpServer {
           const answer = receive(frame);
           if (answer !== undefined)
             yield Buffer.concat([Uint8Array.of(START), answer, Uint8Array.of(END, CR)]);
-          // Each message waits for the disk, and a burst of them must not stall the FHIR server.
+          // Yield to the event loop: each message blocks on an fsync, and a burst must not stall the FHIR
+          // server.
           await setImmediate();
         }
       }
@@ -124,7 +127,7 @@ export class MllpServer {
     try {
       await pipeline(answers, socket);
     } catch (error) {
-      // After any other failure the sender reconnects, and repeats what was not acknowledged.
+      // After any other failure, the sender reconnects and resends its unacknowledged messages.
       if (error instanceof RangeError) drop('not-mllp');
     } finally {
       clearTimeout(deadline);

@@ -17,7 +17,10 @@ interface MonitorInit {
   readonly certificateExpiresAtMs?: number | undefined;
 }
 
-/** A metric whose name ends in `_total` is a counter. One with a label has a value for each of the label's values. */
+/**
+ * A metric whose name ends in `_total` is a counter. A metric with a label returns one value for each label
+ * value.
+ */
 type Metric =
   | readonly [name: string, help: string, read: () => number]
   | readonly [name: string, help: string, read: () => Readonly<Record<string, number>>, label: string];

@@ -39,7 +39,10 @@ export function originOf(bytes: Uint8Array): Origin {
   return { sender: label(`${name(3)} ${name(4)}`), controlId: isWhole ? label(header.at(10)) : '' };
 }
 
-/** One character for each byte, so that the lines can be put together again in any character set. */
+/**
+ * Splits a message into lines, decoded as Latin-1 so that the original bytes can be restored in any character
+ * set.
+ */
 export const rawLines = (bytes: Uint8Array): string[] =>
   Buffer.from(bytes)
     .toString('latin1')
@@ -47,7 +50,7 @@ export const rawLines = (bytes: Uint8Array): string[] =>
     .map((line) => line.trim())
     .filter(Boolean);
 
-/** Equal for a message and its retransmission, even with a new MSH-7. */
+/** A digest that is the same for a message and its retransmission, even if MSH-7 has changed. */
 export function rawDigest(bytes: Uint8Array): string {
   const header = peekHeader(bytes);
   const lines = rawLines(bytes).map((line, i) =>
@@ -57,8 +60,8 @@ export function rawDigest(bytes: Uint8Array): string {
 }
 
 /**
- * Unreadable results cannot be checked, so they count as urgent. Any other message is urgent only if it has a
- * flag.
+ * Whether an unparsed message may be urgent. Results cannot be checked, so they always count as urgent. Other
+ * messages count only if they have a flag.
  */
 export function mayBeUrgent(bytes: Uint8Array, { processingId = 'P' }: Hl7Settings): boolean {
   const header = peekHeader(bytes);

@@ -8,7 +8,10 @@ import { numberLabels } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
 import { placeOf } from './skim.ts';
 
-/** A team receives a patient's keys a few blocks after admission, and that delay must not page anybody. */
+/**
+ * Grace period after an admission. A team receives the patient's keys a few blocks later, and that delay must
+ * not trigger the pager.
+ */
 const ADMISSION_MS_MAX = 60_000;
 /**
  * The share of the inbox that non-urgent unreadable messages may use. Partly read messages have a separate
@@ -22,11 +25,16 @@ export interface Reading {
   /** Undefined if it is damaged on disk. */
   readonly bytes: Uint8Array | undefined;
   readonly message: PatientMessage | undefined;
-  /** The message's patient, with any numbers that it retires. Empty if the patient is unreadable too. */
+  /**
+   * The message's patient, with any numbers that the message retires. Empty if the patient cannot be parsed
+   * either.
+   */
   readonly people: readonly JsonObject[];
 }
 
-/** A null reason leaves the message queued for a moment. */
+/**
+ * The patient to file a message for, or the reason to hold it. A null reason leaves it queued for a retry.
+ */
 type Verdict = { readonly patient: string } | { readonly reason: HoldReason | null };
 
 export const withPriorNumbers = ({ patient, priorIdentifiers }: PatientMessage): JsonObject => ({
@@ -59,7 +67,7 @@ export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Ver
   return { reason: strangerReason(reading, census, init) };
 }
 
-/** Both the number and the details agree. */
+/** Whether both the patient number and the demographics match. */
 export const isCertain = (sent: JsonObject, stored: JsonObject, census: Census): boolean =>
   census.hasNumber(sent, stored) && !contradicts(sent, stored) && !census.numbers.differ(sent, stored);
 
@@ -73,8 +81,8 @@ export function hasRoomFor(reason: 'unreadable' | 'partly-read', { inbox }: Hl7F
 }
 
 /**
- * An urgent result is held, which triggers the pager, if somebody may be relying on this server to deliver
- * it.
+ * Decides whether a message about an unknown patient is parked or held. An urgent result is held, which
+ * triggers the pager, if somebody may be relying on this server to deliver it.
  */
 function strangerReason(
   { entry, bytes, people }: Reading,

@@ -1,4 +1,7 @@
-/** A held urgent result is on no worklist, so the server calls the hospital's pager or chat until staff resolve it. */
+/**
+ * Alerts the hospital's pager or chat about held urgent results until staff resolve them, because they appear
+ * on no worklist.
+ */
 import { setTimeout } from 'node:timers/promises';
 import type { Hl7FeedInit } from './feed-init.ts';
 
@@ -10,7 +13,7 @@ const ANSWER_MS_MAX = 10_000;
 const QUEUED_MS_MAX = 120_000;
 
 interface UrgentAlarmInit extends Pick<Hl7FeedInit, 'inbox' | 'onEvent'> {
-  /** Without one, the alarm is only logged. */
+  /** The webhook's URL. If it is undefined, the alarm is only logged. */
   readonly webhook: string | undefined;
 }
 
@@ -54,7 +57,9 @@ export class UrgentAlarm {
     this.#init.onEvent({ event: 'hl7-urgent-held', urgent: ids.length, webhook });
   }
 
-  /** Sends nothing about a patient, because the receiver is often an outside service. */
+  /**
+   * Calls the webhook. The payload has no patient data, because the receiver is often an external service.
+   */
   async #send(page: string, urgent: number, signal: AbortSignal): Promise<'sent' | 'failed' | 'none'> {
     const { webhook } = this.#init;
     if (webhook === undefined) return 'none';

@@ -7,7 +7,10 @@ import type { InboxFile } from './inbox-file.ts';
 import type { Place } from './skim.ts';
 
 const VISITS_MAX = 10_000;
-/** How long a visit is remembered after its last event. Senders often report no end of an outpatient's visit. */
+/**
+ * How long a visit is remembered after its last event. Senders often do not report the end of an outpatient
+ * visit.
+ */
 const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
 
 /** Events after which the patient is at the place in PV1-3. */
@@ -31,7 +34,7 @@ export interface WardVisit {
 
 export class Visits {
   readonly #file: InboxFile;
-  /** The visit that changed longest ago comes first. */
+  /** The visits, least recently changed first. */
   readonly #visits = new Map<string, WardVisit>();
 
   constructor(file: InboxFile) {
@@ -49,7 +52,7 @@ export class Visits {
     return [...this.#visits.values()].filter(isRunning);
   }
 
-  /** The running visit of the patient with these identifiers. */
+  /** The active visit of the patient with these identifiers. */
   find(identifiers: readonly JsonObject[]): WardVisit | undefined {
     const visit = this.#stored(identifiers);
     return visit && isRunning(visit) ? visit : undefined;

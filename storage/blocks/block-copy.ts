@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import type { Block, DurableBlockstore } from './durable-blockstore.ts';
 
-/** Concurrent puts share a sync. */
+/** Number of concurrent puts, which share one fsync. */
 const CONCURRENCY = 32;
 const DELETIONS_AT_ONCE = 4096;
 
@@ -31,7 +31,7 @@ export async function forEachBlock<T>(
     if (result.status === 'rejected') throw result.reason;
 }
 
-/** Copies every intact block that `to` lacks, so an interrupted copy resumes. */
+/** Copies every intact block that `to` lacks. An interrupted copy can be resumed by running it again. */
 export const copyBlocks = (
   from: DurableBlockstore,
   to: DurableBlockstore,

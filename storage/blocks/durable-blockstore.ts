@@ -268,7 +268,7 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
-  /** The time since which deleted bytes have been waiting for `compact`; undefined if there are none. */
+  /** When the oldest deletion that still needs `compact` was made; undefined if there is none. */
   get compactionPendingSinceMs(): number | undefined {
     return this.#packs()
       .flatMap((pack) => pack.dirtySinceMs() ?? [])
@@ -287,7 +287,8 @@ export class DurableBlockstore extends BaseBlockstore {
       const failures: unknown[] = [];
       const note = (error: unknown): void => void failures.push(error);
       if (!localOnly) await this.#store.indexRemotePacks().catch(note);
-      // Newest first, so that no block moves into an active pack that is itself due.
+      // Compact the newest pack first, so that no block is moved into an active pack that also needs
+      // compaction.
       for (const pack of this.#packs().toReversed()) {
         if (signal?.aborted === true) return;
         if (pack.dirtySinceMs() === undefined || (localOnly && pack.hasRemoteCopy())) continue;

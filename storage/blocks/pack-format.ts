@@ -22,8 +22,8 @@ const DIGEST_BYTES = 32;
 const CID_BYTES = 4 + DIGEST_BYTES;
 const PREFIX_BYTES_MAX = 4;
 /**
- * A damaged block may be full of bytes that look like sections. After hashing this many bytes without a
- * match, a scan trusts their lengths.
+ * Maximum number of bytes that a scan hashes without finding a valid section. A damaged block may be full of
+ * bytes that look like sections, so beyond this limit the scan trusts their length prefixes.
  */
 const WASTED_BYTES_MAX = 64 * 1024 * 1024;
 const BATCH_BLOCKS_MAX = 1024;
@@ -127,8 +127,8 @@ export function* scanPack(data: Buffer, base: number, onGap: (gap: Range) => voi
 }
 
 /**
- * Groups blocks into batches that are large enough to justify a sync, but small enough not to block the event
- * loop.
+ * Groups blocks into batches that are large enough to justify an fsync, but small enough not to block the
+ * event loop.
  */
 export function* inBatches<T extends PackBlock>(blocks: Iterable<T>): Generator<T[]> {
   const batch: T[] = [];

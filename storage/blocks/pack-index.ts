@@ -7,7 +7,8 @@ import { checksumOf, type Row } from '../sqlite/row-checksum.ts';
 
 export const PACK_INDEX_FILE = 'index.sqlite';
 /**
- * Limits on unsaved changes, at which a save is due. They bound both memory use and the replay after a crash.
+ * The index is saved when its unsaved changes reach these limits, which bound memory use and replay time
+ * after a crash.
  */
 const UNSAVED_BLOCKS = 4096;
 const UNSAVED_BYTES = 16 * 1024 * 1024;
@@ -46,8 +47,8 @@ export const isIndexDamage = (error: unknown): boolean =>
   sqliteCode(error) === SQLITE_IOERR_READ;
 
 /**
- * A reader gets this error after a writer's crash, if it lacks write access to the files that SQLite needs
- * for recovery.
+ * Whether an error means that SQLite needs write access to recover the database, as a reader finds after the
+ * writer has crashed.
  */
 export const needsWriteAccess = (error: unknown): boolean =>
   [SQLITE_READONLY, SQLITE_CANTOPEN].includes(sqliteCode(error) & 0xff);
@@ -169,10 +170,10 @@ export class PackIndex {
   /** Discards unsaved changes. */
   close(): void {
     try {
-      // Without a write-ahead log, the index can be read on a read-only disk.
+      // Leave WAL mode, so that the index can later be read from a read-only disk.
       if (!this.#isReadOnly) this.#database.exec('PRAGMA busy_timeout = 0; PRAGMA journal_mode = DELETE');
     } catch {
-      // A backup is reading the index, or it is damaged.
+      // Ignore the error: a backup is reading the index, or it is damaged.
     }
     this.#database.close();
   }

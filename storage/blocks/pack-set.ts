@@ -19,8 +19,10 @@ const PACK_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface PackSetOptions extends PackOptions {
   /**
-   * `read` changes nothing, so another process may have the store open; it finds at least the blocks that were there when
-   * it was opened. `archive` suits a backup on a network disk: its index needs no shared memory. Default: `live`.
+   * How the store is opened. Default: `live`.
+   * - `read` changes nothing, so another process may have the store open. It finds at least the blocks that
+   *   existed when it was opened.
+   * - `archive` is for a backup on a network disk, because its index needs no shared memory.
    */
   readonly mode?: 'live' | 'archive' | 'read';
   readonly onDamage?: DamageListener;
@@ -69,7 +71,8 @@ export class PackSet {
   /** Brings the index up to date with the local packs. An unindexed remote pack keeps a length of 0. */
   async recover(): Promise<void> {
     const saved = this.index.savedLengths();
-    // Tombstones are read before the packs are listed: a reader that sees a block leave one pack must see it in the next.
+    // Read the tombstones before listing the packs, so that a block that compaction moves concurrently is
+    // found in its new pack.
     const tombstones = new Map<string, Tombstones>();
     for (const pack of Pack.list(this.#directory))
       if (existsSync(pack.tombstoneFile)) tombstones.set(pack.name, await pack.tombstones());
@@ -157,7 +160,10 @@ export class PackSet {
     return { key, pack, offset: location.offset, length: location.length, codec: location.codec };
   }
 
-  /** Stores distinct blocks, with one sync for each pack. `replaces` must be the block's current copy, if it has one. */
+  /**
+   * Stores distinct blocks, with one fsync per pack. `replaces` must be the block's current copy, if it has
+   * one.
+   */
   async append(writes: readonly { block: PackBlock; replaces: Copy | undefined }[]): Promise<void> {
     for (let done = 0; done < writes.length;) {
       const pack = this.active?.isAppendable() === true ? this.active : this.#createPack();
@@ -234,7 +240,7 @@ export class PackSet {
     this.packs.delete(pack.id);
   }
 
-  /** A full or busy disk only postpones the save. */
+  /** Saves the index if possible. If the disk is full or busy, the save is postponed. */
   trySave(): void {
     try {
       this.index.save();

@@ -78,7 +78,7 @@ export class PackStore {
       try {
         this.#set?.index.save();
       } catch {
-        // The next start replays the packs instead.
+        // If the save fails, the next start replays the packs instead.
       }
       this.#unload();
     });
@@ -110,7 +110,10 @@ export class PackStore {
     return undefined;
   }
 
-  /** Stores the blocks that have no intact copy yet. Concurrent calls share a sync. False if any block was refused. */
+  /**
+   * Stores the blocks that have no intact copy yet. Concurrent calls share an fsync. Returns false if any
+   * block was refused.
+   */
   async put(writes: readonly Write[]): Promise<boolean> {
     await this.#commit(writes);
     const repairs: Write[] = [];
@@ -210,7 +213,8 @@ export class PackStore {
     const set = new PackSet(this.directory, this.#openIndex(isRebuild), this.options);
     try {
       await set.recover();
-      // A writer leaves this to `indexRemotePacks`, because downloading here would block all writes.
+      // Only a reader indexes remote packs here. A writer uses `indexRemotePacks`, because downloading here
+      // would block all writes.
       for (const pack of this.options.mode === 'read' ? unindexedPacks(set) : []) {
         const data = await pack.read().catch(() => 'unavailable' as const);
         if (data === 'unavailable') break;

@@ -113,7 +113,7 @@ export class Pack {
     return stats?.size === this.bytes && stats.nlink <= 1;
   }
 
-  /** When the pack got its first tombstone. */
+  /** The time of the pack's first tombstone, if it has any. */
   dirtySinceMs(): number | undefined {
     const stats = fs.statSync(this.tombstoneFile, { throwIfNoEntry: false });
     return stats && Math.min(stats.birthtimeMs || Infinity, stats.mtimeMs);
@@ -205,7 +205,10 @@ export class Pack {
     if (this.hasRemoteCopy()) await this.#requireRemote().remove(this.name);
   }
 
-  /** Tombstones are deleted last. Otherwise, a pack that survived a crash would bring deleted blocks back. */
+  /**
+   * Deletes the pack's files. Tombstones go last, because a crash could otherwise leave the pack without them
+   * and restore deleted blocks.
+   */
   async removeFiles(): Promise<void> {
     for (const file of [this.#marker, this.file]) await rm(file, { force: true });
     await syncDirectory(dirname(this.file));

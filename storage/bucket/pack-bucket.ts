@@ -60,7 +60,10 @@ export class PackBucket implements RemotePacks {
     this.#closing.abort();
   }
 
-  /** Reads the upload back, since not every server verifies checksums, and a key may be allowed to write but not to read. */
+  /**
+   * Uploads a pack and reads it back, because not every server verifies checksums, and an access key may have
+   * write but not read permission.
+   */
   async write(name: string, bytes: Uint8Array): Promise<void> {
     // Remove earlier attempts, which would otherwise accumulate in a versioned bucket.
     await this.remove(name);

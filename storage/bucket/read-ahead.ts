@@ -5,7 +5,7 @@ const MARGIN_BYTES = 8 * 1024;
 /** Read-ahead for a read near an earlier one, which suggests a chart whose records were written together. */
 const WIDE_MARGIN_BYTES = 512 * 1024;
 const CACHE_BYTES_MAX = 16 * 1024 * 1024;
-/** Kept short, so that the cache does not hide a lost pack. */
+/** Maximum age of cached data. It is short, so that the cache does not hide a lost pack. */
 const AGE_MS_MAX = 30_000;
 
 interface Window extends Range {

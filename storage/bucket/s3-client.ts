@@ -14,14 +14,14 @@ const ATTEMPTS_MAX = 3;
 const BACKOFF_MS = 200;
 const REQUEST_TIMEOUT_MS = 30_000;
 const UPLOAD_TIMEOUT_MS = 5 * MINUTE_MS;
-/** A page lists at most 1,000 keys of at most 1,024 bytes each. */
+/** Maximum size of an XML response. A listing page has at most 1,000 keys of at most 1,024 bytes each. */
 const XML_BYTES_MAX = 4 * 1024 * 1024;
 const LIST_PAGES_MAX = 2_000;
 const LIST_ENTRIES_MAX = 1_000_000;
 const HASH_STEP_BYTES = 1024 * 1024;
 /** Status 0 means that there was no valid response. */
 const TRANSIENT_STATUSES = new Set([0, 408, 429, 500, 502, 503, 504]);
-/** S3 sends these with status 400 or 409. */
+/** Transient error codes that S3 sends with status 400 or 409. */
 const TRANSIENT_CODES = new Set(['RequestTimeout', 'OperationAborted', 'BadDigest', 'IncompleteBody']);
 
 /** ListObjectVersions and ListObjectsV2. `cursor` maps each parameter for the next page to its element in the response. */
@@ -90,7 +90,10 @@ export class S3Client {
     this.#options = options;
   }
 
-  /** One PUT takes up to 5 GB, so packs need no multipart upload, whose parts would outlive a crash. */
+  /**
+   * Uploads an object with a single PUT, which allows up to 5 GB. Multipart upload is avoided, because a
+   * crash would leave its parts behind.
+   */
   async put(key: string, body: Uint8Array, signal: AbortSignal): Promise<void> {
     const [md5, sha256] = [createHash('md5'), createHash('sha256')];
     for (let at = 0; at < body.length; at += HASH_STEP_BYTES) {

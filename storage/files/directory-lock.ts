@@ -34,7 +34,7 @@ export function lockDirectory(directory: string): () => void {
   } catch (error) {
     database.close();
     if (hasCode(error, SQLITE_NOTADB)) {
-      // The file is always empty, so any bytes in it are damage.
+      // The lock file is always empty, so any content is corruption and can be discarded.
       truncateSync(join(directory, LOCK_FILE));
       return lockDirectory(directory);
     }

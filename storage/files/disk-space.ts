@@ -6,7 +6,7 @@ import { StorageError } from '../storage-error.ts';
 export const DISK_RESERVE_BYTES = 512 * 1024 * 1024;
 /** How long a measurement of the free space is reused. */
 const LOOK_MS = 1_000;
-/** The bytes that one free inode counts as, so that the reserve also covers 8,192 files. */
+/** Each free inode counts as this many bytes, so that the reserve also covers 8,192 files. */
 const FILE_BYTES = 64 * 1024;
 
 /**

@@ -3,7 +3,7 @@ const hasCode = (error: unknown, ...codes: string[]): boolean =>
 
 export const isMissing = (error: unknown): boolean => hasCode(error, 'ENOENT', 'ENOTDIR');
 
-/** A bad sector, or a damaged part of the file system. */
+/** Whether an error indicates a bad sector or file system corruption. */
 export const isUnreadable = (error: unknown): boolean => hasCode(error, 'EIO', 'EUCLEAN', 'EBADMSG');
 
 export const isDiskFull = (error: unknown): boolean => hasCode(error, 'ENOSPC', 'EDQUOT');

@@ -21,7 +21,7 @@ export class GroupSync {
     this.#before = before;
   }
 
-  /** Call it after each write that is not already synced. */
+  /** Records that the file has unsynced data. Call it after each write that is not already synced. */
   wrote(): void {
     this.#written += 1;
   }

@@ -2,7 +2,9 @@
 import { Buffer } from 'node:buffer';
 import { performance } from 'node:perf_hooks';
 
-/** How long a sync may block the process on average, and how much unused allowance can accumulate. */
+/**
+ * The average time that an fsync may block the process, and the maximum unused budget that can accumulate.
+ */
 const WAIT_MS = 1;
 const SAVED_MS_MAX = 20;
 /** Bytes of zeros that are preallocated after a short write at the end of a file. */

@@ -25,8 +25,8 @@ const SUM_BYTES = 8;
 /** The page size. The system always writes whole pages, however little has changed. */
 export const JOURNAL_PAGE_BYTES = 4096;
 /**
- * Padding, which no record length can equal. Zeros are not used, because they mark a sector that was never
- * written.
+ * The padding value, which is not a valid record length. Zeros are not used, because they mark a sector that
+ * was never written.
  */
 const FILLING = 0xffffffff;
 /** Disks write sectors of at least this size atomically. An unwritten one reads as zeros in a new file. */
@@ -125,7 +125,8 @@ function isTorn(file: Buffer, offset: number, sequence: number): boolean {
 }
 
 /**
- * Strips the zeros after the last written sector, which are no evidence that the preceding group was torn.
+ * Strips the preallocated zeros after the last written sector, so that they are not mistaken for a torn
+ * write.
  */
 function withoutPreallocation(file: Buffer): Buffer {
   const written = file.findLastIndex((byte) => byte !== 0) + 1;
@@ -152,7 +153,7 @@ function hasZeroSector(file: Buffer, offset: number): boolean {
 function splitRecords(payload: Buffer, groupOffset: number): Uint8Array[] {
   const records: Uint8Array[] = [];
   let offset = 0;
-  // Fewer than four remaining bytes are padding too.
+  // If fewer than four bytes remain, they are padding.
   while (offset + 4 <= payload.byteLength && payload.readUInt32BE(offset) !== FILLING) {
     const start = offset + 4;
     const end = start + payload.readUInt32BE(offset);

@@ -23,7 +23,7 @@ import { StorageError } from '../storage-error.ts';
 /** Maximum record size in bytes, which fits a proposal with its justification. */
 export const JOURNAL_RECORD_BYTES_MAX = 32 * 1024 * 1024;
 
-/** Linux can write and sync in one call, which saves a round trip to another thread. */
+/** On Linux, O_DSYNC writes and syncs in one call, which saves a round trip to the thread pool. */
 const DSYNC = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
 export const JOURNAL_FILE = 'journal.log';

@@ -16,7 +16,10 @@ export class SubmissionLog {
   #fd: number;
   #end = 0;
   #added = 0;
-  /** The entries found at opening that were not withdrawn, oldest first. Most are already in blocks. */
+  /**
+   * The entries that were in the file when it was opened and were not withdrawn, oldest first. Most are
+   * already in blocks.
+   */
   readonly #found: Uint8Array[];
 
   constructor(file: string) {

@@ -10,7 +10,7 @@ import { openReadOnly } from '../sqlite/read-only-database.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
 import { StorageError } from '../storage-error.ts';
 
-/** Ledger blocks that are copied before yielding to the event loop, so that Ctrl-C is noticed. */
+/** Number of ledger blocks to copy before yielding to the event loop, so that Ctrl-C is handled. */
 const BLOCKS_AT_ONCE = 16;
 const [CHUNK_BYTES, SECTOR_BYTES] = [1024 * 1024, 4096];
 

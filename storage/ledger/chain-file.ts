@@ -62,7 +62,10 @@ export class ChainFile {
    * write.
    */
   #end = 0;
-  /** The file's size, if the last write succeeded and so only zeros follow `#end`. */
+  /**
+   * The file's size. It is known only if the last write succeeded, which guarantees that only zeros follow
+   * `#end`.
+   */
   #size: number | undefined;
 
   /** @param flags as for `open`: `wx+` creates the file, and `r+` and `r` open it */

@@ -208,8 +208,8 @@ export function* importChainFile(
   const chain = new Chain(copy, from, 'read');
   try {
     const known = highest('positions');
-    // The file may have grown since the rows were copied, and start-up restores the rows of only this many
-    // blocks.
+    // The chain file may have grown since the rows were copied. Limit the import, because start-up can
+    // restore the rows of only this many blocks.
     const last = Math.min(chain.height, Math.max(known, highest('blocks')) + BLOCKS_PER_WRITE - 1);
     const next = copy.prepare('SELECT min(height) AS height FROM positions');
     const [block, changes, gone] = [
@@ -230,7 +230,8 @@ export function* importChainFile(
       gone.run(height);
       reached = Math.max(reached, height);
       bytes += entry.block.length + entry.certificate.length + entry.changes.length;
-      // The newest position is kept until the end, because the blocks without positions are found after it.
+      // Keep the newest position until the end, because it is the starting point for finding the blocks that
+      // have no recorded position.
       if (bytes >= stepBytes && height < known) {
         copy.exec('COMMIT; BEGIN');
         bytes = 0;

@@ -27,7 +27,7 @@ const CHAIN_TABLES = ['blocks', 'changes', 'state', 'base'] as const;
 export interface RebuildOptions {
   /** Namespaces that the chain cannot restore. Their intact rows are kept, and all other private rows are dropped. */
   readonly keep: readonly string[];
-  /** Rows to add, given the height of the chain. */
+  /** Returns the extra rows to add, given the height of the chain. */
   readonly rowsAt: (height: number) => readonly PrivateRow[];
 }
 
@@ -48,7 +48,8 @@ export function rebuildLedgerDatabase(directory: string, options: RebuildOptions
     removeCopy(rebuilt);
     throw error;
   }
-  // Closing has emptied the log if the database was readable. It must never be replayed into the new file.
+  // Delete the old write-ahead log, which must never be replayed into the new file. If the database was
+  // readable, closing it has already checkpointed the log.
   for (const suffix of ['-wal', '-shm']) rmSync(`${file}${suffix}`, { force: true });
   syncDirectoryNow(directory);
   renameSync(rebuilt, file);

@@ -80,8 +80,8 @@ const BASE_HEIGHT = `SELECT coalesce(
 ) AS height`;
 
 /**
- * A block that changed nothing has no row, so after a damaged row, no height beyond the last intact one can
- * be trusted.
+ * The last height whose changes can be trusted. A block that changed nothing has no row, so the heights after
+ * the last intact row cannot be told apart from damaged ones.
  */
 function endOfIntactChanges(old: DatabaseSync): number {
   let last = 0;

@@ -6,8 +6,8 @@ export const DATABASE_FILE = 'ledger.sqlite';
 /** The compacted copy of the database, while it is being written. */
 export const COMPACTED_FILE = 'compacted.sqlite';
 /**
- * Maximum blocks between writes of positions and deferred rows. The next block usually replaces a block's
- * rows.
+ * Maximum number of blocks between flushes of positions and deferred rows. Deferring saves writes, because
+ * the next block usually overwrites a block's rows.
  */
 export const BLOCKS_PER_WRITE = 16;
 
@@ -24,7 +24,8 @@ export const isMaintenanceHeight = (height: number): boolean => height % (BLOCKS
  */
 export const PAGE_BYTES = 1024;
 /**
- * Largest database whose page size is migrated, which takes a few seconds. A larger one keeps its page size.
+ * Maximum size of a database whose page size is migrated, which takes a few seconds. A larger database keeps
+ * its page size.
  */
 const REPAGED_BYTES_MAX = 1024 ** 3;
 
@@ -56,15 +57,18 @@ const SECOND_SCHEMA = `
 `;
 
 /**
- * Newer blocks and their changes are in a file beside the database, where each is written once instead of
- * twice.
+ * Newer blocks and their changes are stored in a file beside the database, which avoids writing them to both
+ * the WAL and the database.
  */
 const THIRD_SCHEMA = `
   CREATE TABLE chain_file (name TEXT NOT NULL) STRICT;
   CREATE TABLE positions (height INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
 `;
 
-/** A snapshot is staged in `coming`. Once it has replaced `state`, `base` has its height. */
+/**
+ * A snapshot is staged in the table `coming`. Once it has replaced `state`, the table `base` holds its
+ * height.
+ */
 const FOURTH_SCHEMA = `
   CREATE TABLE coming (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
   CREATE TABLE base (height INTEGER NOT NULL) STRICT;

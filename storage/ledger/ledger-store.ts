@@ -76,14 +76,14 @@ export interface LedgerStore {
   put(namespace: string, key: Uint8Array, value: Uint8Array): void;
   get(namespace: string, key: Uint8Array): Uint8Array | undefined;
   delete(namespace: string, key: Uint8Array): void;
-  /** Sets rows, or removes them with null, in one transaction and so with one disk sync. */
+  /** Sets rows, or removes them with null, in one transaction and therefore with one fsync. */
   update(namespace: string, changes: Iterable<readonly [key: Uint8Array, value: Uint8Array | null]>): void;
   /** Like `update`, but across several namespaces. It is atomic across a crash. */
   write(rows: Iterable<PrivateRow>): void;
   /**
-   * Like `write`, but does not wait for the disk. The rows are readable at once, and reach the disk with the
-   * next `write` or a few blocks later. Use it for data that can be derived from the chain again or need not
-   * be durable.
+   * Like `write`, but without an fsync. The rows are readable at once, and reach the disk with the next
+   * `write` or a few blocks later. Use it for data that can be derived from the chain again or need not be
+   * durable.
    */
   writeSoon(rows: Iterable<PrivateRow>): void;
   /**
@@ -166,8 +166,8 @@ class SqliteLedgerStore implements LedgerStore {
     if (commit.height !== expected) {
       throw new StorageError('height-out-of-order', { facts: { expected, height: commit.height } });
     }
-    // Flush before appending the block, which is not on disk yet. A new ledger flushes with every block,
-    // because its rows are needed to detect data loss.
+    // Flush before appending, because rows must not reach the disk ahead of an unsynced block. A new ledger
+    // flushes with every block, because its rows are needed to detect data loss.
     const isDue = expected <= BLOCKS_PER_WRITE || isMaintenanceHeight(expected);
     if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
@@ -293,7 +293,7 @@ class SqliteLedgerStore implements LedgerStore {
     try {
       this.write([]);
     } catch {
-      // Deferred rows may be lost.
+      // Ignore a failed flush, because deferred rows are not guaranteed to be durable.
     }
     this.#open = false;
     this.#log.close();
@@ -403,13 +403,13 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
   mkdirSync(directory, { recursive: true });
   // An interrupted compaction cannot resume once the ledger is opened, and its copy would keep erased rows.
   removeCopy(join(directory, COMPACTED_FILE));
-  // The timeout is for a backup or check, which briefly locks the database when it opens or closes it.
+  // Set a busy timeout, because a backup or check briefly locks the database when it opens or closes it.
   const file = join(directory, DATABASE_FILE);
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   try {
     database.exec(`PRAGMA page_size = ${PAGE_BYTES}`);
     database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF;');
-    // On macOS, a plain sync leaves the data in the drive's cache. On other systems these pragmas have no
+    // On macOS, a plain fsync leaves the data in the drive's cache. On other systems these pragmas have no
     // effect.
     database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
     database.exec('PRAGMA secure_delete = ON');

@@ -7,13 +7,16 @@ import { SortedMap } from './sorted-map.ts';
 const ROW_LOG_BYTES_MAX = 16 * 1024 * 1024;
 /** Size at which the deferred rows should be written. */
 const SOON_BYTES_MAX = 1024 * 1024;
-/** Rows moved to the table for each row written, so that moving ends long before the log is full again. */
+/**
+ * Number of rows moved from the log to the table for each row written, so that the move finishes long before
+ * the log is full again.
+ */
 const PLACED_WITH_EACH = 4;
 const PLACED_MIN = 32;
 const ABSENT_NAMES_MAX = 16_384;
 /**
- * Speed-up factor for dropping the old log when the new part is already full. Without it, each cycle would
- * take longer than the last.
+ * How much faster old log entries are deleted when the new entries have already filled the log. Without this
+ * factor, each cycle would take longer than the last.
  */
 const DROPPED_WITH_EACH = 4;
 /** Limits for one call of `settle`, which takes a few tenths of a second. */
@@ -21,8 +24,8 @@ const SETTLED_ROWS_MAX = 5_000;
 const SETTLED_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * Progress of moving the log up to entry `through` into the table: the rows before `name` are done, or all of
- * them.
+ * Progress of moving the log's entries up to `through` into the table. The rows before `name` have been
+ * moved, or all rows if `areAllThere` is set.
  */
 interface Moving {
   readonly through: number;
@@ -47,7 +50,8 @@ export class PrivateRows {
   /** The previous values of the `#fresh` entries that the current transaction changed, for a rollback. */
   readonly #former = new Map<string, string | null | undefined>();
   /**
-   * Names known to be absent from the table `private`. Every block read checks whether the block was erased.
+   * A negative cache of names that are absent from the table `private`. It matters because every block read
+   * checks for an erasure row.
    */
   readonly #absent = new Set<string>();
   #logBytes = 0;
@@ -57,7 +61,7 @@ export class PrivateRows {
   #deferredBytes = 0;
   #isWriting = false;
   #timesWritten = 0;
-  /** Bytes that were appended to the log and not yet matched by bytes dropped from its start. */
+  /** Bytes appended to the log minus bytes deleted from its start. */
   #budgetBytes = 0;
 
   constructor(database: DatabaseSync, logBytesMax = ROW_LOG_BYTES_MAX) {
@@ -209,8 +213,8 @@ export class PrivateRows {
   }
 
   /**
-   * Changes a row in memory, remembering its value for a rollback. Undefined means that the table has the
-   * row.
+   * Changes a row in memory, and saves its previous value for a rollback. An undefined value removes the
+   * entry, so that reads fall through to the table.
    */
   #change(name: string, value: string | null | undefined): void {
     if (!this.#former.has(name)) this.#former.set(name, this.#fresh.get(name));

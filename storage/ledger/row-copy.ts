@@ -11,7 +11,7 @@ export const STEP_BYTES = 8 * 1024 * 1024;
  */
 const STEP_ROWS_MAX = 16_384;
 const BUSY_TIMEOUT_MS = 10_000;
-/** A table that exists only until the copy is complete, and holds the source's stamp. */
+/** The name of a table that holds the source's fingerprint. It exists only until the copy is complete. */
 const COPYING = 'copying';
 
 /**
@@ -43,7 +43,10 @@ export function isCopyComplete(file: string): boolean {
   return numberOf(copy, 'user_version') > 0;
 }
 
-/** Removes the journal first, because it would be replayed into a new file of the same name. */
+/**
+ * Deletes a copy. Its journal is deleted first, because it would otherwise be replayed into a new file of the
+ * same name.
+ */
 export function removeCopy(file: string): void {
   for (const path of [`${file}-journal`, file]) rmSync(path, { force: true });
 }

@@ -8,14 +8,15 @@ export type PrivateRow = readonly [namespace: string, key: Uint8Array, value: Ui
  */
 const COMPRESSED = 0xff;
 /**
- * Shorter input is not compressed: it is mostly hashes, and setting up the compressor takes longer than
- * writing it.
+ * Minimum size for compression. Shorter input is mostly hashes, and setting up the compressor takes longer
+ * than writing it.
  */
 const COMPRESSED_BYTES_MIN = 1024;
 const FAST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 
 /**
- * Encodes rows, compressed if that helps: rows that are written together repeat the same records and people.
+ * Encodes rows, and compresses them if that saves space. Rows that are written together often repeat the same
+ * record and person ids.
  */
 export function encodeRows(rows: readonly PrivateRow[]): Uint8Array {
   const plain = plainRows(rows);
@@ -30,7 +31,7 @@ export function decodeRows(bytes: Uint8Array): PrivateRow[] {
   return rowsIn(new Uint8Array(buffer, byteOffset, length));
 }
 
-/** The approximate memory that rows take. */
+/** Estimates the memory that rows use. */
 export const estimateRowBytes = (rows: readonly PrivateRow[]): number =>
   rows.reduce((sum, [, key, value]) => sum + key.length + (value?.length ?? 0), 0);
 
@@ -60,7 +61,7 @@ function plainRows(rows: readonly PrivateRow[]): Buffer {
   return bytes;
 }
 
-/** Encoded namespaces. They are constants of the program, so the cache is bounded. */
+/** A cache of encoded namespaces. It is bounded, because namespaces are constants. */
 const names = new Map<string, Uint8Array>();
 
 function nameOf(namespace: string): Uint8Array {

@@ -85,8 +85,8 @@ export class StagedSnapshot {
   }
 
   /**
-   * Makes the staged pages the ledger's pages, after `takeRows` has committed and the old pages are closed.
-   * After an earlier crash, the outdated pages are rebuilt.
+   * Replaces the ledger's pages with the staged ones. Call it after `takeRows` has committed and the old
+   * pages are closed. If the process crashes before this, the outdated pages are rebuilt.
    */
   takePages(): void {
     if (this.#pages === undefined) return;
@@ -105,8 +105,8 @@ export class StagedSnapshot {
   }
 
   /**
-   * Deletes without `secure_delete`, which would write a whole state to the log. These rows are not private:
-   * every node and the chain have them.
+   * Runs a deletion without `secure_delete`, which would write the whole state to the log. These rows are not
+   * private, because every node has them.
    */
   #dropping(sql: string): void {
     this.#database.exec('PRAGMA secure_delete = FAST');

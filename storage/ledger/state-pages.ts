@@ -14,13 +14,13 @@ const HEADS = 2;
 export const PAGES_BYTES_MIN = HEADS * SLOT_BYTES;
 /** length (4) | CRC-32 (4), before the bytes of a page or head. */
 const FRAME_BYTES = 8;
-/** A page's number is its first slot times this, plus its number of slots. */
+/** A page's number is `firstSlot * SLOTS_MAX + slotCount`. */
 const SLOTS_MAX = 4096;
 /**
  * Pages are read into shared buffers of this size, because allocating one for each costs more than the read.
  */
 const SCRATCH_BYTES = 16 * SLOT_BYTES;
-/** The mark of heads and of the free list's pages; see `read`. */
+/** The mark that identifies heads and free-list pages; see `read`. */
 const OWN_MARK = 0x50485253;
 /**
  * Maximum page numbers that the free list holds directly. The list is rewritten with every save, and serving
@@ -29,7 +29,7 @@ const OWN_MARK = 0x50485253;
  */
 const LISTED_MAX = 65_536;
 const BUNDLE_NUMBERS_MAX = (SLOT_BYTES - FRAME_BYTES) / 8 - 1;
-/** The slot count of a negated number, under which free bundles are kept. */
+/** The key under which free bundles are kept in the free list, which is otherwise keyed by slot count. */
 const BUNDLES = -1;
 
 /** Describes the last saved state: u32 format | four doubles | name. */
@@ -56,7 +56,10 @@ export interface StateSave {
   /** The state includes every block up to `height`. `name` identifies it in the pages. */
   readonly height: number;
   readonly name: Uint8Array;
-  /** Pages that this state no longer uses. They stay reserved while `reader`, if there is one, is alive. */
+  /**
+   * Pages that this state no longer uses. If there is a `reader`, they stay reserved until it is
+   * garbage-collected.
+   */
   readonly obsolete: readonly number[];
   readonly reader?: WeakRef<object> | undefined;
 }
@@ -78,7 +81,10 @@ export class StatePages {
   #unsaved: StateSave[] = [];
   /** Saves whose obsolete pages become free when their readers are gone, oldest first. */
   #waiting: StateSave[] = [];
-  /** Bundles whose pages were released. The saved head may still name them, so they become obsolete with the next save. */
+  /**
+   * Bundles whose pages were moved to the free list. The saved head may still refer to them, so they become
+   * obsolete only with the next save.
+   */
   #opened: number[] = [];
   /** The reusable buffer for writing pages. */
   #buffer = Buffer.alloc(4 * SLOT_BYTES);
@@ -102,7 +108,7 @@ export class StatePages {
     return this.#head;
   }
 
-  /** Whether the last save is still waiting for the disk. */
+  /** Whether the last save is still being synced to disk. */
   get isSaving(): boolean {
     return this.#isSaving;
   }
@@ -136,8 +142,8 @@ export class StatePages {
   }
 
   /**
-   * Writes a page and returns its number. After a crash it is free unless it was saved.
-   * @throws StorageError `write-failed`
+   * Writes a page and returns its number. A crash frees the page unless a saved state includes it. @throws
+   * StorageError `write-failed`
    */
   add(page: Uint8Array, mark: number): number {
     this.#assertOpen();
@@ -165,7 +171,7 @@ export class StatePages {
       await sync(this.#file);
       this.#saved(head);
     };
-    // A failed save is covered by the next one, or the pages are rebuilt after a restart.
+    // Ignore a failure: the next save includes this one's changes, or the pages are rebuilt after a restart.
     void write()
       .catch(() => undefined)
       .finally(() => {
@@ -183,7 +189,7 @@ export class StatePages {
     this.#saved(head);
   }
 
-  /** Discards all saved states. Nobody may still be reading them. */
+  /** Discards all saved states. There must be no active readers. */
   clear(): void {
     this.#clearHeads();
     this.#isDamaged = false;
@@ -233,7 +239,7 @@ export class StatePages {
     return bundles;
   }
 
-  /** Opens free bundles until a page of the commonest size, one slot, is free. */
+  /** Unpacks free bundles until a one-slot page, the most common size, is available. */
   #openBundles(): void {
     while ((this.#free.get(1)?.length ?? 0) === 0) {
       const bundle = this.#free.get(BUNDLES)?.pop();

@@ -47,8 +47,8 @@ const THREAD = `
 `;
 
 /**
- * Checkpoints a database's write-ahead log. That waits for the disk, so it runs in a worker thread and does
- * not delay writers.
+ * Checkpoints a database's write-ahead log. A checkpoint blocks on disk I/O, so it runs in a worker thread
+ * and does not delay writers.
  */
 export class Checkpoints {
   readonly #database: DatabaseSync;
@@ -85,8 +85,8 @@ export class Checkpoints {
       this.#begin();
       return false;
     }
-    // Do not wait for a reader, which may take an hour. A blocked checkpoint returns `busy` instead of
-    // throwing.
+    // Do not wait for readers, because a backup can take an hour. A blocked checkpoint returns `busy` instead
+    // of throwing.
     const timeoutMs = Number(this.#database.prepare('PRAGMA busy_timeout').get()?.['timeout']);
     this.#database.exec('PRAGMA busy_timeout = 0');
     try {

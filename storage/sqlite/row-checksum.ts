@@ -22,8 +22,8 @@ export const CHECKED_TABLES = {
 export type CheckedTable = keyof typeof CHECKED_TABLES;
 
 /**
- * Also covers each column's type and length, which SQLite stores separately from its bytes. The result is
- * signed, so that it fits in four bytes.
+ * Computes a row's CRC-32, including each column's type and length, which SQLite stores separately from its
+ * bytes. The result is signed, so that it fits in four bytes.
  */
 export function checksumOf(...columns: (Column | undefined)[]): number {
   let sum = 0;
@@ -55,7 +55,9 @@ export function tableDamage(database: DatabaseSync, table: CheckedTable, detail:
   return new DamageError({ part, file: database.location() ?? '', place: `table ${table}, ${detail}` });
 }
 
-/** A checksum cannot reveal a row that has vanished, so the private rows are counted too. @throws DamageError */
+/**
+ * Verifies the number of private rows, because a checksum cannot detect a missing row. @throws DamageError
+ */
 export function verifyRowCount(database: DatabaseSync, table: 'recent' | 'private', found: number): void {
   if (database.prepare('SELECT * FROM row_counts').get()?.[table] !== found)
     throw tableDamage(database, table, 'number of rows');

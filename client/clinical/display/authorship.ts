@@ -16,13 +16,15 @@ export function authorsOf(entries: readonly { readonly resource: unknown }[]): L
   return [...distinct.values()].map(({ kind, writer, isImported }) => ({ kind, writer, isImported }));
 }
 
-/** `Elena Petrova (doctor)`, `a doctor` or `the patient`. */
+/** Names an author, e.g. `Elena Petrova (doctor)`, `a doctor` or `the patient`. */
 export const authorNamePhrase = ({ kind, name = '' }: Pick<LineAuthor, 'kind' | 'name'>): Phrase =>
   name === '' || kind === 'patient' || kind === 'device'
     ? keyedPhrase(`author.${kind}`)
     : keyedPhrase(`author.named-${kind}`, { name });
 
-/** `stated by a doctor, imported by the patient`; '' without authors. */
+/**
+ * Describes the authors, e.g. `stated by a doctor, imported by the patient`. Returns '' if there are none.
+ */
 export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
   joinPhrases(
     uniquePhrases(
@@ -32,7 +34,10 @@ export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
     ),
   );
 
-/** `dose changed on 29-Dec-2026 (drowsy), before: 2 at night`. A stop shows in the entry's status and period instead. */
+/**
+ * Describes the latest change, e.g. `dose changed on 29-Dec-2026 (drowsy), before: 2 at night`. A stop is
+ * shown in the entry's status and period instead.
+ */
 export function changePhrase(resource: JsonObject): Phrase {
   const change = changeOf(resource);
   if (change === undefined || change.action === 'stop') return '';

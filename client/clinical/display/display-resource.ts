@@ -74,7 +74,7 @@ const remarksOf = ({ extension }: JsonObject, language: string): Phrase[] =>
     .map((one) => choiceText(one, 'value', language));
 
 /**
- * Labels that name a kind of resource and could be repeated by its statement, as in `Consent: Consent
+ * Labels that name a kind of resource. The statement may repeat such a label, as in `Consent: Consent
  * Document`.
  */
 const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
@@ -138,7 +138,7 @@ export function displayResource(
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
   const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
-  // The rules for requests render a prohibition themselves; for every other type it is added here.
+  // The display rules for requests render `doNotPerform` themselves; for every other type it is added here.
   const isForbidden =
     isDoNotPerform(json) && !JSON.stringify([draft.labels, draft.qualifiers]).includes('"do-not');
   const labels = [...(draft.labels ?? []), isForbidden ? keyedPhrase('do-not') : ''].filter(

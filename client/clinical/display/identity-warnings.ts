@@ -4,8 +4,8 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } f
 import { resourceSubject, type RecordContext } from './record-context.ts';
 
 /**
- * Resource types whose identity doubts are ignored: uncertainty about an author or a visit does not change an
- * entry's meaning.
+ * Resource types that get no identity warnings, because uncertainty about an author or a visit does not
+ * change an entry's meaning.
  */
 const BACKGROUND = /^(?:Patient|Practitioner|PractitionerRole|Organization|Location|Encounter)$/;
 const CANDIDATES_SHOWN_MAX = 4;

@@ -25,7 +25,10 @@ export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
       .map((flag) => keyedPhrase(flag)),
   );
 
-/** `not checked for alerts: test not recognised`; '' if it was checked. */
+/**
+ * Explains why a value was not checked, e.g. `not checked for alerts: test not recognised`. Returns '' if it
+ * was checked.
+ */
 export const uncheckedPhrase = (reason: UncheckedReason | undefined): Phrase =>
   reason === undefined ? '' : keyedPhrase('unchecked', { reason: keyedPhrase(`unchecked.${reason}`) });
 

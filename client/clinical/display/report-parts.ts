@@ -1,6 +1,6 @@
 /**
- * An HL7 message becomes several resources, but a reader thinks of one report. This finds the timeline entry
- * under which each result, susceptibility panel, older version and original is grouped.
+ * Groups the resources from an HL7 message into the single report that a reader expects. It finds the
+ * timeline entry under which each result, susceptibility panel, older version and original is shown.
  */
 import { isFromMessage, isOriginal } from '../hl7/names.ts';
 import { resourceKeyOf } from '../identity/reference.ts';

@@ -123,7 +123,8 @@ const SNOMED_STATUSES: Readonly<Record<string, string>> = {
 
 /**
  * Reads a status that is a CodeableConcept.
- * @returns the one of `known` that it means, else '' and its own words, which the reader must then be shown
+ * @returns the matching code from `known`; otherwise an empty code and the status's text, which must be shown
+ * to the reader
  */
 export function codedStatus(
   concept: unknown,

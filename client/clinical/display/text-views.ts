@@ -10,7 +10,10 @@ import type { RecordContext } from './record-context.ts';
 import { holdersOf } from './report-parts.ts';
 import { patientSummarySections } from './summary/patient-summary.ts';
 
-/** One line for each current resource. The results and originals that the pages show behind a report are indented below it. */
+/**
+ * One line for each current resource. Results and originals that the dashboard groups under a report are
+ * indented below it.
+ */
 export function resourceListLines(context: RecordContext, words: DisplayMessages): string[] {
   const current = new Set(context.resources.filter((resource) => !context.isSuperseded(resource)));
   const holderOf = (resource: Resource): Resource =>

@@ -70,7 +70,7 @@ export interface ResourceDisplay {
   readonly statement: Phrase;
   /** Side, severity, criticality, preliminary and the like: always printed with the statement. */
   readonly qualifiers: readonly Phrase[];
-  /** '' when there is none. */
+  /** The main value; '' if there is none. */
   readonly value: Phrase;
   readonly parts: readonly DisplayPart[];
   /** Free-text notes. */

@@ -71,7 +71,10 @@ const FHIR_JSON = 'application/fhir+json';
  * much at once.
  */
 export const INLINE_BYTES_MAX = 64 * 1024 * 1024;
-/** A multiple of three bytes, so that chunks can be base64-encoded separately and concatenated. */
+/**
+ * The chunk size for base64 encoding. It is a multiple of three bytes, so that chunks can be encoded
+ * separately and concatenated.
+ */
 const BASE64_BYTES = 3 * 64 * 1024;
 const ADJACENT_ENTRIES = 8_192;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -106,9 +109,8 @@ function placeUrl(entry: ExportEntry | ExportFile, place: number): string {
  * Streams a Bundle in chunks, so that a whole record is never held in memory twice. Each resource is copied
  * byte for byte, including white space and number formats, so `parseBundle` returns the same bytes. Every
  * entry has a full URL, as a collection requires; a repeated URL is replaced with a new one (bdl-7).
- *
- * @param init.repeats `adjacent`: a URL repeats within a few thousand entries or not at all, so older ones
- * are forgotten
+ * @param init.repeats `adjacent` if duplicate URLs only occur within a few thousand entries of each other, so
+ * that older URLs need not be kept in memory
  * @throws RecordsError `not-json`, or `not-a-bundle` for an entry that is not a resource.
  */
 export async function* bundleOf(

@@ -8,14 +8,14 @@ import { decodeSamples } from '../vitals/sampled-data.ts';
 
 /** One person's statistics for one measure in one unit. */
 export interface CohortRow {
-  /** The pseudonym of the export. */
+  /** The person's pseudonym in this export. */
   readonly person: string;
-  /** Empty if the export does not include it. */
+  /** The person's sex; empty if the export does not include it. */
   readonly sex: string;
   readonly born: string;
   readonly system: string;
   readonly code: string;
-  /** Taken from our own tables, never from the record; empty for an unknown code. */
+  /** The measure's name, taken from our own tables and never from the record. Empty for an unknown code. */
   readonly name: string;
   readonly unit: string;
   /**

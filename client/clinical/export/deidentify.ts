@@ -143,8 +143,8 @@ export const SAFE_SAMPLES_PATTERN = /^(?:(?:-?\d{1,5}(?:\.\d{1,6})?|[EUL])(?: |$
 const PUBLISHED =
   /^(https?:\/\/(loinc\.org|snomed\.info\/sct|unitsofmeasure\.org|hl7\.org\/fhir\/|terminology\.hl7\.org\/|www\.nlm\.nih\.gov\/research\/umls\/rxnorm|www\.whocc\.no\/atc|dicom\.nema\.org\/))/;
 /**
- * Dates are reduced to the year. Ages over 89, and all years that imply such an age, form one category:
- * somebody ill since 1930 was born before then (164.514(b)(2)(i)(C)).
+ * The highest age that may be exported. Safe Harbor combines ages over 89, and all years that imply such an
+ * age, into one category: for example, an onset in 1930 implies an earlier birth (164.514(b)(2)(i)(C)).
  */
 const AGE_YEARS_MAX = 89;
 /** The length in years of each unit of time, by UCUM code and by name. */

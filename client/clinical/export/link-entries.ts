@@ -38,8 +38,8 @@ export class EntryLinker {
   /** The targets for which an entry has been linked. */
   readonly #present = new Set<string>();
   /**
-   * Full URLs of the people referenced by linked entries, each with whether the export has an entry for that
-   * person.
+   * Maps the full URL of each person that linked entries refer to, to whether the export has an entry for
+   * that person.
    */
   readonly #people = new Map<string, boolean>();
   #clashingSources: ReadonlySet<string> | undefined;
@@ -96,8 +96,9 @@ export class EntryLinker {
   }
 
   /**
-   * The entry for NDJSON, which has no place for a full URL. A resource that would be misread without its origin goes
-   * into a Bundle of its own: one that shares its id, refers to a shared id, or is about somebody else.
+   * Prepares an entry for NDJSON, which cannot carry a full URL. A resource that would be misread without its
+   * origin is wrapped in its own Bundle. This applies if its id is ambiguous, if it refers to an ambiguous
+   * id, or if it is about somebody else.
    */
   line(entry: ExportEntry): ExportEntry {
     const { bytes, fullUrl, extension } = this.link(entry);
@@ -154,7 +155,10 @@ export class EntryLinker {
     return `${this.#baseOf(origin)}/${key ?? `${resource.resourceType}/${digestHex(digest64(bytes))}`}`;
   }
 
-  /** Returns undefined if `bundleOf` should derive a URN from the id or the bytes. */
+  /**
+   * The full URL of an entry that needs no base. Returns undefined if `bundleOf` should derive a URN from the
+   * id or the bytes.
+   */
   #plainUrl(key: string | undefined, origin: Origin): string | undefined {
     return key === undefined || isGloballyUnique(key) ? undefined : `${this.#baseOf(origin)}/${key}`;
   }

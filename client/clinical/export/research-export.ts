@@ -25,13 +25,16 @@ export interface ResearchReport {
 
 const REFUSALS_MAX = 1_000;
 
-/** Later than any end date, so that reducing a date to its year cannot make something current again. */
+/**
+ * The time at which meanings are compared. It is later than any end date, so that reducing a date to its year
+ * cannot make an ended entry appear current.
+ */
 const LAST_MS = 8.64e15;
 
 /**
- * Whether the de-identified resource still means the same as the original. It would not if it lost, for
- * example, a fetus as its subject, the letter that rules out its diagnosis, an unknown modifier or a
- * free-text result.
+ * Whether the de-identified resource still means the same as the original. The meaning changes if it loses,
+ * for example, a fetus as its subject, a certainty code that rules out its diagnosis, an unknown modifier or
+ * a free-text result.
  */
 function preservesMeaning(resource: Resource, kept: Resource): boolean {
   const [display, left] = [resource, kept].map((one) =>

@@ -104,7 +104,7 @@ export function safeHarborFindings(
   if (Array.isArray(value)) return value.flatMap((one: unknown) => safeHarborFindings(one, path, dates));
   const here = path.join('.');
   if (typeof value === 'string') {
-    // A pseudonym of this export may begin like a telephone number.
+    // Skip this export's pseudonyms, whose first digits can look like a telephone number.
     if (path.at(-1) === 'reference' && PSEUDONYM.test(value)) return [];
     const what = findingIn(value, path.at(-1) ?? '', dates);
     return what === undefined ? [] : [{ path: here, what }];

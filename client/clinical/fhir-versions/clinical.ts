@@ -1,4 +1,4 @@
-/** Allergies, findings, procedures, requests, devices and consents in DSTU2, STU3 and R5. */
+/** Converts allergies, findings, procedures, requests, devices and consents from DSTU2, STU3 and R5. */
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import {
   asNote,
@@ -35,7 +35,10 @@ const allergyStatus: Conversion = (code, allergy) => {
   return allergy[member] === undefined ? { [member]: code } : undefined;
 };
 
-/** Before R4 a panel listed its results here, beside findings that change how a result must be read. */
+/**
+ * Converts `related`. Before R4, it listed both a panel's results and other findings that affect how a result
+ * must be interpreted.
+ */
 const related: Conversion = (value, observation, member) => {
   const targets = (...types: string[]): unknown[] =>
     objectsOf(value).flatMap(({ type, target }) => (types.includes(textOf(type) ?? '') ? [target] : []));
@@ -74,7 +77,10 @@ const dutchExtension = (extensions: unknown, name: string): JsonObject | undefin
     ({ url }) => url === `http://nictiz.nl/fhir/StructureDefinition/zib-TreatmentDirective-${name}`,
   );
 
-/** The Dutch STU3 treatment directive says in extensions what R4 says in a provision: yes, yes with limits, or no. */
+/**
+ * Converts a Dutch STU3 treatment directive. Its extensions (yes, yes with limits, or no) become an R4
+ * provision.
+ */
 const treatmentDirective: Conversion = (modifiers, consent) => {
   const permitted = dutchExtension(modifiers, 'TreatmentPermitted');
   const answer = at(permitted, 'valueCodeableConcept', 'coding', 'code');

@@ -69,7 +69,10 @@ export const asNote = (value: unknown): JsonObject => ({
 /** Marks a member that may change the meaning and has no conversion. */
 export const UNREAD_ELEMENT = 'urn:phr-mesh:unread-element';
 
-/** Replaces a member by a modifier extension that no reader knows, so that every reader treats it as unsafe. */
+/**
+ * Replaces a member with an unknown modifier extension, so that all display code treats the resource as
+ * unsafe to interpret.
+ */
 export const unread: Conversion = (value, _holder, member) =>
   value === false || value === 'false'
     ? {}

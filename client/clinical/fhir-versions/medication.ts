@@ -1,4 +1,4 @@
-/** Medicines and vaccines in DSTU2, STU3 and R5. */
+/** Converts medicines and vaccines from DSTU2, STU3 and R5. */
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import {
   asNote,
@@ -83,7 +83,10 @@ const DRUG: Conversions = {
   }),
 };
 
-/** STU3 `taken`. GP Connect sends `unk` with every active prescription, so it leaves the status alone. */
+/**
+ * Converts STU3's `taken`. GP Connect sends `unk` with every active prescription, so that value does not
+ * change the status.
+ */
 const taken: Conversion = (code, statement, member) => {
   if (code === 'y' || code === 'na') return {};
   if (code === 'unk') return asNote('Not known whether it is taken');
@@ -120,7 +123,7 @@ const INGREDIENT: Conversions = {
   strengthCodeableConcept: unread,
 };
 
-/** A dose that does not count towards the series is what R4 calls subpotent. */
+/** A dose that does not count towards the series is marked as subpotent in R4. */
 const vaccinationProtocol: Conversion = (value) => {
   const protocols = objectsOf(value);
   const uncounted = protocols.filter(({ doseStatus }) => at(doseStatus, 'coding', 'code') === 'nocount');

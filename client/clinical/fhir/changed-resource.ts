@@ -1,4 +1,7 @@
-/** New versions that stop a medicine, change its dose, or resolve or refute a condition or an allergy. */
+/**
+ * Builds the new version of an entry when a medicine is stopped or its dose is changed, or when a condition
+ * or allergy is resolved or refuted.
+ */
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { CHANGE_URL, dosageMember, type ClinicalChange } from './clinical-change.ts';
 
@@ -14,7 +17,7 @@ export function changedResource(before: Resource, change: ClinicalChange, now: s
   const members = Object.entries({
     ...before,
     meta: { ...(isObject(before['meta']) && before['meta']), lastUpdated: now },
-    // The narrative describes the old version.
+    // Drop the narrative, which describes the old version.
     text: undefined,
     extension: [
       ...objectsOf(before['extension']).filter((one) => !isOutdated(one)),
@@ -31,7 +34,7 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
   const clinical = isAllergy ? 'allergyintolerance-clinical' : 'condition-clinical';
   const verification = isAllergy ? 'allergyintolerance-verification' : 'condition-ver-status';
   if (action === 'stop') return stoppedMembers(before, date, reason);
-  // The old prescriber did not order this dose.
+  // Clear the requester, because the previous prescriber did not order the new dose.
   if (action === 'dose')
     return { [dosageMember(before)]: [{ text: dose }], requester: undefined, informationSource: undefined };
   if (action === 'refute')

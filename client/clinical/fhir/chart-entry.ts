@@ -10,7 +10,7 @@ import type { KeyInformationAuthor } from './key-information-entry.ts';
 
 interface ResultEntry {
   readonly kind: 'result';
-  /** A known test gets its LOINC code if the unit fits it. */
+  /** The test's name. A known test gets its LOINC code if the unit is compatible. */
   readonly test: string;
   /** A number, or a result in words. */
   readonly value: number | string;

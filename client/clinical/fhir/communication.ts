@@ -4,10 +4,10 @@ import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** The sender or recipient of a message. */
 export interface MessageParty {
-  /** Hex. */
+  /** The party's id in hex. */
   readonly id: string;
   readonly type: 'Patient' | 'Practitioner' | 'RelatedPerson';
-  /** Empty when the writer does not know it. */
+  /** The party's name; empty if the writer does not know it. */
   readonly name: string;
 }
 
@@ -20,7 +20,7 @@ export interface MessageInit {
   /** Date and time with zone. */
   readonly sent: string;
   readonly text: string;
-  /** Id of the message that it answers. */
+  /** The id of the message that this one replies to. */
   readonly answers?: string;
 }
 

@@ -32,7 +32,7 @@ export const purposeConcept = (purpose: string) =>
 
 /** A grant as its parties know it: the ledger entry and the decrypted terms. */
 export interface GrantFacts {
-  /** Hex. */
+  /** The grant's id in hex. */
   readonly grant: string;
   /** Additional grants, if the share was too large for a single grant. */
   readonly parts?: readonly string[];
@@ -40,9 +40,12 @@ export interface GrantFacts {
   readonly delegate: string;
   /** The issuer, if it is not the patient. */
   readonly issuer?: string;
-  /** Empty if the exporter does not know them, since the ledger holds only a commitment. */
+  /**
+   * The shared categories. Empty if the exporter does not know them, since the ledger holds only a
+   * commitment.
+   */
   readonly categories: readonly string[];
-  /** `YYYY-MM` and `all`. */
+  /** The shared periods: `YYYY-MM` or `all`. */
   readonly months: readonly string[];
   /** A v3-ActReason code, if the exporter knows it. The ledger holds only a commitment. */
   readonly purpose?: string;
@@ -128,7 +131,10 @@ const recordOf = (grant: string, resource: Uint8Array): ConsentRecord => ({
   keywords: ['type:consent', `grant:${grant.slice(0, 32)}`],
 });
 
-/** A grant's terms as a record that every delegate of its category can read. The pages wrote these up to release 0.3.0. */
+/**
+ * A grant's terms as a record that every delegate of its category can read. The dashboard wrote these records
+ * up to release 0.3.0.
+ */
 export const consentRecord = (facts: GrantFacts, nowMs: number): ConsentRecord =>
   recordOf(facts.grant, encodeResource(consentOf(facts, nowMs)));
 
@@ -157,7 +163,7 @@ export interface RecordedConsent extends Required<Pick<GrantFacts, 'categories' 
   readonly sealed: Uint8Array | undefined;
 }
 
-/** Undefined if the dates or the attachment are malformed. */
+/** Parses a consent record. Returns undefined if the dates or the attachment are malformed. */
 export function readConsent(consent: Resource | undefined): RecordedConsent | undefined {
   const [provision] = objectsOf(consent?.['provision']);
   const [first, last] = ['start', 'end'].map((side) =>

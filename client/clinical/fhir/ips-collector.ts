@@ -15,7 +15,7 @@ const BATCH_SIZE = 512;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Types that identify the record's patient. */
 const WHOSE: ReadonlySet<string> = new Set(['Patient', 'Composition']);
-/** Types of which a summary includes only the newest under each name. */
+/** Types for which a summary includes only the newest resource of each name. */
 const FINDINGS: ReadonlySet<string> = new Set(['Observation', 'DiagnosticReport']);
 
 type RecordInit = Omit<Parameters<typeof linkSummaryEntries>[1], 'nowMs'>;

@@ -76,7 +76,7 @@ const fits = (code: string, { resource: { resourceType } }: SummaryEntry): boole
 /** Sections that must have an entry or a reason for being empty (ips-comp-1). */
 const REQUIRED: ReadonlySet<string> = new Set(['10160-0', '48765-2', '11450-4']);
 
-/** Entries of other types go into an extra section for machines, which the guide permits. */
+/** Puts entries of other types into an additional machine-readable section, which the IPS guide permits. */
 function othersOf(entries: readonly SummaryEntry[]) {
   if (entries.length === 0) return [];
   return [

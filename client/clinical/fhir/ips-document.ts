@@ -33,7 +33,10 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
 }
 
-/** The author and origin of a summary's entry, without its full URL: references in the document use the entry's own. */
+/**
+ * The author and origin of a summary's entry. The original full URL is omitted, because references in the
+ * document use the entry's new one.
+ */
 function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
   const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
   const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };

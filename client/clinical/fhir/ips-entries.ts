@@ -46,7 +46,7 @@ function mapReferences(
   return withAuthorship(withOrigin(map(resource) as Resource, originOf(resource)), authorshipOf(resource));
 }
 
-/** The text of the reference to a resource's subject, if that is the patient beyond doubt. */
+/** The reference to a resource's subject, if the subject is certainly the patient. */
 function patientReferenceIn(resource: Resource, context: RecordContext): string | undefined {
   const subject = resourceSubject(resource);
   const isHers = !context.isSomebodyElse(subject, resource) && !context.doubtsAbout(resource).isSubjectUnsure;

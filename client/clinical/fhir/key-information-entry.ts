@@ -13,7 +13,7 @@ export interface KeyInformationEntry {
   /** The reaction, or the dosage instructions. */
   readonly detail: string;
   readonly severity: '' | 'mild' | 'moderate' | 'severe';
-  /** `2009`, `2009-03` or `2009-03-12`. */
+  /** The start date, e.g. `2009`, `2009-03` or `2009-03-12`. */
   readonly since: string;
   /** Whether the entry has ended. */
   readonly isOver: boolean;
@@ -23,7 +23,10 @@ export interface KeyInformationEntry {
 }
 
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
-/** FHIR keeps a severity on a reaction, and a reaction needs a manifestation. */
+/**
+ * A placeholder manifestation. FHIR stores the severity on a reaction, and a reaction requires a
+ * manifestation.
+ */
 const UNSPECIFIED_REACTION = 'Reaction not specified';
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';

@@ -114,7 +114,10 @@ function reactionOf(al1: Segment): JsonObject {
   return { manifestation: signs.length > 0 ? signs : [UNKNOWN_REACTION], severity, description };
 }
 
-/** Every ADT message repeats the list, so only a new reaction overrides what a clinician has edited or ruled out. */
+/**
+ * Applies one allergy. Every ADT message repeats the whole list, so a clinician's edit or refutation is
+ * overridden only by a new reaction.
+ */
 export function applyAllergy(draft: ChartDraft, key: string, elements: JsonObject, recorded: string): void {
   const id = derivedId(draft.subject, key);
   const isRemoval = elements['clinicalStatus'] !== undefined;

@@ -20,8 +20,8 @@ export const originalKey = ({ subject }: ChartDraft, { digest }: PatientMessage)
   `DocumentReference/${derivedId(subject, digest)}`;
 
 /**
- * @param isConfirmed a person has decided that the message wins where it conflicts with the record
- * @throws Hl7Conflict, after which the draft must be dropped
+ * @param isConfirmed whether staff have confirmed that the message overrides the record where they conflict
+ * @throws Hl7Conflict, after which the draft must be discarded
  */
 export function applyMessage(draft: ChartDraft, message: PatientMessage, isConfirmed = false): void {
   const { type, event, sender, orders, recorded, original, unconverted, problems } = message;

@@ -48,7 +48,10 @@ export class OrderMerge {
   readonly #entries: Map<string, JsonObject>;
   #attachments: JsonObject[];
 
-  /** @param isConfirmed a person has decided that this message is the later one where the times leave it unclear */
+  /**
+   * @param isConfirmed whether staff have confirmed that this message is the newer one, in case the
+   * timestamps are inconclusive
+   */
   constructor(draft: ChartDraft, order: Order, { sent, digest }: PatientMessage, isConfirmed: boolean) {
     this.#draft = draft;
     this.#order = order;
@@ -215,7 +218,10 @@ export class OrderMerge {
     return { ...result, elements: { ...result.elements, ...(derivedFrom !== undefined && { derivedFrom }) } };
   }
 
-  /** FHIR has no status for a result that a later version of its report leaves out, so an extension says why it is void. */
+  /**
+   * Marks a result that a later version of its report omits as void. FHIR has no status for this, so an
+   * extension gives the reason.
+   */
   #replace(result: StoredResult): void {
     const { id, resource } = result;
     const { meta, subject, effectiveDateTime, category, code } = resource;
@@ -296,9 +302,9 @@ export class OrderMerge {
       subject: { reference: this.#draft.subject },
       effectiveDateTime: effectiveDateTime ?? stored?.['effectiveDateTime'],
       issued: stored?.['issued'],
-      // A withdrawn value may be another patient's.
+      // Drop a withdrawn value, because it may belong to another patient.
       ...(status === 'entered-in-error' ? { code, note } : isStatusOnly ? stored : sent),
-      // All versions stay in one sharing category.
+      // Keep the stored category, so that all versions stay in the same sharing category.
       category: stored?.['category'] ?? category,
     };
   }

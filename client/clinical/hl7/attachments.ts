@@ -47,7 +47,7 @@ interface FilePart {
   readonly subtype: string;
   readonly encoding: string;
   readonly data: string;
-  /** The sender did not name the encoding. */
+  /** Set if the sender did not specify the encoding. */
   readonly isGuessed?: boolean;
 }
 
@@ -79,7 +79,7 @@ export function readAttachments(
   let isDamaged = false;
   const attachments = files.flatMap((parts) => {
     const [first] = parts;
-    // An ordinary word is also valid base64.
+    // Short text without a declared encoding may be an ordinary word, which is also valid base64.
     const isWord = first.isGuessed === true && first.data.length < 40 && signatureOf(first) === undefined;
     const data = base64Of(isWord ? 'A' : first.encoding, parts);
     const subtype = isWord ? 'plain' : (signatureOf(first) ?? first.subtype);
@@ -120,7 +120,7 @@ function partOf(ed: Field): FilePart {
   const types = components.slice(0, at).map((one) => one.toLowerCase().split('/').at(-1) ?? '');
   const guess = /^[A-Za-z\d+/=\r\n]+$/.test(data) ? 'BASE64' : 'A';
   const encoding = named >= 0 ? (components[named] ?? '').toUpperCase().replace(' ', '') : guess;
-  // `TEXT` in the second component is a family of types, which includes word processors' files.
+  // `TEXT` in the second component is only a broad type, which also covers word processor files.
   const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
   // A last component that only names a type is a header without its file.
   const isHeader = named < 0 && at < 4 && (at > 0 ? data.length < 16 : data === 'MIME');
@@ -132,7 +132,10 @@ function partOf(ed: Field): FilePart {
   };
 }
 
-/** Without a signature to show where files begin, two short parts with headers of their own are two files. */
+/**
+ * Whether a part continues the previous one. If no signature shows where files begin, two short parts that
+ * each have a header are treated as separate files.
+ */
 const continuesPart = (first: FilePart, next: FilePart): boolean =>
   first.encoding !== 'A' &&
   signatureOf(next) === undefined &&
@@ -146,7 +149,10 @@ function signatureOf(part: FilePart): string | undefined {
   return SIGNATURES.find(([start]) => head.replace(/^ï»¿/, '').startsWith(start))?.[1];
 }
 
-/** A CDA document may be only a header around a PDF, which the pages could not show. */
+/**
+ * Extracts the PDF from a CDA document that is only a wrapper around it, because the dashboard could not show
+ * it otherwise.
+ */
 function wrappedPdf(base64: string): string | undefined {
   const xml = atob(base64);
   const start = xml.indexOf('JVBERi0');

@@ -60,7 +60,7 @@ export class ChartDraft {
     return [...this.stored(type).filter((one) => !this.changes.has(keyOf(one))), ...changed];
   }
 
-  /** Does nothing if the record has the same content. */
+  /** Adds or replaces a resource. Does nothing if the record already has the same content. */
   put(resource: Resource): void {
     const next = compact(resource);
     if (isEqual(next, this.#stored.get(keyOf(next)))) this.changes.delete(keyOf(next));

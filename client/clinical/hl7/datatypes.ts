@@ -95,7 +95,7 @@ export function dateTime(
   return local + fraction + formatUtcOffset(utcOffsetsAtLocalTime(applied, localMs)[0]);
 }
 
-/** FHIR's instant needs a time of day. */
+/** Returns the time only if it includes a time of day, as FHIR's `instant` requires. */
 export const instant = (time: string | undefined): string | undefined =>
   time?.includes('T') ? time : undefined;
 

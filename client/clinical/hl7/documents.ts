@@ -51,7 +51,7 @@ export interface SentDocument {
   readonly relation: 'appends' | 'replaces' | undefined;
   readonly status: 'current' | 'superseded' | 'entered-in-error';
   readonly docStatus: string | undefined;
-  /** Empty in a notification. */
+  /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
   /** Further elements of the DocumentReference. */
   readonly elements: JsonObject;
@@ -129,7 +129,7 @@ function readContent(orders: readonly OrderGroup[], context: SenderContext): Jso
     const name = kind === 'value' ? conceptText(obx.field(3)) : hasSections ? obx.at(3, 2) : '';
     return [`${name && `${name}: `}${text}${flags}`, ...notes];
   });
-  // An order's notes, or a pointer to the images, are not the document.
+  // Notes on an order and links to images do not count as document content.
   const hasText = groups.some(({ kind, lines }) => kind === 'text' && lines.some((obx) => obx.raw(5) !== ''));
   if (texts.length === 0 && files.length === 0) return [];
   if (!hasText && files.length === 0 && !texts.includes(DAMAGED))
@@ -210,7 +210,10 @@ export function applyDocument(
   return reference;
 }
 
-/** A cancelled document may be another patient's, so its content stays only in the history. */
+/**
+ * Withdraws a document. A cancelled document may belong to another patient, so its content is kept only in
+ * the version history.
+ */
 const withdrawn = (document: Resource): Resource => ({
   ...document,
   status: 'entered-in-error',

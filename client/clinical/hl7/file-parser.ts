@@ -15,7 +15,7 @@ import { parseMessage, type PatientMessage } from './message.ts';
 import { isOriginal } from './names.ts';
 import { stageOf } from './revision.ts';
 
-/** The file is held in memory, because its last message may correct its first. */
+/** Maximum file size. The whole file is held in memory, because its last message may correct its first. */
 const FILE_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * Maximum resources per patient. Each message is compared with the patient's earlier resources, so the time
@@ -173,7 +173,10 @@ class FileCharts {
   }
 }
 
-/** A change to an earlier file's resource is its next version, even if the message that makes it is older. */
+/**
+ * Metadata that makes a change to an earlier file's resource its next version, even if the message with the
+ * change is older.
+ */
 function laterMeta(meta: JsonObject | undefined, before: unknown): JsonObject | undefined {
   if (before === undefined) return meta;
   const both = objectsOf([meta, before]);

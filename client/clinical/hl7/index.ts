@@ -1,4 +1,7 @@
-/** HL7 v2 to FHIR. This is a separate entry so that only its users load the parser. */
+/**
+ * Converts HL7 v2 to FHIR. This is a separate entry point, so that the parser is loaded only where it is
+ * needed.
+ */
 export { applyMessage } from './apply-message.ts';
 export { ChartDraft, CONFLICT_TEXTS, Hl7Conflict } from './chart-draft.ts';
 export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';

@@ -9,7 +9,7 @@ import type { Outline } from '../institution/outline.ts';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { ResourceView } from './resource-view.ts';
 
-/** Audit lines sent per block; a first search needs hundreds. */
+/** Maximum number of audit lines sent in one block. The first search can queue hundreds of them. */
 export const LINES_TOGETHER = 32;
 /** How often queued audit lines are sent. */
 const FLUSH_EVERY_MS = 10_000;
@@ -19,9 +19,9 @@ export type AccountHolder = Resource & { readonly id: string };
 
 /** The records that this server serves, and the keys that it uses. */
 export interface FhirAccount {
-  /** Undefined for a system. */
+  /** The account's holder; undefined if the account belongs to a system. */
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
-  /** Hex ids. */
+  /** The hex ids of the patients whom this caller may see. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
   /** The records of these patients, keyed by patient id. Writes no audit line; see `report`. */
   views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
@@ -37,7 +37,7 @@ export interface FhirAccount {
     action: 'open' | 'export',
     caller: FhirCaller,
   ): Promise<void>;
-  /** Absent where patients register themselves. */
+  /** Registers new patients. Absent on servers whose patients register themselves. */
   readonly registration?: Registrar;
   /** The client that writes to this patient's record. */
   clientFor(patient: string): PhrClient;
@@ -78,14 +78,17 @@ export interface PatientDirectory {
   /** Filters these patients to those whose record outline passes the test. */
   narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
   /**
-   * An empty view that stands for the records which the index rules out, and reports whether the index is
-   * complete.
+   * An empty view that represents the records that the index has excluded from a search, and reports whether
+   * the index is complete.
    */
   coverage(scope: ChartScope): ChartView;
   /** The ledger time after which the patient's record and care have not changed. */
   changedMs(patient: string): number;
   teams(caller: FhirCaller): Promise<TeamPatients[]>;
-  /** @throws FhirError 400 if one request may not open or disclose the records of so many patients */
+  /**
+   * @throws FhirError 400 if `count` exceeds the number of patients whose records one request may open or
+   * disclose
+   */
   requireFew(count: number): void;
 }
 

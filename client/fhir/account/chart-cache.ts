@@ -60,7 +60,10 @@ export interface ChartView extends Indexed {
 /** Chart views, keyed by the patient's hex id. */
 export type ChartViews = ReadonlyMap<string, ChartView>;
 
-/** A patient's identity is in one category, and a patient list opens only that. */
+/**
+ * The categories that each scope loads. A patient list needs only demographics, so it opens only that
+ * category.
+ */
 const SCOPES = { person: ['demographics'], all: CATEGORIES } as const;
 export type ChartScope = keyof typeof SCOPES;
 
@@ -81,9 +84,9 @@ export const EMPTY_CHART: ChartView = { ...indexResources([]), height: 0, isComp
 
 interface Known {
   readonly chart: ChartView;
-  /** The marker of the search that the view was built from. */
+  /** A fingerprint of the search result that the view was built from. */
   readonly mark: string;
-  /** When the view was known to be current. */
+  /** The last time at which the view was known to be current. */
   readonly atMs: number;
 }
 
@@ -138,9 +141,13 @@ export class ChartCache {
     return this.#refreshes.run(() => this.#refresh(scope, options));
   }
 
-  /** Notes a write of this process. Without `bytes`, the record is opened when it is next needed. */
+  /**
+   * Registers a record that this process wrote. Without `bytes`, the record is fetched and decrypted when it
+   * is next needed.
+   */
   remember(recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    // Prescriptions are not cached directly, because opening one marks it if its writer is staff.
+    // Prescriptions are not cached as written, because the SDK adds a staff tag when it opens one that a
+    // staff account wrote.
     const resource = bytes && markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
@@ -196,7 +203,7 @@ export class ChartCache {
     this.#known.clear();
   }
 
-  /** @returns false if a disaster left some records without a copy; the rest of the chart stays readable */
+  /** @returns false if every copy of some records was lost; the rest of the chart stays readable */
   async #open(hits: readonly Hit[], options: CallOptions): Promise<boolean> {
     const { records } = this.#client;
     let isWhole = true;
@@ -247,7 +254,7 @@ export class ChartCache {
   }
 }
 
-/** A view that is not based on a proven search of the record. */
+/** Builds a view from stored resources, without a proof that they are the complete record. */
 export function unprovenChartView(patient: string, kept: readonly StoredResource[]): ChartView {
   return { ...indexResources(buildResourceViews(patient, kept, Date.now())), height: 0, isComplete: false };
 }
@@ -284,8 +291,8 @@ export function withinCategories(chart: ChartView, access: AccessScopes): ChartV
 }
 
 /**
- * The record as it was at a given time. Later pages of a list are taken from this, so that updates do not
- * shift them.
+ * The record as it was at a given time. Later result pages use this snapshot, so that updates do not move
+ * entries between pages.
  */
 export function chartAsOf(chart: ChartView, timeMs: number): ChartView {
   const isOlder = ({ updatedMs }: ResourceView): boolean => updatedMs <= timeMs;
@@ -316,8 +323,8 @@ function resourcesOf(record: OpenedRecord, account: Uint8Array): Resource[] {
 }
 
 /**
- * Undefined for data that claims to be FHIR but is not. One such record must not make the whole chart
- * unreadable.
+ * Parses a stored resource. Returns undefined if it is not valid FHIR, so that one bad record does not make
+ * the whole chart unreadable.
  */
 export function tryParseStoredResource(bytes: Uint8Array): Resource | undefined {
   try {

@@ -5,14 +5,14 @@ import { ChartCache, type ErasureMemory } from './chart-cache.ts';
 interface ChartPoolInit {
   /** Maximum number of opened records across all patients. */
   readonly recordsMax: number;
-  /** Patients whose keys the client holds; no limit by default. */
+  /** Maximum number of patients whose keys the client keeps in memory. Unlimited by default. */
   readonly patientsMax?: number;
   readonly erasuresOf?: (patient: string) => ErasureMemory | undefined;
 }
 
 /**
- * The records in memory. The least recently used are evicted first, and their keys later, because fetching a
- * team's keys costs an audit line.
+ * An LRU cache of patients' records. A patient's keys stay cached longer than the records, because fetching
+ * them again through a team writes an audit line.
  */
 export class ChartPool {
   readonly #client: PhrClient;

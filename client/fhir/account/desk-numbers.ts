@@ -26,7 +26,10 @@ export class DeskNumbers {
     this.#client = client;
   }
 
-  /** A Patient as this server serves it. A number's issuer is the institution of the writer who added it. */
+  /**
+   * Rewrites the identifier systems of a Patient's desk numbers to name their issuers. A number's issuer is
+   * the institution of the writer who added it.
+   */
   async qualify(patient: StoredResource, options: CallOptions): Promise<StoredResource> {
     this.#own ??= deskSystemOf((await this.#client.people.myself(options))?.home ?? this.#client.nodeId);
     const versions: StoredResourceVersion[] = [];
@@ -54,7 +57,7 @@ export class DeskNumbers {
   }
 
   async #writerSystem({ hit, resource }: StoredResourceVersion, options: CallOptions): Promise<string> {
-    // An imported number can come from anywhere.
+    // The issuer of an imported number is unknown.
     if (hit === undefined || Object.keys(originOf(resource)).length > 0) return deskSystemOf(undefined);
     const id = toHex(hit.recordId);
     const system = this.#writers.get(id) ?? deskSystemOf(await this.#writerHome(hit, options));

@@ -1,5 +1,6 @@
 /**
- * Writes audit lines for the data that leaves the server. Only patients whom a response is about get a line.
+ * Writes audit lines for the data that leaves the server. A line is written only for the patients whose data
+ * the response reveals.
  */
 import { mapConcurrently } from '#client/sdk';
 import { FhirError } from '../fhir-error.ts';
@@ -13,7 +14,7 @@ import { isShared } from './subjects.ts';
 /** The data that a response reveals. */
 interface Revealed {
   readonly sent: readonly ResourceView[];
-  /** Resources that the answer only counts. */
+  /** Resources that are included in the response's total but are not returned. */
   readonly counted?: readonly ResourceView[];
   /** Patients named in the request. Even an empty response reveals something about them. */
   readonly named?: readonly string[] | undefined;
@@ -25,7 +26,10 @@ export async function disclose(records: RecordSet, revealed: Revealed): Promise<
   if (refusal !== undefined) throw refusal;
 }
 
-/** Builds and discloses an answer from several records. A record whose line is refused is left out as incomplete. */
+/**
+ * Builds a response from several records and audits it. If the ledger refuses a record's audit line, that
+ * record is left out and the response is marked incomplete.
+ */
 export async function discloseAmong<T extends Revealed>(
   records: RecordSet,
   charts: ChartViews,

@@ -6,10 +6,13 @@ import { tryParseStoredResource, unprovenChartView, type ChartViews } from './ch
 import type { FhirCaller } from '../request-response.ts';
 import type { StoredResource } from './resource-view.ts';
 
-/** Recent writes remembered for each patient, so that a resend needs no ledger request. */
+/**
+ * Maximum number of recent writes remembered per patient, so that a duplicate is detected without a ledger
+ * request.
+ */
 const REMEMBERED_MAX = 2_000;
 
-/** A patient who has given a system writer kits. */
+/** A patient who has enrolled a hospital system by giving it writer kits. */
 export interface PatientEnrolment {
   /** The hospital's number for the patient. */
   readonly number: string;
@@ -112,7 +115,8 @@ export class EnrolledAccount implements FhirAccount {
     const named = [...new Map(all.map((one) => [toHex(one.recordId), one])).values()];
     const ids = named.map(({ recordId }) => recordId);
     const found = await client.records.anchored(ids, options);
-    // A disaster can leave an id on the ledger without a copy of its record, which then needs the next id.
+    // If every copy of a record was lost, its id is still on the ledger, so the record must be stored under
+    // the next derived id.
     const losses = client.vault.term === undefined ? [] : await client.restarts.findLost(ids, options);
     const lost = named.flatMap(({ record }, i) => (losses[i] === 'unavailable' ? record : []));
     const again = lost.length === 0 ? [] : await this.unanchored(patient, lost, options, attempt + 1);

@@ -43,7 +43,10 @@ export class PatientNumbers {
     return this.keysOf(a).some((key) => this.keysOf(b).includes(key));
   }
 
-  /** Whether both have a number in one system, and no value of that system in common. */
+  /**
+   * Whether two resources have conflicting numbers: both have numbers in the same system, and none of those
+   * match.
+   */
   differ(a: JsonObject, b: JsonObject): boolean {
     const valuesIn = ({ identifier }: JsonObject, system: unknown): unknown[] =>
       objectsOf(identifier).flatMap((one) => (one['system'] === system ? [one['value']] : []));
@@ -77,7 +80,7 @@ export class PatientMatcher {
     this.#numbers = numbers;
     this.#people = people;
     for (const { patient, resource } of people) {
-      // A record cannot claim another account's id.
+      // Ignore account ids in the stored identifiers, so that a record cannot claim to be another account.
       const own = objectsOf(resource['identifier']).filter(({ system }) => system !== PERSON_SYSTEM);
       for (const key of numbers.keysOf({ identifier: [...own, { system: PERSON_SYSTEM, value: patient }] }))
         this.#byNumber.set(key, [...(this.#byNumber.get(key) ?? []), patient]);
@@ -102,7 +105,7 @@ export class PatientMatcher {
 export const areNamesakes = (a: Resource, b: Resource): boolean =>
   shareBirthDate(a, b) !== false && shortNames(a).some((name) => shortNames(b).includes(name));
 
-/** The first and last word of each name, because middle names are often left out. */
+/** The first and last word of each name. Middle names are ignored, because senders often leave them out. */
 const shortNames = (person: Resource): string[] =>
   objectsOf(person['name']).flatMap(({ given, family, text }) => {
     const parts = [given, family].flat().flatMap((part) => textOf(part) ?? []);
@@ -150,7 +153,7 @@ export function requireSamePerson(
     );
 }
 
-/** @throws FhirError 412 if several match */
+/** Returns the only matching patient, if any. @throws FhirError 412 if several patients match */
 export function singlePatient(patients: readonly string[], place: string): string | undefined {
   const [one, ...others] = new Set(patients);
   if (others.length === 0) return one;

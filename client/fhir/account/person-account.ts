@@ -36,7 +36,8 @@ export class PersonAccount extends ClientAccount {
     while (performance.now() >= this.#patients.untilMs) {
       const expired = this.#patients;
       const ids = await this.#patientsNow(asker);
-      // A list that was read during a registration may lack the new patient.
+      // Do not cache a list that was read while a patient was being registered, because it may lack that
+      // patient.
       if (this.#patients === expired) this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
     }
     const { ids } = this.#patients;

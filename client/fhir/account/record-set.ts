@@ -30,7 +30,7 @@ import { isNeverPersonal, isSharedType } from './subjects.ts';
 /** The form of the ids of accounts and records. */
 export const LEDGER_ID = /^[0-9a-f]{64}$/;
 
-/** Placeholder in a selection for the records that the index has ruled out. */
+/** The key of the placeholder view that represents the records that the index has excluded from a search. */
 const RULED_OUT = 'ruled out';
 /**
  * Maximum number of records that an institution opens to find staff, places and drugs that are not in its
@@ -52,7 +52,10 @@ interface SearchSelection {
   readonly charts: ChartViews;
 }
 
-/** The records as one request sees them. Each is loaded at most once, and loading writes no audit line. */
+/**
+ * A per-request view of the patients' records. Each record is loaded at most once, and loading writes no
+ * audit line.
+ */
 export class RecordSet {
   readonly repository: FhirRepository;
   readonly caller: FhirCaller & Pick<FhirRequest, 'base' | 'publicBase'>;
@@ -105,14 +108,17 @@ export class RecordSet {
     return (await this.holders(terms)).filter((patient) => this.isVisible(patient));
   }
 
-  /** The only patient of a patient's own server or of a confined token. */
+  /** The patient's id if this is a patient's own server or the token is restricted to one patient. */
   async onlyPatient(): Promise<string | undefined> {
     const { patient } = this.caller.access;
     if (patient !== undefined) return await this.patientId(patient);
     return this.isInstitution ? undefined : (await this.patients()).find((one) => this.isOwnAccount(one));
   }
 
-  /** An institution keeps the originals of shared resources in its store, so that a write opens no unrelated record. */
+  /**
+   * Whether this is an institution's server. Such a server keeps the originals of shared resources in its
+   * store, so that a write opens no unrelated record.
+   */
   get isInstitution(): boolean {
     return this.repository.account.directory !== undefined;
   }
@@ -171,12 +177,15 @@ export class RecordSet {
     );
   }
 
-  /** A file whose document has not arrived yet may belong to any team's patient. */
+  /**
+   * Whether the caller may list resources of this type from the shared store. A Binary whose document has not
+   * arrived yet could belong to a patient of any team.
+   */
   #listsFromStore(type: string): boolean {
     return isSharedType(type) || (type === 'Binary' && this.caller.access.principal.teams === undefined);
   }
 
-  /** Call after writing to a record. */
+  /** Discards the loaded copy of a patient's record. Call it after writing to the record. */
   reload(patient: string): void {
     this.#loaded.all.delete(patient);
     this.#loaded.person.delete(patient);
@@ -248,7 +257,10 @@ export class RecordSet {
     return current[0] ?? found[0];
   }
 
-  /** Every resource with this key, by default also in records that the caller cannot see. */
+  /**
+   * Finds every copy of the resource with this key. By default, it also searches records that the caller
+   * cannot see.
+   */
   async copies(key: string, among?: readonly string[]): Promise<ResourceView[]> {
     const charts = await this.charts(among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]);
     return [...charts.values()].flatMap(({ byKey }) => byKey.get(key) ?? []);
@@ -292,7 +304,7 @@ export class RecordSet {
   async #searched({ type, filters }: FhirSearchQuery, scope: ChartScope): Promise<readonly string[]> {
     const directory = await this.#directory();
     if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
-    // Blocks that arrive during the look-up may not be indexed by its end.
+    // Read the height first: blocks that arrive during the lookup may not be indexed by the time it finishes.
     const { height } = directory.coverage(scope);
     // Demographics are already in memory, and later pages need the patients who matched when the first page
     // was built.

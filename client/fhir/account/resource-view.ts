@@ -54,11 +54,11 @@ export interface ResourceView {
   /** A deleted resource keeps its id and its history. */
   readonly isDeleted: boolean;
   readonly kept: StoredResource;
-  /** Rewrites the references of a stored version to those that callers see. */
+  /** Rewrites the references in a stored version to use this server's public ids. */
   readonly link: (stored: Resource) => Resource;
 }
 
-/** The patient value of a resource in the `SharedStore`. */
+/** The value of `patient` for a resource in the `SharedStore`. */
 export const NO_PATIENT = '';
 
 /**
@@ -72,7 +72,8 @@ export function buildResourceViews(
   nowMs: number,
 ): ResourceView[] {
   const context = createRecordContext(all.map(newestResource), { nowMs });
-  // An import may reuse an id, but it does not replace a Patient or any other resource that only clients have written.
+  // A resource that clients maintain through this server stays visible even if an import reuses its id. This
+  // covers Patients, and other resources that did not come from an import.
   const isMaintained = (kept: StoredResource): boolean =>
     wasWrittenHere(kept) &&
     newestVersion(kept).hit?.corrects === undefined &&
@@ -91,7 +92,7 @@ export function buildResourceViews(
       const isCorrection = context.correctedEntry(newestResource(kept)) !== undefined;
       const served = isCorrection ? (stored: Resource) => markCorrection(link(stored)) : link;
       const view = buildResourceView({ patient, key, kept, link: served });
-      // A guardian's deletion is a correction too, which readers must see.
+      // A guardian's deletion is stored as a correction, so it stays visible to readers.
       return isCorrection ? { ...view, isDeleted: false } : view;
     });
   return person === undefined ? [placeholderPatient(patient), ...views] : views;
@@ -148,7 +149,10 @@ export const patientAliases = ({ kept }: ResourceView): string[] => [
   ...new Set(kept.versions.flatMap(({ resource }) => aliasesOf(resource))),
 ];
 
-/** One copy of each shared resource: the one with the longest history, which the others were copied from. */
+/**
+ * Removes duplicate copies of shared resources. The copy with the longest history is kept, because it is the
+ * original.
+ */
 export function withoutCopies(views: readonly ResourceView[]): ResourceView[] {
   const originals = new Map<string, ResourceView>();
   for (const view of views.filter(({ resource }) => isShared(resource)).toSorted(originalFirst))
@@ -167,8 +171,8 @@ const wasWrittenHere = ({ versions }: StoredResource): boolean =>
   versions.some(({ resource }) => isWrittenHere(resource));
 
 /**
- * The Patients that describe the record's owner. The first represents them all; it is the one that clients
- * maintain here, if any.
+ * The Patient resources that describe the record's owner. The first is served as the owner; it is the one
+ * that clients maintain through this server, if there is one.
  */
 function ownPatients(standing: readonly StoredResource[], { patient }: RecordContext): StoredResource[] {
   const people = standing.filter((kept) => newestResource(kept).resourceType === 'Patient');
@@ -184,7 +188,7 @@ function ownPatients(standing: readonly StoredResource[], { patient }: RecordCon
 function keysOf(standing: readonly StoredResource[]): Map<StoredResource, string> {
   const keys = new Map<StoredResource, string>();
   const taken = new Set<string>();
-  // If two programs chose one id at the same time, the first keeps it.
+  // If two clients assigned the same id concurrently, the resource that was created first keeps it.
   for (const kept of standing.toSorted((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1))) {
     const resource = newestResource(kept);
     const type = resource.resourceType;
@@ -235,13 +239,16 @@ function createLinker(
       !context.isSomebodyElse(plain, from);
     return isOwner ? self : reference;
   };
-  /** Whether a subject that is not a reference to a server's resource refers to the record's owner. */
+  /**
+   * Whether a subject refers to the record's owner. Used for subjects that do not reference a resource on a
+   * server.
+   */
   const meansOwner = (subject: JsonObject, from: Resource): boolean => {
     const { reference, identifier, type = 'Patient' } = subject;
     if (type !== 'Patient' || !/^(?:$|#|urn:|Patient\?)/.test(textOf(reference) ?? '')) return false;
     if (isObject(identifier) && byName.get(conditionFor('Patient', identifier)) === self) return true;
-    // An imported file can hold other people's entries, whereas a local writer chose this record
-    // deliberately.
+    // In an imported file, a subject with another number in the owner's identifier system may be a different
+    // person. This does not apply to local writers, who chose this record deliberately.
     const isOtherNumber =
       isObject(identifier) &&
       originOf(from).file !== undefined &&

@@ -60,7 +60,7 @@ export class SharedStore {
     return this.#chart;
   }
 
-  /** @throws FhirError 507 */
+  /** Checks that the store has space left. @throws FhirError 507 */
   requireRoom(): void {
     if ([...this.#entries.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= STORE_BYTES_MAX)
       throw fhirError(
@@ -98,11 +98,14 @@ export class SharedStore {
   }
 }
 
-/** Binds a part to its file, its position and the number of parts. */
+/**
+ * The slot of a sealed part. It includes the file name, the part's index and the number of parts, so that
+ * parts cannot be swapped or dropped.
+ */
 const slotOf = (keys: DraftKeys, name: string, part: number, parts: number): Uint8Array =>
   draftSlot(keys, `shared resource part/${name}/${part}/${parts}`);
 
-/** One line for each sealed part. */
+/** Encrypts a file in parts, and writes each part on its own line. */
 export function seal(keys: DraftKeys, name: string, plaintext: Uint8Array): Uint8Array {
   const length = Math.ceil(plaintext.length / DRAFT_BYTES_MAX);
   const lines = Array.from({ length }, (_, i) => {

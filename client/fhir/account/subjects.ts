@@ -26,7 +26,7 @@ const SHARED_TYPES: ReadonlySet<string> = new Set([
 export const subjectPathOf = (type: string): string | undefined =>
   SUBJECT_PATHS.get(type) ?? searchParametersFor(type).get('patient')?.paths[0];
 
-/** Whether the subject element lists others beside the patient. */
+/** Whether this type's subject element can list other participants as well as the patient. */
 export const hasSeveralSubjects = (type: string): boolean =>
   ['Appointment', 'MessageHeader', 'Provenance'].includes(type);
 
@@ -53,6 +53,9 @@ export const isSharedType = (type: string): boolean => SHARED_TYPES.has(type);
 /** A Device is the only shared type that can belong to a patient. */
 export const isNeverPersonal = (type: string): boolean => isSharedType(type) && type !== 'Device';
 
-/** A shared resource is about no patient. Every record that refers to it holds a copy under the same id. */
+/**
+ * Whether a resource belongs to no patient. Every record that refers to such a resource holds a copy under
+ * the same id.
+ */
 export const isShared = (resource: Resource): boolean =>
   isSharedType(resource.resourceType) && resource['patient'] === undefined;

@@ -16,7 +16,10 @@ export function matchingRules(settings: OpenIdSettings, subject: string, claims:
   );
 }
 
-/** Above 200 groups, Entra ID replaces the claim with a pointer to its directory. */
+/**
+ * Whether the token omits the user's groups. Above 200 groups, Entra ID replaces the claim with a link to its
+ * directory.
+ */
 export function hasTooManyGroups(settings: OpenIdSettings, claims: OpenIdClaims): boolean {
   const elsewhere = claims['_claim_names'];
   const isPointer = typeof elsewhere === 'object' && elsewhere !== null && settings.groups_claim in elsewhere;
@@ -43,8 +46,8 @@ export function rightsUnder(rules: readonly AccessRule[], asked: readonly string
 }
 
 /**
- * The principal fields for access through a registered client. The client's teams narrow the user's, and its
- * purpose takes precedence.
+ * The principal fields for access through a registered client. The user's teams are limited to the client's
+ * teams, and the client's purpose of use takes precedence.
  */
 export function throughClient(
   client: RegisteredClient,

@@ -36,7 +36,7 @@ export const practitionerOf = ({ id, issuer, subject, name }: StaffUser): Resour
   name: [{ text: name }],
 });
 
-/** No `client_id` is empty, so this matches no registered system. */
+/** A principal that matches no registered system, because a `client_id` is never empty. */
 export const UNKNOWN_PRINCIPAL: Principal = { kind: 'system', id: '' };
 
 /** A caller's permissions: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
@@ -75,12 +75,15 @@ export class AccessScopes {
     return new AccessScopes(this.scopes, this.patient, this.principal, most);
   }
 
-  /** Whether a `?category=` scope limits this caller to a part of some type. */
+  /** Whether a `?category=` scope limits this caller to some categories of a resource type. */
   get hasCategories(): boolean {
     return this.#scopes.some(({ category }) => category !== undefined) || this.#most?.hasCategories === true;
   }
 
-  /** The access for writes, which must check ids and conditions against whole records. */
+  /**
+   * These scopes without the category-limited ones. Writes use them, because ids and conditions must be
+   * checked against whole records.
+   */
   withoutCategories(): AccessScopes {
     if (!this.hasCategories) return this;
     const scopes = this.scopes.split(' ').filter((scope) => !scope.includes('?'));
@@ -94,8 +97,10 @@ export class AccessScopes {
   }
 
   /**
-   * @param type `*` for all of them
-   * @param resource without one, a scope for any category of the type is enough: `RecordSet` hides the other categories
+   * Whether the scopes allow an interaction.
+   * @param type a resource type, or `*` for all types
+   * @param resource if omitted, a scope for any category of the type is enough, because `RecordSet` hides the
+   * other categories
    */
   allows(type: string, interaction: ScopeInteraction, resource?: Resource): boolean {
     const isHere = this.#scopes.some(

@@ -81,7 +81,7 @@ function patientField(patients: readonly PatientChoice[], isSearch: boolean): st
   const options = patients.map(
     ({ id, name }) => `<option value="${escapeMarkup(id)}">${escapeMarkup(name)}</option>`,
   );
-  // The matches of a search are often namesakes, so none is preselected.
+  // Search results often share a name, so no patient is preselected.
   if (isSearch) options.unshift(`<option value="">Choose one of ${patients.length} matches</option>`);
   return `<p><label>Patient<br><select name="patient" required>${options.join('')}</select></label></p>`;
 }

@@ -18,7 +18,10 @@ export interface LaunchContext {
   readonly need_patient_banner?: boolean;
 }
 
-/** A person's permission for an app. Its code, tokens, subscriptions and exports all end with it. */
+/**
+ * A user's authorization of an app. When it ends, so do its authorization code, tokens, subscriptions and
+ * exports.
+ */
 export interface Approval {
   readonly clientId: string;
   readonly scopes: readonly string[];

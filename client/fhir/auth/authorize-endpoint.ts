@@ -83,8 +83,8 @@ export class AuthorizeEndpoint {
     const isSignInOnly = context.includes('openid') && !/(?:^|\s)(?:patient|user|system)\//.test(asked);
     if (granted.length === 0 && !isSignInOnly)
       throw new OAuthError('invalid_scope', 'none of these scopes is allowed');
-    // A token is confined to a patient either entirely or not at all, so all its scopes become patient
-    // scopes.
+    // A token cannot be only partly restricted to a patient, so if any scope is a patient scope, all are
+    // converted to patient scopes.
     const confined = granted.some(isPatientScope)
       ? granted.map((scope) => scope.replace(/^user/, 'patient'))
       : granted;

@@ -7,7 +7,7 @@ import { RegisteredClients, type RegisteredClient } from './registered-clients.t
 const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
 
 export interface CallingClient {
-  /** Empty if the caller gave no name. */
+  /** The `client_id`; empty if the caller sent none. */
   readonly id: string;
   /** Present if the caller authenticated with a key or a secret. */
   readonly authenticated: RegisteredClient | undefined;
@@ -35,7 +35,8 @@ export async function identifyClient(
     const proof = named.client_secret_sha256 === undefined ? 'client_assertion' : 'its secret';
     throw new OAuthError('invalid_client', `this client signs in with ${proof}`);
   }
-  // The caller chooses the Host header, and an assertion for another server must not be valid here.
+  // The caller controls the Host header, so the base URL is trusted as an audience only if it is configured
+  // or loopback. Otherwise an assertion for another server would be accepted here.
   const isOurs = hasFixedUrl || isLoopbackUrl(request.base);
   const audiences = [
     `${request.base}/${AUTH_PATHS.token}`,

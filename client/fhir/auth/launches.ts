@@ -16,7 +16,10 @@ export interface Launch {
   readonly context: LaunchContext;
 }
 
-/** Handles for SMART's EHR launch. A handle carries context and grants nothing: the user's own access decides. */
+/**
+ * Issues launch handles for SMART's EHR launch. A handle only carries context; access depends on the user's
+ * own permissions.
+ */
 export class Launches extends TokenStore<Launch> {
   readonly #clients: RegisteredClients;
 
@@ -27,7 +30,8 @@ export class Launches extends TokenStore<Launch> {
 
   /** @throws OAuthError */
   create(fields: URLSearchParams, iss: string): { launch: string; launch_url: string; expires_in: number } {
-    // The other fields authenticate the caller. A misspelt `user` or `patient` must not be ignored.
+    // Reject unknown fields, apart from client credentials, so that a misspelt `user` or `patient` is not
+    // silently ignored.
     if ([...fields.keys()].some((name) => !FIELDS.includes(name) && !name.startsWith('client_')))
       throw invalid(`a launch takes the form fields ${FIELDS.join(', ')}`);
     const [app = '', patient, encounter, user, banner = 'true'] = FIELDS.map(

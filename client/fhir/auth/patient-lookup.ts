@@ -35,7 +35,8 @@ export class PatientLookup {
   readonly #request: FhirRequest;
 
   constructor(records: RecordSource, request: FhirRequest, principal: Principal) {
-    // The audit must not name an app that has received nothing, and may never be approved.
+    // Search without the app's identity: the app has not been approved or received any data yet, so the audit
+    // log must not name it.
     const access = new AccessScopes('user/Patient.s user/Encounter.s', undefined, {
       ...principal,
       client: 'staff/approval',

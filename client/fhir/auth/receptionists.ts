@@ -6,8 +6,8 @@ import { loginOf } from '#node/api/openid.ts';
 import type { PhrClient } from '#client/sdk';
 
 /**
- * Whether an OpenID user is a receptionist in one of the server's teams and a member of none. This works only
- * if the user has linked an account to that provider.
+ * Whether an OpenID user is a receptionist in one of the server's teams and is not a regular member of any.
+ * This works only if the user has linked an account to that provider.
  */
 export async function isReceptionistLogin(
   client: PhrClient,

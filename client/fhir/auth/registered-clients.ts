@@ -23,7 +23,10 @@ const KEY_SET_BYTES_MAX = 64 * 1024;
 /** Minimum length of a secret, so that it cannot be guessed. */
 const SECRET_LENGTH_MIN = 32;
 
-/** Only public keys are accepted, since anybody who reads the file would have a private one. */
+/**
+ * Private keys are rejected, because anybody who can read the clients file could use them to impersonate the
+ * client.
+ */
 const keySchema = z
   .looseObject({ kty: z.enum(['RSA', 'EC']), kid: z.string().min(1) })
   .refine((key) => !('d' in key), 'is a private key');
@@ -37,7 +40,10 @@ const clientSchema = z
     scope: z.string().min(1).max(4096),
     jwks: z.object({ keys: z.array(keySchema).min(1).max(16) }).optional(),
     jwks_uri: secureUrlSchema.optional(),
-    /** Hash of the random secret of a client that cannot sign. The file never holds the secret itself. */
+    /**
+     * The hash of the client secret, for a client that has no signing key. The file never holds the secret
+     * itself.
+     */
     client_secret_sha256: z
       .string()
       .regex(/^[0-9a-f]{64}$/)
@@ -63,7 +69,7 @@ export function parseRegisteredClients(value: unknown): readonly RegisteredClien
 export class RegisteredClients {
   readonly #clients: ReadonlyMap<string, RegisteredClient>;
   readonly #keys = new Map<string, JWTVerifyGetKey>();
-  /** Each assertion can be used only once. */
+  /** Assertions that have already been used, kept to reject replays. */
   readonly #used = new TokenStore<true>((ASSERTION_SECONDS_MAX + 2 * CLOCK_SECONDS_MAX) * 1000);
 
   constructor(clients: readonly RegisteredClient[]) {
@@ -123,7 +129,8 @@ export class RegisteredClients {
       this.#used.keep(use, true);
       return client;
     } catch {
-      // A malformed header, an unusable key and an unreachable key set are not all JOSE errors.
+      // Catch every error, because a malformed header, an unusable key or an unreachable key set does not
+      // always throw a JOSE error.
       return undefined;
     }
   }

@@ -1,4 +1,7 @@
-/** The syntax and algebra of SMART scopes: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
+/**
+ * Parses, compares and intersects SMART scopes:
+ * https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html
+ */
 import type { Resource } from '#client/clinical';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
 import { isSupportedType, searchParametersFor } from '../search/parameters.ts';
@@ -30,7 +33,10 @@ const SCOPE =
 /** The suffixes of SMART 1. */
 const WORDS: Readonly<Record<string, string>> = { read: 'rs', write: 'cud', '*': 'cruds' };
 
-/** Undefined for a context scope, an unknown type, and a constraint that the server cannot enforce. */
+/**
+ * Parses a scope. Returns undefined for a context scope, an unknown type, or a constraint that the server
+ * cannot enforce.
+ */
 export function parseScope(text: string): Scope | undefined {
   const [whole, level = '', type = '', letters = '', category] = SCOPE.exec(text) ?? [];
   if (whole === undefined || !(['*', 'Group', 'Subscription'].includes(type) || isSupportedType(type)))

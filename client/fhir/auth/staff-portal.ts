@@ -11,14 +11,19 @@ import { bearerToken, postedForm, withParameters } from './oauth-messages.ts';
 import type { StaffPage } from './staff-page.ts';
 import { csrfField, sessionHeader, staffHome, type StaffSession } from './staff-sign-in.ts';
 
-/** A browser never adds a bearer token by itself, so such a request needs no CSRF token. */
+/**
+ * The session for requests with a bearer token. Browsers never send one automatically, so these requests need
+ * no CSRF token.
+ */
 const BEARER_SESSION: StaffSession = { identity: undefined, csrfToken: '' };
 
 interface StaffPortalInit extends Omit<AuthorizeEndpointInit, 'tokens' | 'records'> {
   readonly pages: readonly StaffPage[];
 }
 
-/** The pages under `<base>/staff`, where staff open apps, remove their access and reach each `StaffPage`. */
+/**
+ * The pages under `<base>/staff`, where staff launch apps, revoke an app's access and open each `StaffPage`.
+ */
 export class StaffPortal {
   readonly #init: StaffPortalInit;
 

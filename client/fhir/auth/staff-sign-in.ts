@@ -37,7 +37,10 @@ export class StaffSignIn {
   readonly #provider: { readonly init: OpenIdInit; readonly party: RelyingParty } | undefined;
   readonly #sessions = new TokenStore<StaffSession>(SESSION_MS);
   readonly #attempts = new TokenStore<Attempt>(ATTEMPT_MS, ATTEMPTS_MAX);
-  /** The time of each subject's latest sign-out. Unlike the cookie, the next person at the computer cannot delete it. */
+  /**
+   * The time of each subject's latest sign-out. It is kept on the server, because the next person at the
+   * computer could delete a cookie.
+   */
   readonly #signOuts = new TokenStore<number>(Infinity);
 
   constructor(token: string, init: OpenIdInit | undefined) {
@@ -131,11 +134,12 @@ export class StaffSignIn {
     }
   }
 
-  /** Works while the provider is down. */
+  /** Signs the user out locally, which works even while the provider is down. */
   async signOut(request: FhirRequest): Promise<{ ended: StaffSession | undefined; page: FhirResponse }> {
     const ended = this.#find(request);
     const cookie = readCookie(request, 'session');
-    // A cross-site POST has no cookie, and must not overwrite it.
+    // A cross-site POST carries no session cookie, and must not be able to sign the user out by overwriting
+    // it.
     if (cookie === undefined) return { ended, page: redirect(staffHome(request)) };
     this.#sessions.take(cookie);
     if (ended?.identity) this.#signOuts.keep(ended.identity.user.subject, Date.now());

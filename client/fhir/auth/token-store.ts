@@ -17,7 +17,7 @@ export class TokenStore<T> {
     this.#lifetimeMs = lifetimeMs;
   }
 
-  /** @param endMs ends the token before its lifetime is over */
+  /** @param endMs an expiry time that applies if it is earlier than the end of the default lifetime */
   issue(value: T, endMs?: number): string {
     const token = randomBytes(32).toString('base64url');
     this.keep(token, value, endMs);

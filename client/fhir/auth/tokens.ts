@@ -18,8 +18,8 @@ import { TokenStore } from './token-store.ts';
 
 const SYSTEM_TOKEN_MS = 5 * MINUTE_MS;
 /**
- * A second use within this time is treated as a race in the app. A later one is treated as theft (RFC 9700,
- * 4.14).
+ * A token that is reused within this time is treated as a race in the app. Later reuse is treated as theft
+ * (RFC 9700, 4.14).
  */
 const REUSE_GRACE_MS = 10_000;
 
@@ -36,7 +36,7 @@ interface AuthorizationCode {
   readonly nonce: string | undefined;
 }
 
-/** Issues (RFC 6749), revokes (RFC 7009) and describes (RFC 7662) tokens. Methods throw `OAuthError`. */
+/** Issues (RFC 6749), revokes (RFC 7009) and introspects (RFC 7662) tokens. Methods throw `OAuthError`. */
 export class Tokens {
   readonly idTokens = new IdTokenIssuer();
   readonly codes = new TokenStore<AuthorizationCode>(CODE_MS);
@@ -71,8 +71,8 @@ export class Tokens {
   }
 
   /**
-   * Revokes a token; an unknown token is not an error. Revoking the last means of using an approval also ends
-   * the approval.
+   * Revokes a token; an unknown token is not an error. If the approval has no other usable token, the
+   * approval ends too.
    */
   revoke(token: string, caller: CallingClient | 'privileged'): void {
     const store = this.#storeOf(token);
@@ -87,8 +87,8 @@ export class Tokens {
   }
 
   /**
-   * A refresh token is described only to its own client, so that a resource server cannot mistake it for an
-   * access token.
+   * Introspects a token. A refresh token is reported only to its own client, so that a resource server cannot
+   * mistake it for an access token.
    */
   async introspect(
     token: string,
@@ -141,7 +141,7 @@ export class Tokens {
     if (!this.#isIssuedTo(caller, approval) || !(await this.#approvals.confirm(approval)))
       throw invalidGrant();
     const scopes = refreshedScopes(form.get('scope') ?? '', approval.scopes);
-    // Another request may have used it while the provider was being asked.
+    // Another request may have used the refresh token while this one was waiting for the provider.
     if (this.#refresh.take(secret) === undefined) throw invalidGrant();
     this.#spent.keep(secret, { approval, atMs: Date.now() });
     return await this.#grantApp(approval, scopes);

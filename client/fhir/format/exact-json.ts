@@ -14,7 +14,7 @@ interface ExactJson {
 }
 const exact = JSON as unknown as ExactJson;
 
-/** Matches the only numbers that would change if they were parsed and serialised. */
+/** Matches JSON that may contain a number whose digits would change in a parse and serialise round trip. */
 const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|[\d.]{16}|0\.0{6}|-0[\s,}\]]/;
 
 /**
@@ -54,7 +54,7 @@ export function mapReferences(value: unknown, refer: (reference: string) => stri
   );
 }
 
-/** The texts that `mapReferences` maps. */
+/** Lists the references that `mapReferences` would visit. */
 export function listReferences(value: unknown): Set<string> {
   const found = new Set<string>();
   mapReferences(value, (reference) => {

@@ -59,7 +59,7 @@ function elementXml(name: string, value: unknown, rest: unknown, type = ''): str
   return content === '' ? `<${name}${attributes}/>` : `<${name}${attributes}>${content}</${name}>`;
 }
 
-/** Numbers keep their digits. */
+/** Converts a primitive to text. Numbers keep the digits that they were written with. */
 const plainText = (value: unknown): string => textOf(value) ?? JSON.stringify(value);
 
 /** XML turns a line break in an attribute into a space unless it is written as a character reference. */

@@ -40,8 +40,8 @@ class Batch {
   readonly #writer: ResourceWriter;
   readonly #answers = new Map<BundleEntry, object>();
   /**
-   * Names by which the sender refers to an entry, but which are unknown or mean something else on this
-   * server.
+   * References that cannot be resolved here: the sender uses them for an entry, but they are unknown or mean
+   * something else on this server.
    */
   readonly #unusable = new Set<string>();
   #pending: PendingEntry[] = [];
@@ -91,7 +91,10 @@ class Batch {
     return [...Map.groupBy(this.#entries, (entry) => groups.get(entry)).values()];
   }
 
-  /** R4 forbids links within a batch, but senders use them. False if the group is refused as a transaction. */
+  /**
+   * Runs linked entries as one transaction. R4 forbids links within a batch, but senders use them. Returns
+   * false if the transaction is rejected.
+   */
   async #takeTogether(group: readonly BundleEntry[]): Promise<boolean> {
     this.#context.request.signal.throwIfAborted();
     const own = new Set(group.filter((entry) => !isReadEntry(entry)).flatMap(localNames));
@@ -128,7 +131,7 @@ class Batch {
         entry.place,
       );
     }
-    // These types can affect any other entry, so they are committed alone.
+    // Entries of these types can affect any other entry, so each is committed separately.
     const isAlone = asked.type === 'Patient' || asked.type === 'Binary' || isSharedType(asked.type);
     if (isAlone || this.#dependsOnPending(asked, references)) await this.#flush();
     const draft = await draftOf(records, asked);
@@ -187,12 +190,13 @@ class Batch {
     // While the network is down, every further entry would wait for its own timeout.
     if (toFhirError(error).status === 503) throw error;
     this.#answers.set(entry, refusedEntry(error));
-    // On this server the id may belong to another patient, who must not receive this person's results.
+    // On this server, the id of the refused Patient may belong to another patient, so later entries must not
+    // refer to it.
     if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
   }
 }
 
-/** The names of an entry that no longer resolve once it is stored. */
+/** The Bundle-local names of an entry, which no longer resolve once it is stored. */
 const localNames = (entry: BundleEntry): string[] =>
   entry.call.method === 'POST'
     ? [...entry.fullUrls, sentKey(entry)]

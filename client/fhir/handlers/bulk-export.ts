@@ -24,8 +24,8 @@ const KEPT_MAX = 128;
 const NDJSON = 'application/fhir+ndjson';
 const FORMATS = new Set([NDJSON, 'application/ndjson', 'ndjson']);
 /**
- * The supported export parameters. The guide's others are refused, or ignored if the caller asks for lenient
- * handling.
+ * The supported export parameters. Other parameters in the Bulk Data guide are rejected, or ignored if the
+ * caller asks for lenient handling.
  */
 const PARAMETERS = new Set(['_outputFormat', '_since', '_type', '_elements', 'patient']);
 
@@ -74,7 +74,8 @@ export class BulkExports {
       throw fhirError(400, 'invalid', 'an export requires the header Prefer: respond-async');
     // Records carry the time of their block, which can be behind this machine's clock.
     const transactionMs = (await this.#repository.account.ledgerTimeMs(request)) + 1;
-    // Patients are chosen after that time is fixed, so that no change falls between two exports.
+    // Select patients after fixing the transaction time, so that no change is missed by both this export and
+    // the next.
     const asked = await parseExportParameters(new RecordSet(this.#repository, request), request);
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
@@ -110,7 +111,7 @@ export class BulkExports {
       await this.#collect(job, asked, caller, files);
       job.files = await files.finish();
     } catch (error) {
-      // A transient code would tell the client to keep polling.
+      // Use a non-transient issue code, because a transient one would tell the client to keep polling.
       job.failure = fhirError(
         500,
         'processing',
@@ -236,7 +237,7 @@ async function fileOf(
 ): Promise<FhirResponse> {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
-  // A token for some categories must not fetch a file that a wider token exported.
+  // A token that is limited to some categories must not download a file that was exported with wider scopes.
   const reader = access.scopes === job.scopes ? access : access.withoutCategories();
   if (file.list === 'output') reader.require(file.type, 'r');
   const lines = await withoutErased(account, await file.read(), { signal });
@@ -281,7 +282,7 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   const unsupported = prefersLenient(request) ? listed('_type').filter((type) => !isSupportedType(type)) : [];
   const types = unsupported.length === 0 ? parseTypes(parameters) : listed('_type').filter(isSupportedType);
   const warnings = [...ignored, ...unsupported].map((name) => `${name.slice(0, 64)} was ignored`);
-  // The guide has no `patient` at this level, but release 0.2.0 accepted it.
+  // The Bulk Data guide does not define `patient` for a system-level export, but release 0.2.0 accepted it.
   if (request.path === '$export' && parameters.has('patient'))
     warnings.push('patient was applied, but belongs to Patient/$export');
   for (const type of types ?? []) access.require(type, 'r', 's');

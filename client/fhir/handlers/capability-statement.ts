@@ -12,7 +12,7 @@ interface CapabilityInit {
   readonly most: AccessScopes;
   readonly startedMs: number;
   readonly version: string;
-  /** The caller has a token already. */
+  /** Whether the caller already has a token. */
   readonly isSignedIn: boolean;
 }
 

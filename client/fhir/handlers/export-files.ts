@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Resource } from '#client/clinical';
 
-/** A file is closed once it reaches this length, because it is held in memory while it is written or sent. */
+/** Maximum length of a file. A whole file is held in memory while it is written or sent. */
 const FILE_CHARACTERS_MAX = 2 * 1024 * 1024;
-/** The part of an export that stays in memory. */
+/** Maximum number of bytes of an export that are kept in memory instead of the temporary file. */
 const MEMORY_BYTES_MAX = 256 * 1024;
 const CIPHER = 'aes-256-gcm';
 
@@ -20,7 +20,7 @@ export interface ExportFile {
 }
 
 export interface ExportLine {
-  /** The text that `add` was given with the resource. It has no tab or line break. */
+  /** The `source` that was passed to `add` with the resource. It contains no tab or line break. */
   readonly source: string;
   readonly json: string;
 }
@@ -35,7 +35,7 @@ export class ExportFiles {
   #memoryBytes = 0;
   #diskBytes = 0;
 
-  /** Each call must finish before the next. */
+  /** Appends a resource. Calls must not overlap. */
   async add(list: ExportFile['list'], resource: Resource, source = ''): Promise<void> {
     const type = resource.resourceType;
     const name = `${list} ${type}`;

@@ -18,7 +18,9 @@ export const GROUP_PARAMETERS: readonly SearchParameter[] = [
   { name: 'name', kind: 'string', paths: ['name'] },
   { name: 'type', kind: 'token', paths: ['type'] },
 ];
-/** An institution's teams fit on one page. */
+/**
+ * Search parameters that are ignored. Paging is not needed, because an institution's teams fit on one page.
+ */
 const IGNORED = new Set(['_count', '_format', '_pretty', '_total']);
 
 export async function answerGroup(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {

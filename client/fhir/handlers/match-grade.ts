@@ -32,8 +32,8 @@ const SCORES = { certain: [0.9, 1], probable: [0.6, 0.89], possible: [0.2, 0.59]
 const VALUES_MAX = 16;
 
 /**
- * Undefined if they have too little in common to be a candidate.
- * @param isUnique whether the numbers that were sent lead to one patient only
+ * Grades a match. Returns undefined if the Patients have too little in common.
+ * @param isUnique whether the submitted identifiers belong to exactly one patient
  */
 export function gradeMatch(
   sent: JsonObject,
@@ -119,7 +119,7 @@ function compareDates(a: string, b: string): Agreement {
   return b === `${year}-${day}-${month}` || isOneEditApart(a, b) ? 'close' : 'different';
 }
 
-/** One character is added, left out, replaced, or swapped with the next. */
+/** Whether two strings differ by one insertion, deletion, substitution or transposition. */
 function isOneEditApart(a: string, b: string): boolean {
   let i = 0;
   while (i < a.length && a[i] === b[i]) i += 1;

@@ -30,7 +30,8 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
   request.access.require('Patient', 's');
   const numbers = new PatientNumbers(records.repository.numberSystems);
   const { patient, onlyCertain, count } = parseMatchParameters(request, numbers);
-  // A certain match needs a number, which the index finds without comparing everybody.
+  // A certain match requires an identifier, so the index can find the candidates without scanning all
+  // patients.
   const terms = numbers
     .of(patient)
     .map(({ system, value }) => TERMS.identifier('Patient', String(system), String(value)));

@@ -1,4 +1,7 @@
-/** Messages, as converters of HL7 v2 produce them: http://hl7.org/fhir/R4/messaging.html */
+/**
+ * Processes FHIR messages, such as those that HL7 v2 converters produce:
+ * http://hl7.org/fhir/R4/messaging.html
+ */
 import { hash, randomUUID } from 'node:crypto';
 import {
   at,
@@ -20,7 +23,10 @@ import { parseEntries, parseWriteEntry, type BundleContext, type BundleEntry } f
 import { runTransaction } from './transaction.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-/** Events of HL7 table 0003 that merge, link, move, renumber or delete. Storing their resources would not carry them out. */
+/**
+ * Events of HL7 table 0003 that merge, link, move, renumber or delete. They are unsupported, because storing
+ * their resources would not perform the action.
+ */
 const UNSUPPORTED_EVENT = /^A(?:18|2[349]|3[045679]|4\d|5[01])$/;
 
 const resourceOf = (entry: unknown): Resource => (objectsOf(at(entry, 'resource'))[0] ?? {}) as Resource;
@@ -113,7 +119,8 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     entries.push(
       entry.call.method === 'PUT' && entry.call.query.size > 0 ? await asUpdate(context, entry) : entry,
     );
-  // A sender cannot split a message, and repeats it until it gets a response.
+  // Atomicity is not required, because a sender cannot split a large message and retries until it gets a
+  // response.
   const answers = await runTransaction(context, entries, { isAtomic: false });
 
   // The header is stored last, because it marks the message as processed.
@@ -136,7 +143,10 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
   );
 }
 
-/** Entries of a message carry no request. Only a UUID is trusted as an id, because `1` may be local to the message. */
+/**
+ * Builds the request for a message entry, which has none of its own. Only a UUID is trusted as an id, because
+ * an id such as `1` may be local to the message.
+ */
 function requestFor(resource: Resource, numbers: PatientNumbers, isAdt: boolean): object {
   const { resourceType: type, identifier } = resource;
   const id = textOf(resource['id']) ?? '';

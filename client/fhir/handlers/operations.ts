@@ -27,7 +27,8 @@ export function operationParameters({ method, query, body }: FhirRequest): URLSe
     const plain = isObject(value) ? value['reference'] : value;
     const text = typeof plain === 'number' || typeof plain === 'boolean' ? String(plain) : textOf(plain);
     const name = textOf(one['name']);
-    // Leaving out a parameter such as `patient` would widen the answer.
+    // Reject unreadable parameters, because ignoring one such as `patient` would return more data than was
+    // requested.
     if (name === undefined || text === undefined)
       throw fhirError(
         400,
@@ -68,7 +69,7 @@ export async function everythingOperation(
   id?: string,
 ): Promise<FhirResponse> {
   const { query: asked, access } = request;
-  // One named record is read; only a list of all records is a search.
+  // One patient's record requires read access; the records of all patients require search access.
   const interaction = id === undefined ? 's' : 'r';
   access.require('Patient', interaction);
   const types = parseTypes(asked);

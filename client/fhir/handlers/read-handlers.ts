@@ -31,7 +31,7 @@ export function requireCurrent(view: ResourceView | undefined, key: string): Res
   return view;
 }
 
-/** The current version, or the one that is named. */
+/** Reads the current version of a resource, or the requested version. */
 export async function read(
   records: RecordSet,
   request: FhirRequest,
@@ -105,7 +105,7 @@ export async function history(
   return { status: 200, resource };
 }
 
-/** Newest first. */
+/** The versions in a time range, newest first. */
 const versionsBetween = (views: readonly ResourceView[], sinceMs: number, untilMs: number): ResourceView[] =>
   views
     .flatMap((view) => versionViews(view).toReversed())
@@ -131,7 +131,8 @@ export async function search(
   const within = compartment === undefined ? undefined : await records.requirePatient(compartment);
   const queries: FhirSearchQuery[] = [];
   const selected = new Map<string, ChartView>();
-  // A search for patients loads only their demographics, so other types come later and replace those views.
+  // Sort Patient first. A Patient search loads only demographics, and the full views that other types load
+  // must replace those.
   for (const one of types.toSorted((a, b) => Number(b === 'Patient') - Number(a === 'Patient'))) {
     const { query, charts } = await records.select(
       parseFhirSearch(one, parameters, prefersLenient(request)),

@@ -134,7 +134,8 @@ export function patientSummaryBundle(
   chart: ChartView,
   nowMs: number,
 ): Resource {
-  // A summary is read as a statement about the whole patient, and few readers look at tags.
+  // Reject an incomplete chart instead of tagging the summary: readers assume that a summary covers the whole
+  // record, and few of them check tags.
   if (!chart.isComplete)
     throw fhirError(
       409,

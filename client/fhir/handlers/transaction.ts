@@ -17,8 +17,8 @@ import {
 import { draftOf } from './write-handlers.ts';
 
 /**
- * Earlier releases accepted transactions of any size on servers without an index, so those servers refuse
- * non-atomic ones only on request.
+ * Whether a transaction must be atomic. Earlier releases accepted transactions of any size on servers without
+ * an index, so those servers require atomicity only if the caller asks for it.
  */
 const mustBeAtomic = ({ records, request }: BundleContext): boolean =>
   records.isInstitution ? !prefersLenient(request) : prefersStrict(request);
@@ -89,7 +89,10 @@ export async function transact(
   return response;
 }
 
-/** Converters repeat a conditional create for each mention of a doctor or a drug. Equal ones create one resource. */
+/**
+ * Merges identical conditional creates into one. Converters repeat the create for each mention of a doctor or
+ * a drug.
+ */
 function mergeRepeatedCreates(
   drafts: ReadonlyMap<BundleEntry, ResourceDraft>,
 ): Map<BundleEntry, ResourceDraft> {
@@ -130,7 +133,10 @@ function requireSeparateConditions(drafts: readonly ResourceDraft[]): void {
   }
 }
 
-/** Reads run last, but a read that will fail must abort the transaction before anything is written. */
+/**
+ * Tries a read entry in advance. Reads run last, but one that would fail must abort the transaction before
+ * anything is written.
+ */
 async function tryRead(
   { route }: BundleContext,
   { call, place }: BundleEntry,

@@ -41,7 +41,10 @@ export interface WriteRequest extends Pick<ResourceDraft, 'method' | 'id' | 'pla
 export const isWriteMethod = (method: string): method is WriteRequest['method'] =>
   ['POST', 'PUT', 'PATCH', 'DELETE'].includes(method);
 
-/** @throws FhirError for a condition that the method does not take, which must not be ignored */
+/**
+ * @throws FhirError if the request has a condition that its method does not support, because ignoring it
+ * would be unsafe
+ */
 export function parseWriteRequest(
   { method, path, query, header }: Pick<FhirRequest, 'method' | 'path' | 'query' | 'header'>,
   init: Pick<WriteRequest, 'value' | 'place' | 'fullUrls'>,
@@ -166,7 +169,7 @@ async function updateDraft(
   return { method, resource, place, fullUrls, condition, replaces, id };
 }
 
-/** An id is unique on the server, including the records that the caller cannot see. */
+/** Checks that an id is unused on the whole server, including in records that the caller cannot see. */
 async function requireFreeId(records: RecordSet, type: string, id: string, place: string): Promise<void> {
   if (!RESOURCE_ID.test(id))
     throw fhirError(
@@ -185,7 +188,10 @@ async function requireFreeId(records: RecordSet, type: string, id: string, place
     throw fhirError(409, 'duplicate', `${place}: this id is already in use`, `${place}.id`);
 }
 
-/** A patient's delete erases the resource permanently. Anybody else's marks it as entered in error. */
+/**
+ * Builds the draft for a DELETE. If the patient deletes a resource, it is erased permanently. If anybody else
+ * does, it is marked as entered in error.
+ */
 async function deletionDraft(
   records: RecordSet,
   asked: WriteRequest,

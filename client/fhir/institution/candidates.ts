@@ -33,14 +33,14 @@ export async function findCandidates(
   );
 }
 
-/** Undefined if the filter excludes no patients. */
+/** The patients whose records may match a filter; undefined if the filter excludes no patients. */
 async function passing(
   records: RecordSet,
   type: string,
   filter: FhirSearchFilter,
 ): Promise<readonly string[] | undefined> {
   const [terms, chain] = [filterTerms(type, filter), chainInRecord(filter)];
-  // Stop at longer chains, since each further link could lead to every type again.
+  // Do not follow longer chains, since each further link could lead to every type again.
   if (chain === undefined || [...chain.values()].some(({ chained }) => chained !== undefined))
     return terms && (await records.holders(terms));
   return (

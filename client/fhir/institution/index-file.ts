@@ -9,7 +9,10 @@ import { SqliteFile } from '../../sqlite-file.ts';
 import { seal, unseal } from '../account/shared-store.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 
-/** Raise this when rows or terms change: the index is then rebuilt from the ledger. */
+/**
+ * The index format version. Increase it when rows or terms change, so that the index is rebuilt from the
+ * ledger.
+ */
 const FORMAT = 3;
 
 // A power cut may lose the newest commits but keeps their order, so the cursor is never ahead of the rows.
@@ -26,10 +29,13 @@ export class IndexFile<Rows> {
   readonly #database: SqliteFile;
   readonly #keys: DraftKeys;
   readonly #hashKey: Uint8Array;
-  /** The name behind each slot that was listed or written. */
+  /** Maps each slot that was listed or written to its plaintext name. */
   readonly #names = new Map<string, string>();
 
-  /** Empties a file of another format, network or key. @throws an SQLite error if it is damaged or in use */
+  /**
+   * Opens the index, and clears it if it was built with another format, network or key. @throws an SQLite
+   * error if it is damaged or in use
+   */
   constructor(file: string, { keys, chainId }: Pick<PhrClient, 'keys' | 'chainId'>) {
     this.#keys = draftKeys(keys.root, keys.id);
     this.#hashKey = draftSlot(this.#keys, `fhir index/${FORMAT}/${toHex(chainId)}`);
@@ -91,7 +97,7 @@ export class IndexFile<Rows> {
     this.#database.run('DELETE FROM terms WHERE slot = ?', slot);
   }
 
-  /** Removes deleted rows from the write-ahead log too. */
+  /** Truncates the write-ahead log, so that deleted rows do not remain in it. */
   scrub(): void {
     this.#database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }

@@ -37,7 +37,7 @@ export class Indexer {
   readonly #batches = new SerialQueue();
   /** The next ledger read, which all callers share until it starts. */
   #nextFollow: Promise<void> | undefined;
-  /** Patients whose batch has not begun. */
+  /** Patients who are queued for indexing but whose batch has not started. */
   readonly #queued = new Set<string>();
   /** Each patient's latest unfinished batch. */
   readonly #pending = new Map<string, Promise<void>>();

@@ -33,9 +33,9 @@ interface Mentions {
 }
 
 /**
- * Undefined if there is no new block.
- * @param expiredBy returns the patients with a period that has expired by a given time, which no transaction
- * announces
+ * Reads the changes since the index's cursor. Returns undefined if there is no new block.
+ * @param expiredBy returns the patients whose care period has expired by a given time; no transaction marks
+ * an expiry
  * @throws ClientError; FhirError 403 while the account is suspended
  */
 export async function readChanges(
@@ -84,7 +84,10 @@ async function listPatients(client: PhrClient, team: string, options: CallOption
   return [...(await pass()), ...(await pass())];
 }
 
-/** Undefined if the node lacks the blocks, as after it joined from a snapshot. */
+/**
+ * Scans the new blocks for the patients that they affect. Returns undefined if the node lacks the blocks, for
+ * example after joining from a snapshot.
+ */
 async function readMentions(
   client: PhrClient,
   index: PatientIndex,
@@ -143,7 +146,8 @@ async function readPeriods(
       const own = periods
         .map(({ team, scope, sinceMs, untilMs }) => ({ team: toHex(team), scope, sinceMs, untilMs }))
         .filter(({ team }) => teams.includes(team));
-      // Results must reach the surviving record, which may have the same number.
+      // Stop serving a record that was closed as a duplicate, so that results go to the surviving record,
+      // which may have the same number.
       return [patient, closure?.reason === 'duplicate' ? [] : own];
     }),
   );

@@ -1,7 +1,8 @@
 /**
- * The codes and dates in a record, without values or text. A search across patients opens only the records
- * whose outline allows a match, because fetching a patient's keys adds a line to that patient's audit log.
- * Outlines are stored as encrypted rows, since terms would reveal on disk which patients share a diagnosis.
+ * An outline lists the codes and dates in a record, without values or text. A search across patients opens
+ * only the records whose outline allows a match, because fetching a patient's keys adds a line to that
+ * patient's audit log. Outlines are stored as encrypted rows, since index terms would reveal on disk which
+ * patients share a diagnosis.
  */
 import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
@@ -21,7 +22,7 @@ interface OutlineGroup {
 export type Outline = readonly OutlineGroup[];
 type GroupTest = (group: OutlineGroup) => boolean;
 
-/** Stands for an open end, because JSON has no infinity. It is beyond the year 9999. */
+/** The upper bound of an open-ended period, beyond the year 9999. JSON cannot represent infinity. */
 const TIME_MS_MAX = 9e14;
 
 const isCode = ({ kind, name }: SearchParameter): boolean =>
@@ -67,7 +68,10 @@ const withoutText = (value: unknown): unknown[] =>
     ? tokenValues(value).flatMap(({ system, code }) => (code === undefined ? [] : { system, code }))
     : [value];
 
-/** Includes both ends of the span, because a stored period can end before it starts. */
+/**
+ * Extends a group's date range to include both ends of the span, because a stored period can end before it
+ * starts.
+ */
 function widen({ dates }: OutlineGroup, name: string, { fromMs, toMs }: TimeSpan): void {
   dates[name] = {
     fromMs: Math.max(-TIME_MS_MAX, Math.min(fromMs, toMs - 1, dates[name]?.fromMs ?? fromMs)),
@@ -75,7 +79,10 @@ function widen({ dates }: OutlineGroup, name: string, { fromMs, toMs }: TimeSpan
   };
 }
 
-/** A test that passes every record that has a match; undefined if outlines cannot evaluate these filters. */
+/**
+ * Builds a predicate that accepts at least every record with a match; undefined if outlines cannot evaluate
+ * these filters.
+ */
 export function outlineTest(
   type: string,
   filters: readonly FhirSearchFilter[],
@@ -85,7 +92,10 @@ export function outlineTest(
   return (outline) => outline.some((group) => group.type === type && tests.every((test) => test(group)));
 }
 
-/** A test that a record passes if a resource of these types, or of any, was written or erased at this time or later. */
+/**
+ * Builds a predicate that accepts a record if a resource of these types (or of any type) was written or
+ * erased at or after `sinceMs`.
+ */
 export const historyTest =
   (types: readonly string[] | undefined, sinceMs: number) =>
   (outline: Outline): boolean =>

@@ -30,7 +30,7 @@ export interface IndexedPatient {
   readonly coverage?: 'all' | 'person' | 'part';
 }
 
-/** The block up to which all changes are noted, and the teams that the account was in then. */
+/** The last block that the index has processed, and the account's teams at that block. */
 export interface IndexCursor {
   readonly term: number;
   readonly height: number;
@@ -54,7 +54,7 @@ export class PatientIndex {
   readonly #account: Uint8Array;
   readonly #patients = new Map<string, IndexedPatient>();
   readonly #people = new Map<string, ReturnType<typeof indexResources>>();
-  /** Patients whose demographics, or whose whole records, may have terms that the index lacks. */
+  /** Patients whose demographics (`person`) or whole records (`all`) may not be fully indexed. */
   readonly gaps = { person: new Set<string>(), all: new Set<string>() };
   #cursor: IndexCursor | undefined;
 

@@ -76,7 +76,7 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     const passed: string[] = [];
     for (const patient of patients) {
       if (test(this.#index.outline(patient))) passed.push(patient);
-      // Decrypting thousands of outlines must not hold up other requests.
+      // Yield to the event loop, so that decrypting thousands of outlines does not block other requests.
       await setImmediate();
     }
     return passed;
@@ -151,7 +151,7 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     return { ...summary, height: chart.height, isComplete: false, lacksKeys: true };
   }
 
-  /** The periods through which the caller sees a patient. */
+  /** The care periods that give the caller access to a patient. */
   #periods(patient: string, { access }: FhirCaller): readonly TeamPeriod[] {
     const entry = this.#index.patients.get(patient);
     if (entry?.coverage === undefined || (access.patient ?? patient) !== patient) return [];

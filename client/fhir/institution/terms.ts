@@ -103,7 +103,8 @@ export const chainInRecord = ({ parameter, chained }: FhirSearchFilter): FhirSea
   SAME_RECORD_PARAMETERS.has(parameter.name) ? chained : undefined;
 
 /**
- * Terms of which every matching record has at least one; undefined if the index cannot evaluate the filter.
+ * The index terms for a filter: every matching record has at least one of them. Undefined if the index cannot
+ * evaluate the filter.
  */
 export function filterTerms(type: string, filter: FhirSearchFilter): string[] | undefined {
   const { parameter, modifier, chained, values } = filter;

@@ -4,7 +4,7 @@ import { calculateJwkThumbprint, SignJWT } from 'jose';
 import { objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { describeRefusal, PullError, readJson, type TokenSource } from './remote-server.ts';
 
-/** SMART allows five minutes; the rest is for a server whose clock is behind. */
+/** SMART allows five minutes. One minute is left as a margin for clock skew. */
 const ASSERTION_LIFETIME = '4 minutes';
 const TOKEN_SECONDS_DEFAULT = 300;
 

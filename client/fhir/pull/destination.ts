@@ -1,4 +1,7 @@
-/** The server that a pull writes to. Using its API keeps its lock, its checks and its audit lines in force. */
+/**
+ * The server that a pull writes to. The pull uses its public API, so the server's write lock, validation and
+ * auditing apply.
+ */
 import { at, objectsOf, textOf, type Resource } from '#client/clinical';
 import { describeRefusal, PullError, readJson, type RemoteServer } from './remote-server.ts';
 
@@ -14,7 +17,7 @@ export class Destination {
     this.#server = server;
   }
 
-  /** @returns `Patient/id` if exactly one patient is certainly this person */
+  /** @returns `Patient/id` if `$match` finds exactly one certain match */
   async match(patient: Resource): Promise<string | undefined> {
     const { resourceType, identifier, name, birthDate, gender, multipleBirthInteger } = patient;
     const response = await this.#post('Patient/$match', {

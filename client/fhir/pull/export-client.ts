@@ -84,7 +84,10 @@ export async function awaitManifest(
   }
 }
 
-/** Streams a file, and continues after a broken connection. The resource is undefined for a line that is not one. */
+/**
+ * Streams an NDJSON file, and resumes after a broken connection. Yields an undefined resource for a line that
+ * cannot be parsed.
+ */
 export async function* readExportFile(
   server: RemoteServer,
   { requiresAccessToken }: Manifest,

@@ -121,7 +121,10 @@ export class PullState {
     this.#database.run('DELETE FROM problems WHERE item = ?', item);
   }
 
-  /** Drops the problems of earlier runs, for reasons that this run has checked again. */
+  /**
+   * Clears the problems from earlier runs that have one of these reasons, because this run has checked for
+   * them again.
+   */
   resolveEarlier(reasons: readonly string[]): void {
     for (const reason of reasons)
       this.#database.run(

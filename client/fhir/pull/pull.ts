@@ -18,9 +18,11 @@ import { ResourceCopier } from './resource-copier.ts';
 const UNREADABLE_LINES_MAX = 1_000;
 /** Allows longer ids than R4 does, because some servers use them. */
 const SOURCE_ID = /^[\w.-]{1,256}$/;
-/** After a first export with gaps, this `_since` asks for everything again, and for deletions too. */
+/**
+ * The `_since` to use after an incomplete first export. It requests everything again, including deletions.
+ */
 const EARLIEST = '1970-01-02T00:00:00Z';
-/** A resource is copied after the ones that it usually refers to. */
+/** The order in which types are copied: referenced types come before the types that usually refer to them. */
 const TYPE_ORDER = [
   'Patient',
   'shared',
@@ -51,7 +53,8 @@ export type PullResult = ResourceCopier['counts'] & {
 export async function pullExport(init: PullInit): Promise<PullResult> {
   const { source, state, isFull, onProgress } = init;
   const destination = new Destination(init.destination);
-  // A wrong address or token should fail before the source does hours of work.
+  // Send an empty batch first, so that a wrong address or token fails before the source spends hours on the
+  // export.
   await destination.write([]);
   state.beginRun();
   const since = isFull === true ? undefined : state.get('since');
@@ -85,7 +88,7 @@ export async function pullExport(init: PullInit): Promise<PullResult> {
   }
 }
 
-/** Lets the source delete its files. They expire anyway, so a failure does not matter. */
+/** Tells the source that it can delete the export's files. They expire anyway, so a failure is ignored. */
 const release = (source: RemoteServer, address: string): Promise<void> =>
   source
     .request(address, { method: 'DELETE', attemptsMax: 1 })

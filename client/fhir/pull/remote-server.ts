@@ -134,7 +134,10 @@ export async function readBytes({ body }: Response, bytesMax: number): Promise<B
   return Buffer.concat(chunks);
 }
 
-/** An empty object for a body that is not a JSON object, such as a proxy's error page. */
+/**
+ * Reads a JSON response. Returns an empty object if the body is not a JSON object, such as a proxy's error
+ * page.
+ */
 export async function readJson(response: Response): Promise<JsonObject> {
   const text = new TextDecoder().decode(await readBytes(response, JSON_BYTES_MAX));
   try {

@@ -79,7 +79,8 @@ export class ResourceCopier {
     if (key === undefined) return false;
     const copy = state.copyOf(key);
     state.resolve(key);
-    // The source cannot delete accounts, and records still refer to its former staff and drugs.
+    // Do not withdraw Patients or shared resources: the source may not delete accounts, and records still
+    // refer to its former staff and drugs.
     if (copy?.patient && copy.local !== copy.patient) state.queueWithdrawal(copy);
     else state.forget(key);
     return true;
@@ -186,7 +187,10 @@ export class ResourceCopier {
     if (this.#pending.size >= BATCH_ENTRIES_MAX || this.#pendingBytes >= BATCH_BYTES_MAX) await this.flush();
   }
 
-  /** The source's one Patient that a resource is about: directly or, as for a Provenance, through another resource. */
+  /**
+   * The source Patient that a resource is about, either directly or through another resource (as for a
+   * Provenance). Undefined unless there is exactly one.
+   */
   #subjectOf(resource: Resource): string | undefined {
     const [subject, ...others] = new Set(
       subjectReferences(resource).flatMap(({ reference }) => {

@@ -19,7 +19,8 @@ interface Application {
   /** Cleared once it has been passed to `keep`. */
   recoveryCode: string | undefined;
   /**
-   * The tags by which later duplicate checks find the patient; undefined until the patient has been checked.
+   * The tags that later duplicate checks use to find the patient; undefined until the patient has been
+   * checked.
    */
   identifiers?: readonly Uint8Array[];
   isAccepted?: boolean;
@@ -86,7 +87,8 @@ export class PatientRegistration implements Registrar {
     }
     const tagged = new Set<string>();
     for (const application of applications) {
-      // The ledger assigns each tag to one patient, so only the first of two namesakes gets it.
+      // The ledger assigns each tag to one patient, so if two applicants have the same tags, only the first
+      // gets them.
       const tags = (application.identifiers ?? []).map(toHex).join();
       if (tagged.has(tags)) application.identifiers = [];
       tagged.add(tags);
@@ -100,7 +102,10 @@ export class PatientRegistration implements Registrar {
     for (const applicant of applicants) this.#unfinished.delete(keyOf(applicant));
   }
 
-  /** Institutions answer a duplicate check only about an application that is on the ledger. */
+  /**
+   * Submits the application first, because institutions answer a duplicate check only for an application that
+   * is on the ledger.
+   */
   async #apply(applicant: Applicant, options: CallOptions): Promise<Application> {
     const { administrator, doctor } = this.#init;
     const application = this.#unfinished.get(keyOf(applicant)) ?? this.#newApplication(applicant);
@@ -194,7 +199,10 @@ export class PatientRegistration implements Registrar {
     if ((await people.find(id, options))?.status === 'pending') await people.refuse(id, undefined, options);
   }
 
-  /** The institution's administrators and other servers use the same allowance. */
+  /**
+   * Marks the hourly limit as reached. The institution's administrators and its other servers share this
+   * limit.
+   */
   #limitReached(): FhirError {
     this.#hour.checks = CHECKS_PER_HOUR_MAX;
     return this.#throttled();

@@ -5,7 +5,8 @@ import { elementsOf, isObject, textOf, type JsonObject } from '#client/clinical'
  * Every value at a path of element names. Arrays are flattened, and `effective` matches `effectiveDateTime`.
  */
 export function valuesAtPath(resource: JsonObject, path: string): unknown[] {
-  // The only parameter that is not an element: a patient with no death information counts as alive.
+  // `deceased()` is the only path that is not an element. A patient with no death information counts as
+  // alive.
   if (path === 'deceased()') return [isDeceased(resource)];
   let here: unknown[] = [resource];
   let type = textOf(resource['resourceType']) ?? '';

@@ -145,7 +145,10 @@ function stringMatcher(text: string, modifier: string | undefined): ValueMatcher
   };
 }
 
-/** The same id on another server is another resource. A value without a version matches every version. */
+/**
+ * Matches references. An id on another server never matches a local id, and a value without a version matches
+ * every version.
+ */
 function referenceMatcher(text: string): ValueMatcher {
   const wanted = parseReference(text);
   return (value) => {

@@ -52,7 +52,7 @@ export interface FhirSearchQuery {
   readonly filters: readonly FhirSearchFilter[];
   readonly count: number;
   readonly offset: number;
-  /** From the first page: the time at which the list was made, and its length. */
+  /** The snapshot time and the total length of the list, carried over from the first page. */
   readonly untilMs: number | undefined;
   readonly length: number | undefined;
   /** The only records that can hold a match, once `RecordSet.resolve` has found them. */
@@ -113,7 +113,10 @@ export function parseSince(parameters: URLSearchParams): number {
   );
 }
 
-/** The paging of a list that is not a search. @param others the list's own parameters; any further one is refused */
+/**
+ * Parses the paging parameters of a list that is not a search. @param others the list's own parameters; any
+ * other parameter is rejected
+ */
 export function parsePagingQuery(parameters: URLSearchParams, others: readonly string[]): FhirSearchQuery {
   const unknown = [...parameters.keys()].find(
     (name) => !FORM.has(name) && !PAGING.includes(name) && !others.includes(name),
@@ -127,7 +130,10 @@ export function parsePagingQuery(parameters: URLSearchParams, others: readonly s
   );
 }
 
-/** The search of a conditional write or reference. A missing value would make it match unrelated resources. */
+/**
+ * Parses the search of a conditional write or reference. Empty values are rejected, because they would match
+ * unrelated resources.
+ */
 export function parseCondition(type: string, text: string, place: string): FhirSearchQuery {
   const query = parseFhirSearch(type, new URLSearchParams(text.replace(/^[^?=]*\?/, '')), false);
   const lacksValue = ({ values }: FhirSearchFilter): boolean =>
@@ -260,7 +266,10 @@ class FilterParser {
     return chained && { parameter, from, chained, values: this.#values };
   }
 
-  /** One name can be a token in one type and a date in another, so a value need only fit one of them. */
+  /**
+   * A parameter name can be a token in one type and a date in another, so the value only has to be valid for
+   * one of the types.
+   */
   #chain(types: readonly string[], key: string): FhirSearchFilter['chained'] {
     const filters = new Map<string, FhirSearchFilter>();
     for (const type of types) {

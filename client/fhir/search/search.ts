@@ -29,7 +29,7 @@ export interface SearchMatches extends Page {
 
 interface SearchContext {
   readonly charts: ChartViews;
-  /** A chain through a type that the caller may not search is refused. */
+  /** The caller's access. A chain through a type that the caller may not search is rejected. */
   readonly access: AccessScopes;
 }
 
@@ -289,7 +289,7 @@ function referring(
   to: readonly ResourceView[],
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
-  // A match also represents its copies in other records.
+  // Copies of a shared resource in different records count as the same match.
   const nameOf = ({ resource, patient, key }: ResourceView): string =>
     isShared(resource) ? key : `${patient} ${key}`;
   return includes.flatMap((include) => {

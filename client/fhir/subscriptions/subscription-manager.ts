@@ -19,7 +19,10 @@ import { readSubscriptions, type StoredSubscription, type SubscriptionStore } fr
 const SUBSCRIPTIONS_MAX = 100;
 const LIFETIME_MS_MAX = 365 * DAY_MS;
 const POLL_MS = 10_000;
-/** Without an index, an erasure can take a minute to show in a cached record. */
+/**
+ * Delay before checking again without a new block. On a server without an index, an erasure can take a minute
+ * to reach a cached record.
+ */
 const RECHECK_MS = 90_000;
 const ANSWER_MS_MAX = 10_000;
 const ANSWER_MS_MAX_AT_END = 2_000;
@@ -124,7 +127,8 @@ export class SubscriptionManager {
     request.access.require('Subscription', 'c', 'r');
     const resource = { ...parseObjectBody(request.body), resourceType: 'Subscription' as const };
     const plan = parseSubscription(resource, this.#init.origins ?? []);
-    // A filter that the scopes do not cover would never notify.
+    // Require access to each filter's type, because the subscription could otherwise never send a
+    // notification.
     for (const filter of plan.filters) {
       request.access.require(filter.type, 'r', 's');
       queryPredicate({ charts: new Map(), access: request.access }, filter);
@@ -252,8 +256,8 @@ export class SubscriptionManager {
       const charts = await records.searchable([patient]).catch(unlessRefused);
       records.reload(patient);
       const chart = charts?.get(patient);
-      // Skip an incomplete view: records that arrive later would be older than the delivered position, and be
-      // missed.
+      // Skip an incomplete view. Its missing records would be older than the delivery cursor when they
+      // arrive, and would never be delivered.
       if (charts === undefined || !(chart?.isComplete === true || chart?.lacksKeys === true)) {
         isCaughtUp = false;
         continue;
@@ -355,7 +359,10 @@ function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
   return parts;
 }
 
-/** A hash, so that the file of subscriptions does not list what patients have erased. */
+/**
+ * The id of an erasure. It is a hash, so that the subscriptions file does not reveal what patients have
+ * erased.
+ */
 const erasureId = ({ patient, key, updatedMs }: ResourceView): string =>
   hash('sha256', `${patient} ${key} ${updatedMs}`).slice(0, 24);
 

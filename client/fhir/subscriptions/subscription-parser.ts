@@ -52,7 +52,7 @@ export function parseSubscription(resource: Resource, origins: readonly string[]
   };
 }
 
-/** The end that a Subscription asks for, if any. @throws FhirError 422 */
+/** The end time that a Subscription requests, if any. @throws FhirError 422 */
 export function requestedEndMs(resource: Resource): number {
   const end = textOf(resource['end']);
   if (end === undefined) return Number.POSITIVE_INFINITY;

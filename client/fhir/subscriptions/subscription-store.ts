@@ -40,9 +40,9 @@ export type StoredSubscription = z.infer<typeof keptSchema>;
 const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }));
 
 /**
- * Reads the stored subscriptions. Those from release 0.2.0 have no principal and no end, and can have a token
- * in their base URL. If they have all rights they are assigned to `owner`; the others have no known owner and
- * are left unowned.
+ * Reads the stored subscriptions. Those from release 0.2.0 have no principal and no end time, and can have a
+ * token in their base URL. If they have full access, they are assigned to `owner`; the others are left
+ * without an owner.
  */
 export function readSubscriptions(
   store: SubscriptionStore,

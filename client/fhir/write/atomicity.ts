@@ -12,8 +12,9 @@ export const ATOMIC_RESOURCES_MAX = 64;
 const ATOMIC_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Copies of staff, places and drugs in other records are not counted, or a doctor's name change would block
- * every result.
+ * Checks that a transaction can be committed atomically. Copies of staff, places and drugs in other records
+ * are not counted, because otherwise a change to a doctor's name would cause every result that mentions the
+ * doctor to be rejected.
  * @throws FhirError 422 unless all the writes about patients fit into one anchor or one erasure
  */
 export function requireAtomic(

@@ -19,7 +19,7 @@ export async function conditionMatches(
   deleted?: ReadonlySet<string>,
 ): Promise<ResourceView[]> {
   const { access } = records.caller;
-  // A client that only writes may still name a patient or a visit by its number.
+  // A write-only client may still select a patient or a visit by identifier.
   if (!isByIdentifier(condition)) access.require(condition.type, 's');
   const isInStore = records.isInstitution && isNeverPersonal(condition.type) && records.isVisible(NO_PATIENT);
   const { query, charts } = await records.select(condition, isInStore ? NO_PATIENT : undefined);

@@ -1,5 +1,6 @@
 /**
- * Handles `DELETE` on a patient's own server: erases the entry from the chart and reports the result as FHIR.
+ * Handles `DELETE` on a patient's own server: erases the entry from the chart and reports the result as an
+ * OperationOutcome.
  */
 import { fromHex, toHex } from '#crypto';
 import type { Resource } from '#client/clinical';

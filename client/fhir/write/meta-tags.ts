@@ -38,7 +38,7 @@ export const marked = (resource: Resource, mark: Mark): Resource =>
     ? resource
     : withTags(resource, [...tagsOf(resource), { system: SYSTEM, code: mark }]);
 
-/** Callers neither see nor set the server's tags. */
+/** Removes the server's own tags, which callers may neither read nor set. */
 export const withoutServerTags = (resource: Resource): Resource =>
   withTags(
     resource,
@@ -79,7 +79,10 @@ export function withReportedNoted(resource: Resource): Resource {
   return typeof reportedBoolean === 'boolean' ? marked(resource, `reported-${reportedBoolean}`) : resource;
 }
 
-/** A prescription of this server's own account, as its sender wrote it. The staff tag stays. */
+/**
+ * Restores the sender's `reportedBoolean` on a prescription that this server's account wrote. The staff tag
+ * is kept.
+ */
 export function withReportedAsSent(resource: Resource): Resource {
   if (!isStaffEntry(resource) || !isWrittenHere(resource)) return resource;
   const { reportedBoolean: _, ...rest } = resource;

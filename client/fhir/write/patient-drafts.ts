@@ -96,7 +96,8 @@ export class PatientDrafts {
         place,
       );
     }
-    // Adding a number or alias would let this patient receive data that is later sent for somebody else.
+    // A patient-scoped caller may not add a number or alias, because the patient would then receive data that
+    // is later sent for somebody else.
     if (
       this.#records.caller.access.patient !== undefined &&
       !isOwn &&
@@ -176,7 +177,7 @@ export class PatientDrafts {
       : undefined;
   }
 
-  /** The patient whose stored Patient this create repeats. */
+  /** The patient whose stored Patient is a duplicate of this create, if any. */
   async #repeated(draft: ResourceDraft): Promise<string | undefined> {
     if (draft.method !== 'POST' || draft.condition !== undefined) return undefined;
     const terms = objectsOf(draft.resource['identifier']).map(identifierTerm);
@@ -208,7 +209,10 @@ const describedTwice = (place: string): FhirError =>
 const addsNothing = ({ resource }: ResourceDraft, stored: ResourceView): boolean =>
   isPartOf(withoutServerMetadata(resource), stored.resource);
 
-/** Creates are idempotent without a declared number too, if all identifiers, names and the date of birth are the same. */
+/**
+ * Whether a create is a duplicate of a stored Patient: all identifiers, names and the date of birth are
+ * equal. This makes creates idempotent even without a unique identifier system.
+ */
 const isRepeatOf = (draft: ResourceDraft, stored: ResourceView): boolean =>
   draft.method === 'POST' &&
   addsNothing(draft, stored) &&

@@ -86,5 +86,5 @@ export const withoutServerMetadata = (resource: Resource): JsonObject => {
   return Object.keys(kept).length === 0 ? rest : { ...rest, meta: kept };
 };
 
-/** Equal for two resources with the same content. */
+/** The canonical form of a resource's content, for comparing resources. */
 export const contentOf = (resource: Resource): string => canonicalJson(withoutServerMetadata(resource));

@@ -42,7 +42,10 @@ export class ResourceWriter {
   readonly #records: RecordSet;
   readonly #request: FhirRequest;
   readonly #isAtomic: boolean;
-  /** Stored keys of the creates so far, so that equal entries of a batch stay separate resources. */
+  /**
+   * The stored keys of the resources created so far. They keep identical entries of a batch from being
+   * merged.
+   */
   readonly #created: string[] = [];
   /** Writes that were already on the ledger. */
   readonly #repeated = new Set<PlannedWrite>();
@@ -61,8 +64,8 @@ export class ResourceWriter {
   }
 
   /**
-   * Checks and plans one transaction. New patients are registered last, when nothing else can refuse it.
-   * @throws FhirError, ClientError
+   * Validates and plans one transaction. New patients are registered last, after every other check has
+   * passed. @throws FhirError, ClientError
    */
   async prepare(sent: readonly ResourceDraft[]): Promise<PreparedWrite> {
     const records = this.#records;
@@ -100,7 +103,7 @@ export class ResourceWriter {
     for (const [{ method }, { resource }] of results)
       if (method === 'POST') this.#created.push(storedKey(resource));
 
-    // A transaction that deletes a resource and creates the same again leaves it in place.
+    // If a transaction deletes a resource and creates an identical one, the resource is left in place.
     const recreated = new Set(
       [...results].flatMap(([{ method }, { current }]) => (method === 'POST' ? (current?.key ?? []) : [])),
     );
@@ -142,7 +145,7 @@ export class ResourceWriter {
       for (const [patient, group] of uploads) await this.#upload(patient, group);
       for (const write of writes) {
         const { resource, patient } = write;
-        // A file leaves the store when it is deleted or has reached a record.
+        // Remove a Binary from the shared store once it is deleted or has been stored in a patient's record.
         if (resource.resourceType === 'Binary' && (patient !== NO_PATIENT || isMarkedDeleted(resource)))
           await shared?.delete(storedKey(resource));
         else if (patient === NO_PATIENT) await shared?.put(resource);
@@ -166,8 +169,8 @@ export class ResourceWriter {
   }
 
   /**
-   * The error for a failed Bundle. If part of it was stored, the error lists that part and is not a 4xx,
-   * which would imply that nothing was.
+   * The error for a failed Bundle. If part of the Bundle was stored, the error lists that part and avoids a
+   * 4xx status, which would imply that nothing was stored.
    */
   failure(error: unknown): unknown {
     if (this.storedCount === 0) return error;
@@ -208,7 +211,7 @@ export class ResourceWriter {
     return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
   }
 
-  /** The resource that a write became, if it is a patient's or guardian's version of a clinician's entry. */
+  /** The separate correction that a write created, if a patient or guardian edited a clinician's entry. */
   async #correctionBy(write: PlannedWrite): Promise<ResourceView | undefined> {
     const { current, patient } = write;
     if (!this.#progress.has(write) || !current || !isByClinician(newestVersion(current.kept).resource))
@@ -293,7 +296,8 @@ export class ResourceWriter {
     const onUploaded = ({ recordId }: UploadedRecord): void => {
       const bytes = left[0]?.resource;
       const write = bytes && this.#writeOf.get(bytes);
-      // A corrected import is stored with its origin, which these bytes lack.
+      // A correction of an imported resource is stored with its origin added, so these bytes differ from the
+      // stored ones.
       const origin =
         write?.current && correctionOrigin(newestVersion(write.current.kept).resource, write.resource);
       account.remember(patient, recordId, origin ? undefined : bytes);

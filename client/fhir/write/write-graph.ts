@@ -29,7 +29,7 @@ export interface WriteNode {
   /** Absent if the resource is not changed. */
   readonly draft?: ResourceDraft;
   readonly stored?: ResourceView | undefined;
-  /** The target of each reference that has one on this server. */
+  /** Maps each reference to its target, if the target is on this server. */
   readonly links: Map<string, WriteNode>;
   /** The account that each subject's number belongs to. */
   readonly numbered: Map<JsonObject, string>;
@@ -39,7 +39,7 @@ export interface WriteNode {
 
 export class WriteGraph {
   readonly nodes = new Map<ResourceDraft, WriteNode>();
-  /** The only patient of a patient's own server or of a confined token. */
+  /** The patient's id if this is a patient's own server or the token is restricted to one patient. */
   only: string | undefined;
   readonly #records: RecordSet;
   readonly #people: PatientDrafts;
@@ -83,7 +83,7 @@ export class WriteGraph {
     return [...new Set(this.nodes.values())].filter(({ draft }) => draft !== undefined);
   }
 
-  /** @throws FhirError for a reference that cannot be resolved, or a patient who is not certain */
+  /** @throws FhirError if a reference cannot be resolved or a patient cannot be identified with certainty */
   async resolve(): Promise<void> {
     this.only = await this.#records.onlyPatient();
     const nodes = this.written.filter(({ draft }) => draft?.method !== 'DELETE');
@@ -159,7 +159,7 @@ export class WriteGraph {
         place,
       );
     if (named !== undefined) return void node.links.set(reference, named);
-    // An imported resource keeps the conditions that it came with.
+    // Conditional references that an imported resource already contained are left unresolved.
     if (!/^[A-Z][A-Za-z]+\?/.test(relative) || listReferences(node.stored?.resource).has(reference)) return;
     const target = this.#byCondition.get(relative) ?? (await this.#search(relative, place));
     this.#byCondition.set(relative, target);
@@ -175,8 +175,8 @@ export class WriteGraph {
     const written = this.written.filter(
       ({ resource, draft }) => draft?.method !== 'DELETE' && matches(resource),
     );
-    // A repeated transaction would otherwise match both its own entry and the resource that the entry stored
-    // the first time.
+    // Prefer the transaction's own entries. A retried transaction would otherwise match both its entry and
+    // the resource that the first attempt stored.
     const target = singleMatch(
       written.length > 0 ? written : stored.map((view) => this.#nodeOf(view, place)),
       place,
@@ -346,7 +346,7 @@ const emptyNode = (resource: Resource, place: string): WriteNode => ({
   numbered: new Map(),
 });
 
-/** All copies of a shared resource are one resource. */
+/** A resource's identity, which is the same for all copies of a shared resource. */
 export const identityOf = ({ resource, patient, key }: ResourceView): string =>
   isShared(resource) ? key : `${patient} ${key}`;
 

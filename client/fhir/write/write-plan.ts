@@ -40,7 +40,7 @@ export interface PlannedWrite {
   readonly place: string;
   /** The current version. */
   readonly current: ResourceView | undefined;
-  /** False if the record has it already. */
+  /** False if the record already contains this version. */
   readonly isNeeded: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface WritePlan {
   readonly results: ReadonlyMap<ResourceDraft, PlannedWrite>;
 }
 
-/** Where a write is found in its record. */
+/** Finds the resource that a write produced in its patient's record. */
 export function locate(
   { patient, resource, current }: Omit<PlannedWrite, 'place' | 'isNeeded'>,
   chart: ChartView | undefined,
@@ -73,7 +73,10 @@ export class WritePlanner {
   readonly #ids = new Map<WriteNode, { id: string; isPublic: boolean }>();
   readonly #taken: Set<string>;
 
-  /** @param taken stored keys of the earlier entries of a batch, which an equal entry must not be merged with */
+  /**
+   * @param taken the stored keys of a batch's earlier entries; an identical entry must not be merged with
+   * them
+   */
   constructor(records: RecordSet, graph: WriteGraph, taken: Iterable<string> = []) {
     this.#records = records;
     this.#graph = graph;
@@ -101,7 +104,8 @@ export class WritePlanner {
     for (const [draft, node] of nodes) {
       const { stored: current, resource, place } = node;
       const [first] = planned.get(node) ?? [];
-      // A Binary leaves the store when it is filed, and every other match stays where it is.
+      // A matched Binary moves from the shared store to the record. Other matched resources stay where they
+      // are.
       if (first !== undefined && (node.draft !== undefined || resource.resourceType === 'Binary'))
         results.set(draft, first);
       else if (current !== undefined)
@@ -111,8 +115,8 @@ export class WritePlanner {
   }
 
   /**
-   * A reference can arrive before its target, so an id that is already referenced must not be assigned to
-   * another patient.
+   * Rejects a new id that another patient's record already refers to. A reference can arrive before its
+   * target, and would then point to the wrong patient.
    */
   async #requireUncited({ draft, stored, resource, patient, place }: WriteNode): Promise<void> {
     if (draft?.id === undefined || stored !== undefined || patient === undefined) return;
@@ -135,8 +139,8 @@ export class WritePlanner {
     const { patient, stored, resource, draft, place } = node;
     if (patient !== undefined) return [patient];
     const records = this.#records;
-    // Senders repeat their staff in every message. The shared store is written last, so the copies are at
-    // least as recent as it is.
+    // Senders repeat their staff in every message, so skip the copies if the shared store is unchanged. The
+    // store is written last, so the copies are at least as recent as it is.
     if (
       records.isInstitution &&
       stored?.patient === NO_PATIENT &&
@@ -156,7 +160,7 @@ export class WritePlanner {
         place,
       );
     }
-    // The store keeps the original, which outlives any patient's stay.
+    // The shared store keeps the original, so that it remains available after patients are discharged.
     const isStored =
       isShared(resource) && records.repository.shared !== undefined && this.#graph.only === undefined;
     // Resources are not merged by content alone, because correcting one patient's drug must not change
@@ -219,7 +223,8 @@ export class WritePlanner {
       const type = resource.resourceType;
       if (draft === undefined || (stored !== undefined && !isPlaceholder(stored))) continue;
       const [home = NO_PATIENT] = homes;
-      // The same file, such as a blank form, may be sent for two patients.
+      // An unattached Binary gets a random id, because the same file, such as a blank form, may be sent for
+      // two patients.
       const given = draft.id ?? (type === 'Binary' && home === NO_PATIENT ? crypto.randomUUID() : undefined);
       if (given !== undefined && type !== 'Patient') {
         this.#ids.set(node, { id: given, isPublic: true });
@@ -265,7 +270,7 @@ export class WritePlanner {
         `${place} represents an uploaded file, which cannot be changed over FHIR`,
         place,
       );
-    // If a record has several Patients, the pages show the one with the latest time.
+    // Add a timestamp to a Patient, because the dashboard shows the most recent one if a record has several.
     return {
       ...planned,
       isNeeded,
@@ -312,7 +317,10 @@ export class WritePlanner {
     ) as Resource;
   }
 
-  /** Within a record, the stored UUID is the name that the pages and exports can resolve too. */
+  /**
+   * The name used to refer to a target. Within a record this is the stored UUID, which the dashboard and
+   * exports can also resolve.
+   */
   #nameOf(target: WriteNode, chart: ChartView | undefined): string {
     const { resource, stored, patient } = target;
     if (resource.resourceType === 'Patient') return stored?.key ?? `Patient/${patient}`;

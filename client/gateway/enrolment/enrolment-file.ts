@@ -82,8 +82,7 @@ interface EnrolmentOptions {
 /**
  * Creates a gateway's keys for a patient's enrolment code, and writes the enrolment file. The root key never
  * leaves the gateway.
- *
- * @returns the answer to give to the patient's client
+ * @returns the response to give to the patient's client
  * @throws GatewayError `already-enrolled`, `transport-insecure`, `other-network`, ClientError `input-invalid`
  * for a bad or expired code
  */
@@ -115,8 +114,8 @@ export async function enrolGateway(
     vault: await sealVault(backend, { keys, vault: emptyVault(), passphrase }),
   };
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  // A running gateway watches for new files. Linking a finished draft is atomic, and never overwrites an
-  // existing file.
+  // Write a temporary file and hard-link it into place. This is atomic, so a running gateway never sees a
+  // partial file, and it never overwrites an existing one.
   const draft = `${file}.${toHex(backend.random(8))}`;
   try {
     writeFileSync(draft, `${JSON.stringify(contents)}\n`, { mode: 0o600, flag: 'wx', flush: true });
@@ -214,8 +213,8 @@ async function fetchVerifiedGenesis(
 }
 
 /**
- * Readings are sealed, but the session token is not. Anybody who captures it can read what the node shows the
- * gateway.
+ * Requires a secure connection. Readings are encrypted but the session token is not, and anybody who captures
+ * it can make requests to the node as the gateway.
  */
 function requireSecureTransport(nodeUrl: string): void {
   const url = URL.parse(nodeUrl);

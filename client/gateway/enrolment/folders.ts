@@ -54,7 +54,10 @@ export function markWithdrawn(own: string, how: WithdrawalMode): void {
   renameSync(`${file}.new`, file);
 }
 
-/** Destroys the keys of an enrolment. The enrolment file goes first, because the enrolment ends with it. */
+/**
+ * Destroys the keys of an enrolment. The enrolment file is deleted first, because deleting it ends the
+ * enrolment.
+ */
 export function removeEnrolment(directory: string, name: string): void {
   const own = enrolmentDirectory(directory, name);
   rmSync(join(own, ENROLMENT_FILE), { force: true });

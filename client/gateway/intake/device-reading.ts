@@ -25,8 +25,8 @@ export const READING_BEHIND_MS_MAX = 31 * DAY_MS;
 /** Glucose in blood as mass per volume. It is converted, and stored under the code of `GLUCOSE`. */
 const GLUCOSE_BY_MASS = '2339-0';
 /**
- * No meter or sensor reads above 600 mg/dL (33.3 mmol/L). A larger number without a unit is more likely a low
- * value in mg/dL.
+ * Maximum glucose accepted without a unit, in mmol/L. No meter or sensor reads above 33.3 mmol/L (600 mg/dL),
+ * so a larger number is probably a low value in mg/dL.
  */
 const GLUCOSE_WITHOUT_UNIT_MAX = 33.4;
 
@@ -156,7 +156,7 @@ export function abnormalValues({
 export const isWithinSensorLimits = (value: number, { plausible: [low, high] }: VitalSign): boolean =>
   value >= low && value <= high;
 
-/** A systolic pressure that is not above the diastolic. */
+/** Whether the systolic pressure is less than or equal to the diastolic. */
 export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
   second !== undefined && first <= second;
 

@@ -6,7 +6,7 @@ import { decodeDeviceMessage, flagReading, type FlaggedReading } from './device-
 import { advanceCounters, type CounterGaps, type SourceCounters } from './source-counters.ts';
 
 export const SOURCES_MAX = 4_096;
-/** Messages that arrive within this time share one sync of the disk. */
+/** The group commit window: messages that arrive within this time share one fsync. */
 const GROUP_MS = 4;
 /** The maximum number of messages waiting to be written to disk. */
 const PENDING_MAX = 4_096;

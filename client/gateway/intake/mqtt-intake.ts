@@ -7,7 +7,7 @@ import type { IntakeRouter } from './router.ts';
 
 const TOPIC = /^phr\/([^/]+(?:\/[^/]+)?)\/readings$/;
 const SUBSCRIPTIONS = ['phr/+/readings', 'phr/+/+/readings'];
-/** Refusals that affect every source. The message is left unacknowledged, so that the broker keeps it. */
+/** Errors that affect every source. The message is left unacknowledged, so that the broker keeps it. */
 const KEPT: ReadonlySet<string> = new Set(['queue-full', 'queue-failed']);
 const CONNECT_TIMEOUT_MS = 10_000;
 const RETRY_MS = 2_000;
@@ -33,17 +33,20 @@ export interface MqttIntakeInit {
 
 /**
  * Receives readings over MQTT with QoS 1. A message is acknowledged only once it is on the gateway's disk, so
- * the broker redelivers whatever a crashed gateway did not store. Refused messages are acknowledged too, or
- * they would block everybody else's. The source sees the refusal on its answers topic and can resend. While
- * the disk accepts nothing, no message is acknowledged, and the broker redelivers all of them in order (MQTT
- * 3.1.1, 4.4 and 4.6).
+ * the broker redelivers whatever a crashed gateway did not store. Rejected messages are acknowledged too, or
+ * they would block the messages of other sources. The source sees the error on its answers topic and can
+ * resend. While the queue is full or cannot be written, no message is acknowledged, and the broker redelivers
+ * all of them in order (MQTT 3.1.1, 4.4 and 4.6).
  */
 export class MqttIntake {
   readonly #init: MqttIntakeInit;
   #client: MqttClient | undefined;
   #state: MqttState = 'away';
   #retry: NodeJS.Timeout | undefined;
-  /** The error for which messages are refused until the next connection, when the broker redelivers them. */
+  /**
+   * While this error is set, all messages are left unacknowledged. The broker redelivers them on the next
+   * connection.
+   */
   #held: GatewayError | undefined;
 
   /** @throws GatewayError `transport-insecure` */

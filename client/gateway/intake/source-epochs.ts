@@ -19,9 +19,9 @@ const epochsSchema = z
   .max(SOURCES_MAX);
 
 /**
- * Counts how often each source's secret was withdrawn. A lost or stolen wearable gets a new secret, and the
- * old one is refused from the next message on, even by a running gateway. The file is authenticated under the
- * gateway's root. An invalid file stops the intake instead of restoring an old secret.
+ * Counts how many times each source's secret has been revoked. A lost or stolen wearable gets a new secret,
+ * and the old one is rejected from the next message on, even by a running gateway. The file is authenticated
+ * with the gateway's root key. An invalid file stops the intake instead of restoring an old secret.
  */
 export class SourceEpochs {
   readonly #file: string;
@@ -40,7 +40,7 @@ export class SourceEpochs {
     return this.#epochs.get(source) ?? 0;
   }
 
-  /** Withdraws the secret of a source. @throws GatewayError `disk-damaged`, `sources-full` */
+  /** Revokes the secret of a source. @throws GatewayError `disk-damaged`, `sources-full` */
   withdraw(source: string): void {
     this.#refresh();
     if (!this.#epochs.has(source) && this.#epochs.size >= SOURCES_MAX) throw new GatewayError('sources-full');

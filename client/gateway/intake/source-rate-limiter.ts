@@ -1,10 +1,12 @@
 import { GatewayError } from '../gateway-error.ts';
 
-/** A wearable at 100 Hz sends 6 KB a second. */
+/** The sustained rate allowed per source. A wearable at 100 Hz sends 6 KB a second. */
 const BYTES_PER_SECOND = 64 * 1024;
-/** A device that was out of range sends its backlog at once. A day at 1 Hz is 6 MB. */
+/**
+ * The burst allowance, for a device that sends its backlog after being out of range. A day at 1 Hz is 6 MB.
+ */
 export const BURST_BYTES_MAX = 16 * 1024 * 1024;
-/** The maximum number of one source's messages that wait for the disk at a time. */
+/** Maximum number of messages from one source that can be waiting to be written to disk. */
 export const SOURCE_IN_FLIGHT_MAX = 16;
 
 interface Allowance {

@@ -28,15 +28,15 @@ export const sourceAddress = (enrolment: string, source: string): string =>
   enrolment === DEFAULT_ENROLMENT ? source : `${enrolment}/${source}`;
 
 /**
- * The sources' secrets, each derived from the gateway's root and the source's name. None is stored, and no
- * source can impersonate another. Over HTTP the secret is the bearer token. Over MQTT, where a broker relays
- * the message, it is the key of an authentication code over the topic and the message.
+ * The sources' secrets, each derived from the gateway's root key and the source's name. None is stored, and
+ * no source can impersonate another. Over HTTP the secret is the bearer token. Over MQTT, where a broker
+ * relays the message, it is the key of a MAC over the topic and the message.
  */
 export class SourceSecrets {
   readonly #key: Uint8Array;
   readonly #epochOf: (source: string) => number;
 
-  /** @param epochOf how often a source's secret was withdrawn, see `SourceEpochs` */
+  /** @param epochOf how many times a source's secret has been revoked; see `SourceEpochs` */
   constructor(root: Uint8Array, epochOf: (source: string) => number = () => 0) {
     this.#key = kdf(DOMAIN.gatewaySource, root, [], 32);
     this.#epochOf = epochOf;

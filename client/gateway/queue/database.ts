@@ -51,7 +51,9 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS objects_by_stream ON objects (stream, seq);
 `;
 
-/** The enrolment's name in a lane's name, which also identifies the enrolment's keys. */
+/**
+ * Extracts the enrolment's name from a lane's name, which also contains a pseudonym of the enrolment's keys.
+ */
 export const enrolmentOfLane = (lane: string): string => lane.split('/')[0] ?? '';
 
 /**
@@ -93,7 +95,7 @@ export class QueueDatabase extends SqliteFile {
     this.run('INSERT OR REPLACE INTO meta VALUES (?, ?)', name, value);
   }
 
-  /** The newest members of a network that any lane has verified. */
+  /** The most recent member set of a network that any lane has verified. */
   memberTrust(chainId: Uint8Array): MemberTrust | null {
     const row = this.get('SELECT from_height, hash, time_ms FROM members WHERE chain = ?', chainId);
     if (!(row?.['hash'] instanceof Uint8Array)) return null;

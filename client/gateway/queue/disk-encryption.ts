@@ -4,13 +4,13 @@ import { concatBytes, decode, DOMAIN, encode, kdf, prf, toHex, utf8 } from '#cry
 import { GatewayError } from '../gateway-error.ts';
 
 const NONCE_BYTES = 24;
-/** A day of one source at 1 Hz is about 1 MB. */
+/** Maximum size of a decrypted value. One day of readings from one source at 1 Hz is about 1 MB. */
 const PLAINTEXT_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * Encrypts the gateway's data on disk with XChaCha20-Poly1305, under a key derived from its root and a random
- * nonce for each box. A box's place is its associated data, so it cannot be substituted for a box in another
- * place.
+ * Encrypts the gateway's data on disk with XChaCha20-Poly1305, using a key derived from the root key and a
+ * random nonce for each value. The value's storage location (`place`) is the associated data, so a ciphertext
+ * cannot be moved to another location.
  */
 export class DiskCipher {
   readonly #key: Uint8Array;

@@ -23,13 +23,13 @@ export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 const STATES = ['ready', 'sending', 'anchored', 'provisional', 'merged'] as const;
 export type QueuedObjectState = (typeof STATES)[number];
 
-/** `repaired`: the term up to which lost objects were queued again. */
+/** The numbers stored for each lane. `repaired` is the last term for which lost objects were requeued. */
 type LaneNumber = 'height' | 'term' | 'anchored' | 'repaired';
 
 export interface QueuedObject {
   readonly seq: number;
   readonly nonce: Uint8Array;
-  /** The record id that follows from the nonce, the patient and the gateway. */
+  /** The record id, derived from the nonce, the patient and the gateway. */
   readonly recordId: Uint8Array;
   /** Pseudonym of the stream. */
   readonly stream: string;
@@ -247,7 +247,7 @@ export class EnrolmentQueue {
     )[0];
   }
 
-  /** The samples of a waiting object that no other object uploads. */
+  /** The samples of a waiting object, excluding those that another object uploads. */
   newSamples({ seq, object }: QueuedObject): readonly StreamSample[] {
     const covered = (state: string): StreamSample[] =>
       this.#objects(`SELECT * FROM objects WHERE covered = ? AND state ${state}`, seq).flatMap(
@@ -333,8 +333,8 @@ export class EnrolmentQueue {
     const [lost] = this.#objects('SELECT * FROM objects WHERE seq = ? AND coalesce(covered, 0) = 0', seq);
     if (lost === undefined) return 0;
     const { object, recordId, header } = lost;
-    // The state is not `ready`, because a ready segment may grow, and other objects may already list this id
-    // as covered.
+    // Use `sending` instead of `ready`: a ready segment may still grow, but other objects may already list
+    // this id as covered.
     this.#file.run(
       "UPDATE objects SET state = 'sending', header = NULL, nonce = ? WHERE seq = ?",
       nonce ?? lost.nonce,

@@ -16,12 +16,13 @@ export interface FlushPolicyInit {
 }
 
 /**
- * Decides when waiting readings are sealed. A segment has the same permanent cost on the ledger whatever its
- * size, so readings normally wait a long time. They wait less while somebody views the patient or that is
- * unknown. An abnormal value is sent at once, and again if it worsens. All times are monotonic.
+ * Decides when waiting readings are sealed into a segment. Every segment has the same permanent cost on the
+ * ledger regardless of its size, so readings normally wait a long time. The wait is shorter while somebody is
+ * viewing the patient, or while the gateway cannot tell. An abnormal value is sent at once, and again if it
+ * worsens. All times are monotonic.
  */
 export class FlushPolicy {
-  /** Also true until the node has responded. */
+  /** Whether somebody is viewing the patient. Assumed to be true until the node has responded. */
   isWatched = true;
   readonly #init: FlushPolicyInit;
   #readings = 0;

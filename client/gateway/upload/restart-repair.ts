@@ -33,8 +33,8 @@ export async function requeueLost(
     if (!day?.object.amends) continue;
     const { covers, amends } = day.object;
     const [previous] = await client.records.anchored([amends.recordId], { signal });
-    // A version cannot amend a record that the ledger lacks. Covering that record also hides it if it is sent
-    // again.
+    // An object cannot amend a record that the ledger has lost, so it covers that record instead. This also
+    // hides the record if it is sent again.
     if (previous === undefined)
       queue.transaction(() =>
         queue.replace(day, { ...day.object, covers: [...covers, amends.recordId], amends: null }),

@@ -2,8 +2,8 @@
 const SENDING_MAX = 4;
 
 /**
- * Schedules uploads in turn. Each entry sends one batch and goes to the back of the queue if it has more, so
- * a large backlog does not delay the others.
+ * A round-robin scheduler for uploads. Each entry sends one batch and goes to the back of the queue if it has
+ * more, so a large backlog does not delay the others.
  */
 export class RoundRobin<T> {
   readonly #turn: (one: T) => Promise<boolean>;
@@ -28,7 +28,7 @@ export class RoundRobin<T> {
     return this.#sending.has(one);
   }
 
-  /** Resolves when the running turns have ended. No new turn starts. */
+  /** Stops scheduling, and resolves when the uploads in progress have finished. */
   async stop(): Promise<void> {
     this.#isEnded = true;
     this.#line = [];

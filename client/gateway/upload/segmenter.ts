@@ -11,7 +11,7 @@ import {
   type StreamSample,
 } from './stream.ts';
 
-/** Messages that are put into segments in one transaction. */
+/** Maximum number of messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;
 /**
  * FHIR limits a string to 1 MB, and a day at 1 Hz has 86,400 readings. Readings beyond the limit stay in
@@ -136,8 +136,8 @@ export class Segmenter {
       .slice(taken.length)
       .filter(({ state }) => state !== 'provisional')
       .map(({ seq }) => seq);
-    // These segments are final. Marking them as covered by 0, which is no object, excludes them from later
-    // compaction.
+    // These segments will not be compacted. Mark them as covered by 0, an unused sequence number, to exclude
+    // them from later compaction.
     queue.cover(left, 0);
     if (taken.length === 0) return false;
     // Segments whose upload has not begun are sent only as part of this object.

@@ -27,9 +27,9 @@ const CLAIMED_TIMES = 'urn:phr-mesh:claimed-times';
 const CODINGS_OF_SATURATION = '2708-6';
 
 /**
- * The number of keywords for each kind of object. A segment is indexed by its kind and coarsely by value; the
- * day object that replaces it is indexed finely. Including `*`, they fill an anchor's padded tags
- * (`TAG_PADDING`).
+ * The number of keywords for each kind of object. A segment is indexed by its kind and by coarse value
+ * ranges; the day object that replaces it uses fine ranges. Together with the `*` keyword, they fill an
+ * anchor's padded tags (`TAG_PADDING`).
  */
 const KEYWORDS_OF = { segment: 16, day: 60 } as const;
 
@@ -66,7 +66,7 @@ export function streamForReading(source: string, { code, timeMs, flags }: Flagge
   return { source, code, day: new Date(timeMs).toISOString().slice(0, 10), flags };
 }
 
-/** First moment after the day of a stream. */
+/** The end of a stream's UTC day, exclusive. */
 export const streamDayEndMs = ({ day }: ReadingStream): number => Date.parse(`${day}T00:00:00Z`) + DAY_MS;
 
 const byTime = (a: StreamSample, b: StreamSample): number => a.timeMs - b.timeMs;
@@ -122,7 +122,7 @@ function codingsOf({ code, display }: VitalSign) {
   return code === CODINGS_OF_SATURATION ? [own, { system: LOINC, ...PULSE_OXIMETRY }] : [own];
 }
 
-/** Flags for a doctor's list. */
+/** The abnormal-value flags of an object, which are shown in a doctor's patient list. */
 function abnormalOf({ stream: { code, flags }, samples }: StreamObject): string[] {
   const found = new Set(
     samples.flatMap(({ values }) => abnormalValues({ code, values, flags }).map(({ side }) => side)),

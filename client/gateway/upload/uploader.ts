@@ -42,7 +42,7 @@ export interface QueueUploaderInit {
  */
 export class QueueUploader {
   readonly #init: QueueUploaderInit;
-  /** Alerts that reached the ledger. */
+  /** Throttles alerts, based on those that have reached the ledger. */
   readonly #raised = new RunThrottle();
 
   constructor(init: QueueUploaderInit) {
@@ -86,7 +86,8 @@ export class QueueUploader {
     const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
     if (unsent.length === 0) return false;
     const peaks = unsent.map((one) => this.#peaksOf(one, limits));
-    // An urgent record stays on the ledger until it is acknowledged, and does not wait for the day's other segments.
+    // An urgent record is not provisional: it must stay on the ledger until it is acknowledged. It is also
+    // sent without waiting for the day's other segments.
     const isUrgent = peaks.some(({ length }) => length > 0);
     const isProvisional = !isUrgent && !queue.isSettling;
     const isReplacing = !isUrgent && queue.isSettling && canReplace;

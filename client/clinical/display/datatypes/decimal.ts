@@ -1,6 +1,9 @@
 import { numberOf, textOf } from '../../resource.ts';
 
-/** Digits beyond what any instrument measures are floating-point artefacts. */
+/**
+ * Maximum number of digits shown as written. More digits than any instrument measures are floating-point
+ * artefacts.
+ */
 const DIGITS_MAX = 6;
 const DIGITS_KEPT = 4;
 

@@ -19,7 +19,7 @@ function amountText(dosage: JsonObject, text: string, language: string): Phrase 
   // A MedicationAdministration has dose and rate in the dosage itself.
   const doses = [...objectsOf(dosage['doseAndRate']), dosage].map((one) => {
     const amount = joinPhrases([choiceText(one, 'dose', language), quantityText(one['dose'])]);
-    // "1 twice a day" could be misread as twelve.
+    // Label a dose that is a bare number, because "1 twice a day" could be misread as twelve.
     const dose =
       typeof amount === 'string' && /^[\d.,]+$/.test(amount) ? keyedPhrase('dose', { dose: amount }) : amount;
     const rate = choiceText(one, 'rate', language);

@@ -50,7 +50,10 @@ export interface NarrativeRow {
 
 const BLOCK_TAGS = new Set('br p li div h1 h2 h3 h4 h5 h6 caption dt dd table tr'.split(' '));
 
-/** All rows of an XHTML narrative, uncut. An empty cell keeps its place, so that no value moves under another heading. */
+/**
+ * All rows of an XHTML narrative, without truncation. Empty cells are kept, so that values stay in their
+ * columns.
+ */
 export function narrativeRows(div: string): NarrativeRow[] {
   const rows: NarrativeRow[] = [];
   let [cells, isHeading, cellDepth] = [[''], true, 0];

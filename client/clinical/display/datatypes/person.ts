@@ -8,7 +8,7 @@ import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 /** Name uses in order of preference, current names before former ones (HumanName.use is a modifier). */
 const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];
 
-/** DSTU2 has a list of family names too. */
+/** Joins name parts. In DSTU2, the family name is a list as well as the given name. */
 const nameParts = (parts: unknown): string =>
   [parts]
     .flat()
@@ -80,7 +80,10 @@ export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
     : { unit: 'a', count: Math.floor(months / 12), years };
 }
 
-/** A date of birth has no time zone, so a newborn's first values can seem to precede it. They must not count as an adult's. */
+/**
+ * The age in years. A date of birth has no time zone, so a newborn's first values can appear to precede the
+ * birth; they must not be checked against adult limits.
+ */
 export const ageInYears = (birthDate: unknown, atMs: number): number | undefined =>
   ageOf(birthDate, Math.max(atMs, fhirDateStartMs(textOf(birthDate)) ?? atMs))?.years;
 

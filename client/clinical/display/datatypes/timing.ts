@@ -54,7 +54,7 @@ function spanOf(repeat: JsonObject, member: string): Span | undefined {
   return from === undefined || to === undefined || from <= 0 || to < from ? undefined : { from, to };
 }
 
-/** `2–3`, as a count of times, days and the like. */
+/** Formats a count of times, days and so on, e.g. `2–3`. */
 const numberOf = ({ from, to }: Span): number | string =>
   from === to ? from : `${decimalText(from)}–${decimalText(to)}`;
 const timesText = (span: Span): Phrase =>
@@ -75,8 +75,8 @@ interface Frequency {
 const RHYTHM = ['frequency', 'frequencyMax', 'period', 'periodMax', 'periodUnit'];
 
 /**
- * Undefined if a part is missing: neither `3 times` nor `a week` is a complete frequency (tim-2, tim-5,
- * tim-6).
+ * Parses a frequency. Returns undefined if a part is missing: neither `3 times` nor `a week` is a complete
+ * frequency (tim-2, tim-5, tim-6).
  */
 function parseFrequency(repeat: JsonObject): Frequency | undefined {
   const period = spanOf(repeat, 'period');
@@ -88,7 +88,7 @@ function parseFrequency(repeat: JsonObject): Frequency | undefined {
     : { times, period, unit };
 }
 
-/** `once a week`, `every 8 hours`, `2–3 times a day`. */
+/** Formats a frequency, e.g. `once a week`, `every 8 hours` or `2–3 times a day`. */
 function frequencyText({ times, period, unit }: Frequency): Phrase {
   if (period.to === 1) return [timesText(times), ' ', keyedPhrase(`per.${unit}` as DisplayMessageKey)];
   const every = keyedPhrase('every', {
@@ -215,7 +215,8 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
   const says = [
     scheduleText(timing, rhythm, language, unclear),
-    // "Once a day, on Monday" could be misread as a daily dose.
+    // Say "only on" unless the schedule is weekly, because "once a day, on Monday" could be misread as a
+    // daily dose.
     days.length === 0
       ? ''
       : keyedPhrase(rhythm?.unit === 'wk' ? 'on' : 'only-on', { days: joinPhrases(days) }),

@@ -95,7 +95,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   const [above, below] = [quantityText(numerator), quantityText(denominator)];
   if (isEmptyPhrase(below)) return above;
   const isTitre = [numerator, denominator].every((part) => quantityUnitText(part) === '');
-  // A titre is read as one number: 1:20480.
+  // A titre is written without digit grouping: 1:20480.
   if (isTitre) return [above, ':', String(isObject(denominator) ? decimalOf(denominator['value']) : '')];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
   const period = isObject(denominator) ? (unitOf(denominator) ?? '') : '';

@@ -56,7 +56,7 @@ export interface LabResultSeries {
   readonly range: ReferenceRange | null;
   /** Oldest first. */
   readonly results: readonly LabResult[];
-  /** The newest result, and any that it does not replace; newest first. */
+  /** The newest result and any others that it does not supersede, newest first. */
   readonly current: readonly LabResult[];
 }
 

@@ -54,7 +54,7 @@ function readingsPhrase(
   return joinPhrases([joinPhrases(numbers, between), unit], ' ');
 }
 
-/** `120/80 mmHg`. */
+/** Formats the latest value of a vital sign, e.g. `120/80 mmHg`. */
 export const latestValuePhrase = ({ ucum, readings }: Pick<LatestValue, 'ucum' | 'readings'>): Phrase =>
   readingsPhrase(readings, ucum, '/');
 

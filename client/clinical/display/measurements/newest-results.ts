@@ -85,9 +85,9 @@ export function newestResults(
     ({ resource }) => resource.resourceType + testIdentity(resource, resource, context).key,
   );
   const current = new Set([...tests.values()].flatMap((test) => currentResults(test, context)));
-  // Results of the same time keep the order of the record.
+  // Results with the same time stay in record order.
   const kept = results.filter((result) => current.has(result));
-  // The same result may have come from two sources.
+  // Remove duplicates, since the same result may have come from two sources.
   const distinct = new Map(kept.map((result) => [JSON.stringify(result.display), result]));
   return [...distinct.values()]
     .toSorted((a, b) => b.fromMs - a.fromMs || 0)

@@ -21,8 +21,8 @@ const isWithinLimits = (value: number, { plausible: [low, high] }: VitalSign, ma
   value >= low / margin && value <= high * margin;
 
 /**
- * For values from an unknown source the limits are wider, so that only a likely error in the unit or decimal
- * point is flagged.
+ * The factor by which the limits are widened for values from an unknown source, so that only a likely error
+ * in the unit or decimal point is flagged.
  */
 const UNKNOWN_SOURCE_MARGIN = 1.5;
 

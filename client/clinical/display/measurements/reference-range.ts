@@ -44,7 +44,10 @@ export function referenceRanges(
     .filter(([low, high]) => low !== undefined || high !== undefined);
 }
 
-/** A bound without a unit is in the unit of the value. Undefined if its unit cannot be converted. */
+/**
+ * Converts a range's bound to the unit of the value. A bound without a unit is assumed to be in that unit.
+ * Returns undefined if it cannot be converted.
+ */
 function inValueUnit(
   bound: number | undefined,
   from: string | undefined,
@@ -110,7 +113,7 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
   return near.length === 1 ? near : converted;
 }
 
-/** NaN if the number cannot have been written with this decimal mark. */
+/** Parses a number. Returns NaN if it is not valid with this decimal mark. */
 function parseNumber(text: string, decimalMark: '.' | ','): number {
   const [whole = '', fraction = '0', ...others] = text.split(decimalMark);
   // Indian notation groups digits in pairs: 1,50,000.
@@ -129,7 +132,7 @@ const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|encein
 
 /**
  * Whether a range applies to the patient. A range with a condition that we cannot check (pregnant, on
- * dialysis) may be meant for others.
+ * dialysis) is not used, because it may be meant for other patients.
  */
 function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
   const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];

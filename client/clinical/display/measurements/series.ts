@@ -29,7 +29,7 @@ export interface SeriesReading {
   readonly timeMs: number;
   /** The date as written; absent for a sample within sampled data. */
   readonly written?: string;
-  /** In the sign's unit. */
+  /** The value in the vital sign's standard unit. */
   readonly value: number;
   /** Set if the value is only a bound, and the true value lies below or above it. */
   readonly bound?: '<' | '>';
@@ -117,7 +117,10 @@ export interface Measurement extends Pick<SeriesReading, 'timeMs' | 'recordId' |
   readonly doubts: readonly string[];
 }
 
-/** Undefined if the resource is not a measurement of the patient, or has no date. */
+/**
+ * Reads a resource as a measurement. Returns undefined if it is not a measurement of this patient, or has no
+ * date.
+ */
 export function measurementOf(
   { recordId, resource }: Pick<SeriesRecord, 'recordId' | 'resource'>,
   context: RecordContext,
@@ -183,7 +186,10 @@ export interface LatestValue {
   readonly doubted: number;
 }
 
-/** A reading more than a day in the future comes from a wrong clock and does not count as the newest. */
+/**
+ * How far in the future a reading may be. A later one comes from a wrong clock and does not count as the
+ * newest.
+ */
 const AHEAD_MS = DAY_MS;
 
 /**

@@ -219,8 +219,8 @@ export function isolateOf(resource: JsonObject, context: RecordContext): JsonObj
 }
 
 /**
- * The name of a susceptibility's isolate. HL7 results carry a copy of it, for readers who have not opened the
- * culture.
+ * The name of a susceptibility's isolate. HL7 results carry a copy of the name, so that it can be shown
+ * without loading the culture.
  */
 export function organismOf(resource: JsonObject, context: RecordContext): Phrase {
   const isolate = isolateOf(resource, context);
@@ -269,7 +269,8 @@ function indexParents(context: RecordContext): Map<unknown, JsonObject> {
   const olderFirst = context.resources
     .filter((one) => (one['result'] ?? one['hasMember']) !== undefined)
     .toSorted((a, b) => Number(context.isSuperseded(b)) - Number(context.isSuperseded(a)));
-  // A report may list the members of its panels too. The panel is nearer, so it is entered last.
+  // A report may also list the members of its panels. Panels are indexed last, so that the panel wins as the
+  // nearest parent.
   for (const member of ['result', 'hasMember'])
     for (const parent of olderFirst)
       for (const reference of objectsOf(parent[member]))

@@ -41,7 +41,7 @@ function decoded(bytes: Uint8Array, charset: string | undefined): string {
   }
 }
 
-/** The titles of all attachments, and the content of the text files among them. */
+/** The titles of all attachments, and the content of those that are text files. */
 function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const files = attachments.filter(isObject);
   const titles = files
@@ -66,7 +66,7 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
   const description = nonEmptyText(reference['description']);
   const attachments = objectsOf(reference['content']).map(({ attachment }) => attachment);
   const first = nonEmptyText(at(attachments, 'title'));
-  // A title that somebody typed is also the type's text, and is shown exactly as typed.
+  // A title entered by a user is also stored as the type's text, and is shown exactly as entered.
   const isTyped = first !== undefined && first === at(reference, 'type', 'text') && first.includes('<');
   const type = isTyped ? first : conceptName(reference['type'], language);
   const title = isEmptyPhrase(type)

@@ -29,7 +29,7 @@ import { plainText } from '../datatypes/narrative.ts';
 import { isSaidIn, notSaidIn } from '../datatypes/repetition.ts';
 import { quantityText, quantityUnitText, ratioText } from '../datatypes/value.ts';
 
-/** Bounds the work for products that contain each other. */
+/** Maximum number of nested products that are visited, in case products refer to each other in a cycle. */
 const INNER_PRODUCTS_MAX = 16;
 
 /**
@@ -214,7 +214,8 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const bounds = objectsOf(request['dosageInstruction']).flatMap(
     (one) => textOf(at(one, 'timing', 'repeat', 'boundsPeriod', 'end')) ?? [],
   );
-  // All instructions must have ended; one without an end date is ongoing.
+  // The prescription has ended only if all its instructions have; an instruction without an end date is
+  // ongoing.
   const isBounded = bounds.length > 0 && bounds.length === objectsOf(request['dosageInstruction']).length;
   const last = isBounded ? bounds.toSorted().at(-1) : undefined;
   const draft = drugDraft(request, context, request['dosageInstruction'], start);

@@ -36,8 +36,9 @@ import { timingPhrases } from '../datatypes/timing.ts';
 import { choiceText } from '../datatypes/value.ts';
 
 /**
- * A name that may itself be a prohibition. `doNotPerform` then reinforces it (FHIR R4, ServiceRequest.doNotPerform), so it
- * follows the name, where it cannot read as a double negative. The guess only moves the modifier and never drops it.
+ * Matches a name that may already be negative, such as "Do not resuscitate". `doNotPerform` then reinforces
+ * the name (FHIR R4, ServiceRequest.doNotPerform), so its label is shown after the name to avoid a double
+ * negative. This heuristic only moves the label and never drops it.
  */
 const NEGATIVE = /^\s*((do not|don['’]t|not|no|nicht|keine?|ne pas|niet|geen) |dn(a|acp)?r\b)/i;
 

@@ -7,8 +7,8 @@ import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../phrase
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 
 /**
- * A statement about a whole section rather than an entry in it: either that there is nothing, or that there
- * is no information. `isWhole` is false for "no known food allergy", which says nothing about drugs.
+ * A statement that a whole section is empty, or that there is no information about it. `isWhole` is false for
+ * a partial statement such as "no known food allergy", which says nothing about drugs.
  */
 export interface AbsenceStatement {
   readonly kind: 'none' | 'no-information';
@@ -100,7 +100,10 @@ const BARE_NONE = /^(none( known)?|nil( known)?|no known)$/i;
 const UNASKED =
   /^(not (on file|recorded|asked|assessed)|no allerg\w+ (information|on file|recorded)|unknown|unable to (assess|obtain)|nicht (erfragt|erhoben)|unbekannt|inconnu|(allergies? )?non (renseign|recherch)\S*|desconocid[oa]|onbekend)$/i;
 
-/** The denial of a single allergy: "No known latex allergy", "Pas d'allergie à la pénicilline". */
+/**
+ * Matches the denial of a single allergy, such as "No known latex allergy" or "Pas d'allergie à la
+ * pénicilline".
+ */
 const ONE_DENIED =
   /^(not?|keine?|aucune|pas d.|sin|geen) ?(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
 

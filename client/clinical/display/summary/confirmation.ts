@@ -15,7 +15,7 @@ import { distinctPhrases, type Item } from './entry.ts';
 
 const ENTRY_SYSTEM = 'urn:phr-mesh:confirmed-entry';
 
-/** The newest confirmation, and how today's list differs from it. */
+/** The newest confirmation, and how the current list differs from it. */
 export interface ListConfirmation {
   readonly resource: Resource;
   readonly timeMs: number;
@@ -54,7 +54,10 @@ export function confirmationResource(
   };
 }
 
-/** Only a clinician's own confirmation counts. An imported one is about the list in another chart. */
+/**
+ * Finds the newest confirmation written by a clinician. Imported confirmations are ignored, because they
+ * refer to the list in another chart.
+ */
 export function findConfirmation(
   context: RecordContext,
   { open, ended }: { readonly open: readonly Item[]; readonly ended: readonly Item[] },
@@ -89,7 +92,7 @@ export function findConfirmation(
   };
 }
 
-/** `medication list reviewed on 29-Dec-2026; changed since: Warfarin`. */
+/** Describes a confirmation, e.g. `medication list reviewed on 29-Dec-2026; changed since: Warfarin`. */
 export function confirmationPhrase({ timeMs, changed, goneCount }: ListConfirmation): Phrase {
   const changes = joinPhrases([
     ...distinctPhrases(changed.map(({ display }) => display.statement)),

@@ -32,7 +32,10 @@ const REFUSAL =
   /\b(no|keine?|geen|pas d.) ?(cpr|hlw|resuscitation|r[ée]animati|wiederbelebung|intubation)|(refus|declin)\w* (\w+ ){0,2}(transfusion|blood products)|transfusion (\w+ ){0,3}(refused|declined)/i;
 const RESUSCITATION = /resuscit|r[ée]anim|\bcpr\b|\bhlw\b|wiederbelebung/i;
 const NEGATION = /\b(not|no|nicht|kein\w*|niet|geen|pas|refus\w*)\b/i;
-/** A finding with such a name is a directive whatever its value, since "full code" revokes an earlier one. */
+/**
+ * Matches the name of a code status finding. Such a finding is a directive whatever its value, since "full
+ * code" revokes an earlier directive.
+ */
 const CODE_STATUS = /\b(code|resuscitation|cpr) status\b|reanimationsstatus|reanimatie/i;
 
 export const isCoded = (concept: unknown, codes: readonly string[]): boolean =>

@@ -39,7 +39,7 @@ export type DocumentSection = {
       readonly text: string;
       /** The text without the rows that the section's entries name. */
       readonly rest?: string;
-      /** The text consists of names that only the section's coded entries have. */
+      /** Set if the text was built from the names of the section's coded entries. */
       readonly isFromCodes?: boolean;
     }
   | { readonly kind: 'unreadable' }
@@ -70,12 +70,15 @@ const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = 
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
 ];
-/** Templates print these sections even when there is nothing to put in them. */
+/** Sections that document templates include even when they are empty. */
 const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set(['directives', 'alerts', 'devices']);
 const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
-/** Pages show each row on its own line. In a single line, the semicolon keeps the rows apart. */
+/**
+ * The separator between rows. Pages show each row on its own line; where the text is shown on one line, the
+ * semicolon separates the rows.
+ */
 const ROW_BREAK = ';\n';
 
 /** CSS classes of the paragraphs in which our own patient summaries keep text that has no entry. */
@@ -84,14 +87,17 @@ export const SUMMARY_NOTE_CLASSES = {
   note: 'summary-quote note',
   count: 'summary-omitted',
 } as const;
-/** The section in which our own patient summaries keep entries that the IPS guide does not allow in theirs, such as a Device. */
+/**
+ * The title of the section in which our own patient summaries keep entries that the standard IPS sections do
+ * not allow, such as a Device.
+ */
 export const CODED_ENTRIES = 'Coded entries';
 const SUMMARY_NOTE = /<p class="summary-(quote|quote note|omitted)">([^<]*)<\/p>/g;
 /** The sections with which our own patient summaries begin, and the only markup that they use. */
 const OWN_TITLES = ['Medication summary', 'Allergies and intolerances', 'Problem list'];
 const OWN_MARKUP =
   /^<div [^<>]*>(<ul>(<li>[^<]*<\/li>)*<\/ul>)?(<p class="summary-[\w ]+">[^<]*<\/p>)*<\/div>$/;
-/** How our own patient summaries write a dated "none". */
+/** Matches a dated "none known" statement in our own patient summaries. */
 const DATED_NONE = /^none known \((?:as of (\S+)|no date)\)$/;
 
 /** The quotes in the Composition of one of our own patient summaries, as escaped text. */
@@ -104,7 +110,8 @@ function sectionFor(codes: readonly string[], title = ''): KeyInformationSection
   const loinc = codes.filter((code) => LOINC_CODE.test(code));
   const titled = SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
   const coded = loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
-  // Another code may mean past or administered drugs, but allergies and directives count under any code.
+  // A section with another code may list past or administered drugs, so its title is ignored. Allergy and
+  // directive sections are recognised by title under any code.
   return (
     coded ?? (loinc.length === 0 || titled === 'allergies' || titled === 'directives' ? titled : undefined)
   );
@@ -123,7 +130,10 @@ export const isDocument = (resource: Resource): boolean =>
   ['DocumentReference', 'Composition', 'List'].includes(resource.resourceType) &&
   !isConvertedOriginal(resource);
 
-/** Undefined for a document that has none of these sections, or cannot be read by section, such as a PDF. */
+/**
+ * The key information sections of a document. Undefined if it has none, or cannot be read by section, such as
+ * a PDF.
+ */
 export function documentSections(document: Resource, context: RecordContext): DocumentSection[] | undefined {
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
@@ -164,7 +174,10 @@ export function documentText(document: Resource, context: RecordContext): string
   return texts.length === 0 || texts.includes('') ? undefined : texts.join('\n');
 }
 
-/** The segments of an HL7 message that no other record holds. Its description names them. */
+/**
+ * The segments of an HL7 message that were not converted to records. They are listed in the original's
+ * description.
+ */
 function unconvertedText(original: Resource): string | undefined {
   const names =
     /Not added to the record: ([A-Z\d, ]+)/.exec(textOf(original['description']) ?? '')?.[1] ?? '';
@@ -173,7 +186,10 @@ function unconvertedText(original: Resource): string | undefined {
   return segments.filter((line) => names.split(', ').includes(line.slice(0, 3))).join('\n');
 }
 
-/** Whether a CDA document has text in sections that summaries do not quote, such as results. No other record holds it. */
+/**
+ * Whether a CDA document has text in sections that summaries do not quote, such as results. That text is not
+ * stored in any other record.
+ */
 export const hasUnquotedSections = (document: Resource, context: RecordContext): boolean =>
   cdaSectionsOf(document, context).some(
     ({ code, title, text }) => text !== '' && sectionFor([code], title) === undefined,
@@ -236,7 +252,10 @@ export const xmlOriginalsOf = (resource: JsonObject): string[] =>
     ? xmlAttachments(resource).flatMap(({ data, url }) => (data === undefined ? (textOf(url) ?? []) : []))
     : [];
 
-/** Several views read the same document, and parsing it is by far their largest cost. */
+/**
+ * A cache of parsed documents. Several views read the same document, and parsing is by far their largest
+ * cost.
+ */
 const parsed = new WeakMap<JsonObject, readonly CdaSection[]>();
 
 function cdaSections(file: JsonObject): readonly CdaSection[] {
@@ -279,8 +298,8 @@ const rowsText = (rows: readonly NarrativeRow[]): string =>
   rows.map(({ cells }) => cells.join(' | ')).join(ROW_BREAK);
 
 /**
- * Whether we generated this summary. Its text was built from its entries, so it is the only text known to be
- * redundant.
+ * Whether this project generated the summary. Only then is its text known to be built from its entries, and
+ * therefore redundant.
  */
 function isOwnSummary(composition: Resource): boolean {
   const sections = objectsOf(composition['section']);
@@ -340,7 +359,7 @@ function sectionContent(
   const references = objectsOf(part['entry']);
   const entries = references.flatMap((entry) => context.resolve(entry, composition) ?? []);
   const isWhole = entries.length === references.length;
-  // Converters fill the required text with the title.
+  // Ignore text that only repeats the title, which converters use to fill the required narrative.
   const written = narrativeRows(div).filter(({ cells }) => comparable(cells) !== comparable(title ?? ''));
   const none = isNilKnown(part) ? noneKnownIn(section) : undefined;
   const dated = DATED_NONE.exec(rowsText(written));

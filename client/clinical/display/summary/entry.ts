@@ -30,7 +30,7 @@ export interface Item extends Entry {
 export const ownEntries = ({ entries, corrections = [] }: Pick<Item, 'entries' | 'corrections'>): Entry[] =>
   entries.filter((entry) => !corrections.includes(entry));
 
-/** Says who stated one part of a line, if the line's parts have different kinds of author. */
+/** Names the authors of one part of a line, if the line's parts have different kinds of author. */
 export function partAuthorsPhrase(part: readonly Entry[], line: readonly Entry[]): Phrase {
   const kinds = new Set(authorsOf(line).map(({ kind, isImported }) => `${kind} ${isImported}`));
   return kinds.size > 1 && part.length < line.length ? authorsPhrase(authorsOf(part)) : '';
@@ -61,7 +61,7 @@ export interface Omission {
   readonly count?: number;
 }
 
-/** Each entry given to a section ends up in an item or among the omissions. */
+/** The contents of a section. Every input entry appears either in an item or in `omitted`. */
 export interface Listing {
   readonly items: readonly Item[];
   readonly omitted: readonly Omission[];
@@ -82,7 +82,10 @@ export const omit = ({ resource, display }: Entry, reason = REASONS[display.stan
   resource,
 });
 
-/** `not shown: 2 entries about somebody else, 1 ended`; '' when nothing was left out. */
+/**
+ * Summarises the omissions, e.g. `not shown: 2 entries about somebody else, 1 ended`. Returns '' if there are
+ * none.
+ */
 export function omissionPhrase(omitted: readonly Omission[]): Phrase {
   const counts = OMISSION_REASONS.map((reason) => {
     const count = omitted.reduce((sum, one) => sum + (one.reason === reason ? (one.count ?? 1) : 0), 0);
@@ -143,7 +146,7 @@ export const distinctPhrases = (phrases: readonly Phrase[]): Phrase[] =>
 export const groupByContent = <T extends Entry>(entries: readonly T[]): [T, ...T[]][] =>
   [...Map.groupBy(entries, ({ display }) => comparable(contentPhrase(display))).values()] as [T, ...T[]][];
 
-/** Names where entries came from: the hospitals if the record has several, or else the entries' authors. */
+/** Names the sources of entries: the hospitals if the record has several, or else the entries' authors. */
 export type SourceNamer = (entries: readonly Entry[]) => Phrase;
 
 export function sourceNamer(context: RecordContext): SourceNamer {

@@ -28,7 +28,7 @@ export interface HistorySplit {
   readonly history: ReadonlySet<Resource>;
   /** Includes any counts already in the context. */
   readonly counts: readonly HistoryCount[];
-  /** Resources that are not history, but decide how history is counted or hide some of it. */
+  /** Resources that are not history themselves, but affect how history is counted or hide some of it. */
   readonly pivots: ReadonlySet<Resource>;
   /** The resources that the patient's identity and allergy section need, without history. */
   readonly banner: ReadonlySet<Resource>;
@@ -45,7 +45,9 @@ export const HISTORY_REASONS: Readonly<Partial<Record<KeyInformationSectionId, r
     other: ['unread-document'],
   };
 
-/** Types that the keywords of the key information find in bulk, and that usually belong to no section. */
+/**
+ * Types that the key information's keywords match in large numbers, but that usually belong to no section.
+ */
 const UNLISTED_TYPES: ReadonlySet<string> = new Set(['ServiceRequest', 'Encounter']);
 
 interface Candidate {
@@ -101,8 +103,9 @@ export function splitHistory(context: RecordContext, pinned: readonly Resource[]
 }
 
 /**
- * Whether new resources in a context can change how its history is counted. A Patient may show that some entries are
- * another person's, and an allergy decides which unread documents might name a newer one.
+ * Whether adding resources to a context can change its history counts. A Patient may reveal that some entries
+ * belong to another person, and an allergy's date determines which unread documents might mention a newer
+ * allergy.
  */
 export function affectsHistory(added: readonly Resource[], context: RecordContext): boolean {
   if (added.some(({ resourceType }) => resourceType === 'Patient')) return true;
@@ -150,8 +153,8 @@ function isHistory({ section, reason, resource }: Candidate, context: RecordCont
 }
 
 /**
- * Keeps the newest candidate of each kind and source, because a section's wording depends on whether such an
- * entry exists, on the last dispense and on the number of sources.
+ * Keeps the newest candidate of each kind and source. A section's wording depends on whether such an entry
+ * exists, on the date of the last dispense, and on the number of sources.
  */
 function examplesOf(candidates: readonly Candidate[], context: RecordContext): Resource[] {
   const timeOf = ({ reason, resource }: Candidate): number =>

@@ -73,11 +73,14 @@ export interface KeyInformationGroup extends Listing {
   /** Shown in a section that has no items or quotes: "none known" with its date, or "no information". */
   readonly absence: {
     readonly text: Phrase;
-    /** `none`: somebody stated that there is nothing at all. `partial`: that there is nothing of one kind. */
+    /**
+     * `none`: the section was stated to be empty. `partial`: only one kind of entry was ruled out, such as
+     * food allergies.
+     */
     readonly kind: 'none' | 'partial' | 'no-information';
     readonly resources: readonly Resource[];
   } | null;
-  /** A caution about the section as a whole, or ''. */
+  /** A warning about the section as a whole, or ''. */
   readonly warning: Phrase;
   /** Set on the current medication section if a clinician has confirmed the list. */
   readonly confirmation?: ListConfirmation | undefined;
@@ -86,7 +89,8 @@ export interface KeyInformationGroup extends Listing {
 /** Sections that are always shown, because omitting them would be read as "none". */
 const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'conditions', 'drugs']);
 /**
- * Sections that every letter repeats (medication and problem lists). In old letters they are only counted.
+ * Sections that every letter repeats (medication and problem lists). In old letters they are counted instead
+ * of quoted.
  */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
 const OLD_DOCUMENTS_MAX = 3;
@@ -467,7 +471,7 @@ export interface KeyInformationLine {
   readonly text: Phrase;
   /** The name of an entry, with its qualifiers. `text` usually begins with it. */
   readonly head?: Phrase;
-  /** Set on a quote whose source says in codes that there is no entry. */
+  /** Set on a quote from a section that is coded as having no entries. */
   readonly isNote?: boolean;
   /** The resource to open for details. */
   readonly resource?: Resource;
@@ -477,7 +481,7 @@ export interface KeyInformationLine {
   readonly isCorrection?: boolean;
 }
 
-/** `stated by a doctor`; '' for a line without authors. */
+/** Attributes a line, e.g. `stated by a doctor`. Returns '' for a line without authors. */
 export const attributionPhrase = ({
   kind,
   authors = [],

@@ -36,7 +36,10 @@ interface MedicationList {
   readonly omitted: readonly Omission[];
 }
 
-/** The first of these states that any entry of a drug has decides the drug's section. */
+/**
+ * Maps states to sections, in order of precedence. A drug is listed under the first state that any of its
+ * entries has.
+ */
 const SECTION_BY_STATE: readonly (readonly [MedicationState, MedicationSectionId])[] = [
   ['taken', 'drugs'],
   ['paused', 'drugs-paused'],
@@ -142,11 +145,17 @@ const conceptOf = ({ resource }: Entry, context: RecordContext): unknown =>
   at(resource, 'medication', 'concept') ??
   context.resolve(resource['medicationReference'], resource)?.['code'];
 
-/** False if either entry has no date, or if their dates overlap. */
+/**
+ * Whether entry `a` is certainly earlier than entry `b`. False if either has no date, or if their dates
+ * overlap.
+ */
 const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
   (fhirDateEndMs(a.date ?? '') ?? Infinity) < (fhirDateStartMs(b.date) ?? -Infinity);
 
-/** Whether a stop or a pause may apply to an open entry. It does unless dates or references show otherwise. */
+/**
+ * Whether a stop or a pause may apply to an open entry. It is assumed to apply unless dates or references
+ * show otherwise.
+ */
 function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: LinkReader): boolean {
   if (linksOf(stop.resource, BASES).includes(open.resource)) return true;
   // A change of dose or a renewal closes the old prescription and writes the new one at the same time.
@@ -154,7 +163,10 @@ function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: Link
   return stopsAnother ? isBefore(open, stop) : !isBefore(stop, open);
 }
 
-/** Whether one name contains the other, as "Warfarin 5 mg tablet" does "Warfarin", or the stop refers to the entry. */
+/**
+ * Whether two entries may be the same drug: one name contains the other (as "Warfarin 5 mg tablet" contains
+ * "Warfarin"), or the stop refers to the open entry.
+ */
 const mayBeSameDrug = (stop: Entry, open: Entry, linksOf: LinkReader): boolean =>
   linksOf(stop.resource, BASES).includes(open.resource) ||
   isSaidIn(open.display.statement, stop.display.statement) ||
@@ -163,7 +175,7 @@ const mayBeSameDrug = (stop: Entry, open: Entry, linksOf: LinkReader): boolean =
 const hasReason = ({ resource }: Entry): boolean =>
   resource['statusReasonReference'] !== undefined || !isEmptyPhrase(statusReasonPhrase(resource, 'en'));
 
-/** An entry without a date may be recent. */
+/** Whether a closed entry is recent enough to be listed. An entry without a date counts as recent. */
 function isRecent({ state, closed, isEndDated }: MedicationEntry, nowMs: number): boolean {
   const windowMs = state === 'stopped' && !isEndDated ? UNDATED_STOP_MS : RECENT_MS[state];
   return nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (windowMs ?? -Infinity);

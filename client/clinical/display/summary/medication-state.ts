@@ -15,9 +15,10 @@ import { isCoded } from './directive.ts';
 import { comparable, DAY_LENGTH, type Entry } from './entry.ts';
 
 /**
- * - `stopped`: says that the patient does not take the drug, so it can contradict another entry.
- * - `over`: one prescription has run its course, which says nothing about others.
- * - `supply`: asks a pharmacy to dispense, and is no instruction to take the drug.
+ * The state of a medication entry.
+ * - `stopped`: the patient does not take the drug. This can contradict another entry.
+ * - `over`: this prescription has ended, which implies nothing about other prescriptions.
+ * - `supply`: a request for a pharmacy to dispense the drug, not an instruction to take it.
  */
 export type MedicationState =
   | 'taken'
@@ -31,7 +32,7 @@ export type MedicationState =
 
 export interface MedicationEntry extends Entry {
   readonly state: MedicationState;
-  /** A remark beyond the entry's own line, such as that its course should have finished. */
+  /** An additional remark, such as that the course should have finished by now. */
   readonly remark: Phrase;
   /** The latest FHIR date on which the entry is known to have been valid. */
   readonly date: string | undefined;

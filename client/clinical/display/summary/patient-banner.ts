@@ -16,14 +16,17 @@ import type { RecordContext } from '../record-context.ts';
 
 /** The banner shown above every page of a record. */
 export interface PatientBannerData {
-  /** `MAIER, Eva`; '' when the record does not say. */
+  /** The patient's name, e.g. `MAIER, Eva`; '' if the record has none. */
   readonly name: string;
   readonly hasDied: boolean;
   /** Sex, date of birth with age, death and record number, where known. */
   readonly identity: readonly Phrase[];
   /** Directives with the refused treatment, e.g. `Do not: resuscitation`. */
   readonly directives: readonly Phrase[];
-  /** Counts the directives that are not shown, after the text of a section that is coded as empty; '' when there are none. */
+  /**
+   * The text of any directive section that is coded as empty, followed by a count of the directives that are
+   * not shown; '' if there are none.
+   */
   readonly omittedDirectives: Phrase;
   /**
    * Allergies, most dangerous first, e.g. `Penicillin (high risk: Anaphylaxis, severe)`, followed by the

@@ -117,7 +117,7 @@ export function patientSummarySections(
   ];
 }
 
-/** "No known drug allergies" has no code among the reasons for an empty section, so it stays an entry. */
+/** IPS has no `emptyReason` code for "No known drug allergies", so that statement is kept as an entry. */
 const shownResources = ({ items, absence }: KeyInformationGroup): Resource[] => [
   ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
   ...(absence?.kind === 'partial' ? absence.resources.filter((one) => !isDocument(one)) : []),

@@ -41,19 +41,23 @@ const BLOOD_GROUPS = ['882-1', '883-9', '10331-7', '34530-6', '77397-8', '365636
 
 const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
 
-/** The keywords of the key information that find the patient's identity and everything in its allergy section. */
+/**
+ * The subset of the key information's keywords that finds the patient's identity and everything in the
+ * allergy section.
+ */
 export const ALLERGY_KEYWORDS: readonly string[] = [
   ...typesOf('Patient AllergyIntolerance Condition Flag AdverseEvent Medication'),
   ...typesOf('List Composition DocumentReference'),
   ...'allergy allergies allergie allergien alergia alergias'.split(' '),
 ];
 
-/** The keyword of an unclassified finding, which has no type or code to find it by. */
+/** The keyword for an unclassified finding, which cannot be found by type or code. */
 export const FINDING_KEYWORD = 'type:finding';
 
 /**
- * Keywords that find the records with key information: types, and codes or words where a type would match half of the
- * record. Extra matches do no harm: `buildKeyInformation` decides.
+ * Keywords that find the records with key information. Most are resource types; codes or words are used where
+ * a type would match too much of the record. False positives are harmless, because `buildKeyInformation`
+ * filters them out.
  */
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...ALLERGY_KEYWORDS,
@@ -70,7 +74,8 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ),
   ...'resuscitation resuscitate intubate reanimation réanimation réanimer reanimieren reanimeren'.split(' '),
   ...'lata dnr dnacpr directive directives patientenverfügung wilsverklaring'.split(' '),
-  // A newer code status revokes a directive. The keyword `status` alone would match every smoking status.
+  // Find code status entries, since a newer one revokes a directive. The keyword `status` is not used,
+  // because it would match every smoking status.
   ...'code cpr reanimatie reanimationsstatus'.split(' '),
   ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
   ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
@@ -148,7 +153,7 @@ export const isUnclassifiedFinding = (resource: JsonObject): boolean =>
   !Object.keys(resource).some((name) =>
     /^(value(?!Boolean)|component|hasMember|dataAbsentReason)/.test(name),
   ) &&
-  // A LOINC code names a question, which is not a finding unless it has an answer.
+  // A LOINC code names a question, so an Observation with such a code and no value is not a finding.
   !codingsOf(resource['code']).some(({ system }) => system === LOINC) &&
   categoryOf(resource) === 'other';
 

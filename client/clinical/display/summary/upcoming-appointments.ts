@@ -13,9 +13,9 @@ export interface UpcomingAppointment {
   readonly what: Phrase;
   /** Participants, location and notes, worded as in other lists of the record. */
   readonly aside: Phrase;
-  /** `Booked`, `Cancelled`. */
+  /** The status label, e.g. `Booked` or `Cancelled`. */
   readonly status: Phrase;
-  /** Whether the appointment was called off. */
+  /** Whether the appointment was cancelled. */
   readonly isOff: boolean;
   /** FHIR date, as it was written. */
   readonly start: string;
