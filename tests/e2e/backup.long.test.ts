@@ -102,8 +102,8 @@ const isKeptAt = (name: string): boolean => {
 const kept = async (): Promise<true | undefined> =>
   (await waysIn().catch(() => 0)) === 1 ? true : undefined;
 
-describe('losing part of a disk', () => {
-  it('is reported with what is safe and what to do, and is repaired from the other institutions', async () => {
+describe("partial data loss on a node's disk", () => {
+  it('the node reports the loss with advice, and restores the data from the other institutions', async () => {
     expect(await poll(() => isKeptAt('east') || undefined, { timeoutMs: 120_000, signal })).toBe(true);
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
@@ -206,7 +206,7 @@ describe('a backup', () => {
     expect(back).toBeGreaterThanOrEqual(Number(restored.json['height']));
   });
 
-  it('sets existing data aside and keeps the existing journal', async () => {
+  it('a restore moves the existing data aside and keeps the existing journal', async () => {
     await signalNode(dataDir, 'north', 'SIGKILL');
     const { dataDir: own } = loadConfig(config);
     const journal = readdirSync(join(own, 'journal'));

@@ -47,7 +47,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
   });
 
   test(
-    'a node keeps working while its bucket hangs, and can erase from, back up and refill the bucket',
+    'a node keeps working while its bucket hangs, and supports erasing, backing up and refilling the bucket',
     { timeout: 600_000 },
     async () => {
       const s3 = await createTestBucket(server.backend);

@@ -55,7 +55,7 @@ afterAll(async () => {
 });
 
 describe('disaster recovery', () => {
-  it('reports that the network has stopped after two disks are lost, and continues with every record', async () => {
+  it('reports that the network has stopped after two disks are lost, and then recovers every record', async () => {
     await writer.write(1);
     const refused = await disaster.approve('north', (await disaster.look('north')).point);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('needs no restart') });
@@ -81,13 +81,13 @@ describe('disaster recovery', () => {
     expect(await writeAndCount()).toMatchObject({ undone: 5 });
   });
 
-  it('restarts a second time from the same backups, with the newest first', async () => {
+  it('supports a second restart from the same backups, starting with the newest backup', async () => {
     const order = NODE_NAMES.toReversed();
     await disaster.restart(await disaster.loseDisks(order));
     expect(await writeAndCount()).toMatchObject({ undone: 6 });
   });
 
-  it('tells the command line and a running FHIR server what is lost, when one node has no backup', async () => {
+  it('reports lost records to the command line and a running FHIR server when one node has no backup', async () => {
     const { root, id } = writer.client.keys;
     const run = (...words: string[]) => disaster.act(root, 'north', words);
     const subject = { reference: `Patient/${toHex(id)}` };
@@ -132,7 +132,7 @@ describe('disaster recovery', () => {
     expect(await run('member', 'list')).toMatchObject({ code: 0, err: '' });
   });
 
-  it('continues without a member that is down, which stops when it returns and can then rejoin', async () => {
+  it('restarts without an offline member, whose node halts when it returns and can then rejoin', async () => {
     await backUpInTurn();
     await stop('west');
     const others = NODE_NAMES.slice(0, 3);

@@ -66,7 +66,7 @@ async function check(home: string, applicant: Uint8Array, missing: number): Prom
   return found;
 }
 
-it('finds a duplicate across nodes, reports unavailable institutions, and keeps its count across a restart', async () => {
+it('detects a duplicate registration across nodes, reports unavailable institutions, and keeps its check count across a restart', async () => {
   for (const { name } of plan.nodes) await administrator(name).identities.publishKey();
   const pia = await apply('pia', 'north');
   const first = await check('north', pia, 0);

@@ -63,10 +63,10 @@ afterAll(async () => {
   await nodes.close(failed);
 });
 
-describe('an emergency over four nodes', () => {
+describe('emergency access on four nodes', () => {
   let emergency: Uint8Array;
 
-  it('opens nothing before it is countersigned, whatever a client asks of the nodes', async () => {
+  it('no node releases a share until the request is countersigned', async () => {
     failed = true;
     emergency = await requested();
     expect(await attempt(must(bob), emergency)).toBe('no-access');
@@ -77,7 +77,7 @@ describe('an emergency over four nodes', () => {
     expect(refusals).toHaveLength(4);
   });
 
-  it('opens the emergency records through institutions that never saw them, with receipts', async () => {
+  it('the doctor opens the emergency records and gets receipts, and the institutions never see the plaintext', async () => {
     await must(first).emergencies.countersign(emergency);
     const { records, receipts } = await must(bob).emergencies.open(emergency);
     expect(textsOf(records)).toEqual(CARD.toSorted());
@@ -88,7 +88,7 @@ describe('an emergency over four nodes', () => {
     }
   });
 
-  it('cannot be opened by one institution, whose node holds only one of three shares', async () => {
+  it('a single institution cannot open the records, because it holds only one of the three required shares', async () => {
     const sharing = must(await must(maria).emergencies.deposit(must(maria).keys.id));
     expect(sharing.threshold).toBe(3);
     const others = nodes.genesis.institutions.map(({ id }) => toHex(id));
@@ -101,13 +101,13 @@ describe('an emergency over four nodes', () => {
     expect(await attempt(must(first), emergency)).toBe('not-found');
   });
 
-  it('identifies a node that signs a false share, and opens without it', async () => {
+  it('the client identifies a node that signs a false share, and opens the records without that node', async () => {
     const { records, liars } = await lying('south').emergencies.open(emergency);
     expect(textsOf(records)).toEqual(CARD.toSorted());
     expect(liars.map(({ node }) => toHex(node))).toEqual([toHex(nodes.keysOf('south').id)]);
   });
 
-  it('opens no record of another patient', async () => {
+  it("emergency access to one patient does not open another patient's records", async () => {
     const { hits } = await must(tom).records.search({
       patient: must(tom).keys.id,
       categories: ['emergency'],
@@ -124,7 +124,7 @@ describe('an emergency over four nodes', () => {
     expect(new Set(refusals.map(({ code }) => code))).toEqual(new Set(['other-patient']));
   });
 
-  it('works with one of four nodes down and not with two, and again when they are back', async () => {
+  it('access works with one of four nodes down, fails with two down, and works again when they return', async () => {
     await nodes.stop('west');
     expect(await attempt(must(bob), emergency)).toEqual(CARD.toSorted());
     await nodes.stop('south');
@@ -144,7 +144,7 @@ describe('an emergency over four nodes', () => {
     expect(await refusalsFor(must(tom))).toEqual([]);
   });
 
-  it('expires by block time, after which no node releases a share', async () => {
+  it('no node releases a share after the access has expired by block time', async () => {
     expect((await must(maria).emergencies.notices()).map(({ emergency: { phase } }) => phase)).toEqual([
       'open',
     ]);
@@ -160,7 +160,7 @@ describe('an emergency over four nodes', () => {
     failed = false;
   });
 
-  it('ends when the patient opts out, and a new deposit does not revive it', async () => {
+  it('access ends when the patient opts out, and opting in again does not restore it', async () => {
     failed = true;
     const [bobs, patient] = [must(bob), must(maria).keys.id];
     const id = await requested();

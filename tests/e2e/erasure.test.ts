@@ -189,7 +189,7 @@ describe('erasure over four nodes', () => {
     await waitUntilDeleted(boxes, 'shares gone');
   });
 
-  it('leaves nothing of an erased person on any disk but pseudonyms, links and hashes', async () => {
+  it('leaves only pseudonyms, links and hashes of an erased person on disk', async () => {
     const patient = must(maria);
     const hers = [...new Set(NODE_NAMES.flatMap(blocksOn))].filter((digest) => !before.has(digest));
     expect(hers.length).toBeGreaterThan(12);

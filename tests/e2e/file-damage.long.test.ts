@@ -160,7 +160,7 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
     await expectWorking();
   });
 
-  it('keeps no erased record in the data that a restore has set aside', async () => {
+  it('deletes erased records from the data that a restore moved aside', async () => {
     const { header, erase } = await saveAndErase();
     const backup = ['--backup', join(scratch, 'earlier')];
     expect(await run('backup', 'create', ...backup)).toMatchObject({ code: 0 });
@@ -176,7 +176,7 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
     await expectWorking();
   });
 
-  it.each(FAULTS)('works again after each kind of file was %s', async (fault) => {
+  it.each(FAULTS)('recovers after each kind of file was %s', async (fault) => {
     const pending = async (): Promise<void> => {
       await (await saveAndErase()).erase();
       await expect.poll(() => kindsBelow(home).some((kind) => kind.endsWith('.deleted')), WAIT).toBe(true);
@@ -262,7 +262,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
     return false;
   }
 
-  it.each(FAULTS)('repairs itself, if continuous, after each kind of file was %s', async (fault) => {
+  it.each(FAULTS)('a continuous backup repairs itself after each kind of file was %s', async (fault) => {
     const backup = join(scratch, 'continuous');
     const update = async () =>
       expect(await run('backup', 'follow', '--once', '--backup', backup)).toMatchObject({ code: 0 });
@@ -287,7 +287,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
   });
 
   it.each(FAULTS)(
-    'restores its intact parts, if made once, after each kind of file was %s',
+    'the intact parts of a one-time backup can be restored after each kind of file was %s',
     async (fault) => {
       const [original, backup] = [join(scratch, `once-${fault}`), join(scratch, 'spoiled')];
       expect(await run('backup', 'create', '--backup', original)).toMatchObject({ code: 0 });
@@ -308,7 +308,7 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
 });
 
 it(
-  'ends with a backup of every record, all copies, and nothing set aside',
+  'after the repairs, every record is replicated and backed up, and no set-aside data remains',
   { timeout: 20 * WAIT_MS },
   async () => {
     // Members take one-minute turns at making copies.

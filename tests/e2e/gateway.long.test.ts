@@ -93,7 +93,7 @@ describe('a gateway process on four node processes', () => {
     expect(seen.toSorted()).toEqual(expected.toSorted());
   });
 
-  it('stops within seconds on request, and keeps what examples/device.ts has sent', async () => {
+  it('shuts down within seconds on request, and keeps the readings that examples/device.ts sent', async () => {
     const home = ['--data', devnet.home, '--passphrase-file', devnet.passphraseFile];
     const file = join(devnet.scratch, 'watch.json');
     writeFileSync(file, await devnet.phr(['gateway', 'source', ...home, '--name', 'watch-1']));

@@ -170,7 +170,7 @@ function note(line: string, out: string): void {
 }
 
 it(
-  'in the ceremony, everyone reads the same fingerprints and chain id, and four nodes agree',
+  'the genesis ceremony gives every participant the same fingerprints and chain id, and four nodes reach consensus',
   { timeout: HALF_MS },
   async () => {
     const own = new Map<string, string>();
@@ -250,7 +250,7 @@ it("the package's prebuilt --help matches the program's, without loading the pro
   expect(await said('phr.cjs', ['--help'])).toBe(await said('main.js', ['--help']));
 });
 
-it("an app with only the package writes to that patient's record and reads it back", async () => {
+it("an app that uses only the package writes to the first patient's record and reads it back", async () => {
   // The example has no type annotations, so it runs on the machine's own Node, which may be 20.
   copyFileSync(join(installed, 'node_modules/phr-mesh/examples/records.ts'), join(installed, 'records.mjs'));
   writeFileSync(join(scratch, 'passphrase'), JOURNEY_PASSPHRASE);
@@ -314,7 +314,7 @@ it('a fifth institution joins, and an application with a mismatched fingerprint 
   passed += 1;
 });
 
-it('an institution leaves', async () => {
+it('an institution can leave the network', async () => {
   await play('An institution leaves', (line, _, out) => note(line, out));
   await until('west is out', async () => {
     const status = await statusAt('north');

@@ -130,7 +130,7 @@ describe('readiness', { timeout: 2 * WAIT_MS }, () => {
     await untilAllReady();
   });
 
-  it('is lost when the block store disappears, and returns after the restart that the status recommends', async () => {
+  it('a node becomes unready when its block store disappears, and is ready again after the recommended restart', async () => {
     rmSync(join(disaster.dataOf('west'), 'blocks'), { recursive: true });
     await expect.poll(() => readyz('west'), WAIT).toBe(503);
     for (const command of ['status', 'doctor'])
@@ -161,7 +161,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     setFaults(['south'], {});
   });
 
-  it('three clocks that jump a year ahead certify nothing, even across a restart', async () => {
+  it('three nodes whose clocks jump a year ahead certify no block, even after a restart', async () => {
     setFaults(THREE, { clockAheadMs: YEAR_MS });
     await expect.poll(() => pausedAt('west'), WAIT).toEqual(THREE.toSorted());
     expect(await run('west', 'status')).toMatch(/^exit 3 .*The clock has jumped at(?!.*This node's clock)/);
@@ -193,7 +193,7 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     await untilAllReady();
   });
 
-  it('a certified block from the future is reported immediately, and a backup and a restart undo it', async () => {
+  it('a certified block with a future timestamp is reported immediately, and restoring a backup undoes it', async () => {
     const backup = ['--backup', join(scratch, 'continuous')];
     await run('west', 'backup', 'follow', '--once', ...backup);
     // Nodes that start with the same wrong time cannot distinguish that from a year without power.

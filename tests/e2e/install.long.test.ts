@@ -39,7 +39,7 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
     expectDemoPassed(await shell.run(commandsOf('README.md').slice(1).join(' && ')));
   });
 
-  it('a global install from a git URL fails with advice that then works', async () => {
+  it('a global install from a git URL fails with instructions that fix the problem', async () => {
     const shell = openShell(node);
     const failed = shell.run(`npm install -g --allow-git=root ${address}`);
     const [pack = '', install = ''] = installCommands('README.md');

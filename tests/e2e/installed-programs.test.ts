@@ -104,7 +104,7 @@ it('lets the SDK write, search, share, open and prove who has read a record', as
   expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
 });
 
-it('lets a team member admit a patient, write for her and read', async () => {
+it("lets a team member admit a patient, and write and read the patient's records", async () => {
   const consultant = await signIn('noor-jansen', NODE.south);
   const [team] = await consultant.teams.mine();
   const admitted = await consultant.carePeriods.admit({ card: CARD, team: team!.id });
@@ -117,7 +117,7 @@ it('lets a team member admit a patient, write for her and read', async () => {
   expect(JSON.stringify(found.resources)).toContain('Latex');
 });
 
-it('lists a patient who was enrolled for one stay, and lets a team member write for her', async () => {
+it("lists a patient who was enrolled for one stay, and lets a team member write to that patient's record", async () => {
   const consultant = await signIn('noor-jansen', NODE.south);
   const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
   expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });

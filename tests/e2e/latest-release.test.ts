@@ -10,7 +10,7 @@ describe('the network stored by release 0.3.0', () => {
   });
   afterAll(() => network.stop());
 
-  it("gives that release's program exactly the same output as before", async () => {
+  it('the 0.3.0 CLI prints the same output against current nodes as it did originally', async () => {
     await expectProgramOutput(network);
   });
 

@@ -258,7 +258,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     }
   });
 
-  it('replaces both administrators of a member, and seals nothing more to the lost keys', async () => {
+  it('replaces both administrators of a member, and stops encrypting to their lost keys', async () => {
     const [lost] = office.south;
     const { words, successors } = await proposeSuccessors('south', 2, office.north[0]!);
     await vote(words, [office.north[1]!, ...office.east, ...office.west]);
@@ -277,7 +277,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     expect(await succeeds(type('list', successors[0]!))).toContain('No proposal is open.');
   });
 
-  it('changes an address', async () => {
+  it("changes a member's network address", async () => {
     const east = async () =>
       (await clientOf(maria).consortium.members()).find(({ name }) => name === 'east')!.addresses;
     const address = (await east())[0]!.replace('/ip4/127.0.0.1', '/ip6/::ffff:127.0.0.1');
@@ -291,7 +291,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     expect(await east()).toEqual([address]);
   });
 
-  it('replaces a lost node key, which then votes and converts while another member is down', async () => {
+  it('replaces a lost node key, and the node then votes and re-encrypts while another member is down', async () => {
     const administrator = () => clientOf(office.west[0]!, 'west');
     const saveDetails = async (): Promise<void> => {
       const { identifiers } = await administrator().identities.check(maria.id, IDENTITY);
@@ -322,7 +322,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     await allWork();
   });
 
-  it('replaces the other three keys in turn, and keeps passphrases, grants and deposits', async () => {
+  it('rotates the other three node keys one at a time, and keeps passphrases, grants and deposits working', async () => {
     const needingAll = await share(4);
     for (const member of ['north', 'south', 'east'] as const) await replaceKey(member, 'stolen');
     await allWork();
@@ -365,7 +365,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     await expect.poll(async () => (await signIn('alice', 'west')).keys.id, WAIT).toEqual(alice.id);
   });
 
-  it('shows administrators the older clients at every member', async () => {
+  it('shows administrators which outdated clients connect to each member', async () => {
     const unversioned: typeof fetch = (input, init) => {
       const headers = new Headers(init?.headers);
       headers.set('accept', 'application/json');

@@ -246,7 +246,7 @@ describe('institutions that join and leave a running network', () => {
     passed += 1;
   });
 
-  it('the first institution leaves, and the others continue with old grants and new records', async () => {
+  it('the first institution leaves, and the remaining nodes serve existing grants and store new records', async () => {
     const { maria, bob, grant } = fixture;
     const { fingerprint, members } = await maria.at('west').consortium.view();
     const north = members.find(({ name }) => name === 'north')!;

@@ -52,7 +52,7 @@ async function printed(command: string): Promise<string> {
   return out.replaceAll(/\s+/g, ' ');
 }
 
-test('nodes create the key across a kill, re-share it to a new member, and renew it when a dead one is removed', async () => {
+test('nodes generate the network key despite a crash, re-share it to a new member, and renew it when an offline member is removed', async () => {
   await prepareDevnet(dataDir, plan);
   for (const name of THREE) startDevnetNode(dataDir, name);
   await waitReady(dataDir, THREE);

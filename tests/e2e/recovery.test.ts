@@ -71,7 +71,7 @@ afterAll(async () => {
   await nodes.close(failed);
 });
 
-describe('a lost device over four nodes', () => {
+describe('account recovery on four nodes', () => {
   it('releases the old key to the new device after seven days, and not before', async () => {
     const lost = await patient('maria', 'north', PASSPHRASE);
     const [first, second] = nodes.administrators('north');
@@ -106,7 +106,7 @@ describe('a lost device over four nodes', () => {
     await nodes.start('west');
   });
 
-  it('releases nothing after a veto, however much time passes', async () => {
+  it('never releases the old key after a veto', async () => {
     const target = await patient('tom', 'east', null);
     const [first, second] = nodes.administrators('east');
     await startFor(first, target);
@@ -121,7 +121,7 @@ describe('a lost device over four nodes', () => {
     expect(await target.old.records.openAll(hits)).toHaveLength(1);
   });
 
-  it('releases nothing from a withdrawn deposit, so the new keys start without the old ones', async () => {
+  it('releases nothing from a withdrawn deposit, so the recovered account lacks its old keys', async () => {
     const careful = await patient('ute', 'south', null);
     await careful.old.recoveries.withdrawDeposit();
     const [first, second] = nodes.administrators('south');

@@ -59,14 +59,14 @@ afterAll(async () => {
 });
 
 describe("an institution's declared release", () => {
-  it('is initially absent, which is reported differently from a mismatch', async () => {
+  it('a missing declaration is reported differently from a mismatch', async () => {
     const { code, out } = await dashboard('verify');
     expect(out).toMatch(/served\s+the same/);
     expect(out).toMatch(/declared\s+nothing/);
     expect(code).toBe(1);
   });
 
-  it('makes the command fail if it differs from the served release', async () => {
+  it('verification fails if the declared release differs from the served one', async () => {
     const declared = await dashboard('declare', '--manifest', 'other.json');
     expect(declared).toMatchObject({ code: 0, err: '' });
     expect(declared.out).toContain(other.hash);
@@ -84,7 +84,7 @@ describe("an institution's declared release", () => {
     });
   });
 
-  it('matches the served release once that is declared', async () => {
+  it('verification passes once the served release is declared', async () => {
     expect((await dashboard('declare')).code).toBe(0);
     const { code, out } = await dashboard('verify');
     expect(out).toContain(`declared  ${hash()}, the same`);

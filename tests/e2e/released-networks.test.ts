@@ -17,7 +17,7 @@ describe('the network stored by release 0.1.0', () => {
   });
   afterAll(() => network.stop());
 
-  it("returns every record to that release's program, byte for byte", async () => {
+  it('the 0.1.0 CLI reads every record back byte for byte', async () => {
     await expectFirstProgramOutput(network);
   });
 
@@ -25,7 +25,7 @@ describe('the network stored by release 0.1.0', () => {
     await expectPatientCanWrite(network);
   });
 
-  it('is reported as working by phr status of that release', async () => {
+  it('phr status from 0.1.0 reports the network as working', async () => {
     expect(await releasedStatusOutput(unpackFirstPhr(network), network, 'north')).toContain('working');
   });
 });
@@ -38,7 +38,7 @@ describe('the network stored by release 0.2.0', () => {
   });
   afterAll(() => network.stop());
 
-  it("gives that release's program exactly the same output as before", async () => {
+  it('the 0.2.0 CLI prints the same output against current nodes as it did originally', async () => {
     await expectProgramOutput(network);
   });
 

@@ -54,7 +54,7 @@ afterAll(async () => {
   if (passed) rmSync(scratch, { recursive: true, force: true });
 });
 
-it('each of 200 reads that race a revocation gets either a receipt from before it or nothing', async () => {
+it('each of 200 reads that race a revocation either fails or has a receipt that predates the revocation', async () => {
   const { bob, maria, grant } = fixture;
   for (const name of [...AWAKE, 'west']) await bob.at(name).signIn();
   await Promise.all([...AWAKE, 'west'].map((name) => bob.at(name).sharing.open(grant)));

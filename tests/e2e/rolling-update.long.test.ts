@@ -56,7 +56,7 @@ const updated = async (): Promise<string[]> =>
     view.answers && view.status.rules !== undefined ? [view.node.name] : [],
   );
 
-it('two institutions update, one after the other, and every block needs votes of both releases', async () => {
+it('two institutions update in turn, and the network commits blocks that need votes from both releases', async () => {
   expect(await updated()).toEqual([]);
   // Today's client gives no passphrase to a node of that release, which could test guesses against it.
   await expect(network.signIn('elena-petrova', 3)).rejects.toMatchObject({ code: 'unreachable' });
@@ -66,7 +66,7 @@ it('two institutions update, one after the other, and every block needs votes of
   expect(await updated()).toEqual(['north', 'south']);
 });
 
-it('the program of that release reads every record, byte for byte', async () => {
+it("the old release's CLI reads every record byte for byte", async () => {
   await expectFirstProgramOutput(network);
 });
 
@@ -74,7 +74,7 @@ it('a patient signs in with her old passphrase, finds her records and adds one',
   await expectPatientCanWrite(network);
 });
 
-it('an updated node is ready, and does not accuse the older members of refusing records', async () => {
+it('an updated node is ready, and does not report older members as refusing records', async () => {
   const north = async () => {
     const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === 'north');
     return view?.answers ? view.status : undefined;
@@ -88,6 +88,6 @@ it('an updated node is ready, and does not accuse the older members of refusing 
 it.each([
   ['west', 'has not been updated (control)'],
   ['north', 'has been updated'],
-])('phr status of that release accepts %s, which %s', async (node) => {
+])("the old release's phr status reports a working network at node %s, which %s", async (node) => {
   expect(await releasedStatusOutput(firstPhr, network, node)).toContain('working');
 });

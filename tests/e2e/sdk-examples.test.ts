@@ -46,7 +46,7 @@ it('the code blocks of docs/SDK.md run as one program, and print what their comm
   expect(printed.trim().split('\n')).toEqual(program.match(/(?<=^console\.log.* \/\/ |\/\/ prints ).+/gm));
 });
 
-it('records.ts writes and reads for an account whose creation was interrupted', async () => {
+it('records.ts writes and reads records for an account whose creation was interrupted', async () => {
   let isCut = false;
   const init = {
     node: network[0],

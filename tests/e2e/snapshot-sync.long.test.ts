@@ -39,7 +39,7 @@ async function until(name: string, isThere: (status: NodeStatus) => boolean): Pr
   return status;
 }
 
-it('a node without a ledger and one that was long absent both vote before they have the old blocks, and fetch them soon after', async () => {
+it('a new node and a long-offline node both vote before they have the old blocks, and backfill them afterwards', async () => {
   const height = await prepareJoin(dataDir, plan, LEDGER);
   const blocks = join(nodeFiles(dataDir, absent).data, 'blocks');
   const held = await openBlockstore(blocks);

@@ -231,7 +231,7 @@ const FIRST: readonly [Fault, NodeName][] = [
   ['disk', 'north'],
 ];
 
-describe('a history of writes', () => {
+describe('write durability', () => {
   let patients: Patient[];
   let failed = true;
 
@@ -254,7 +254,7 @@ describe('a history of writes', () => {
   };
 
   it(
-    'is complete at every node after several disks are lost in turn and a busy node is killed',
+    'every node has every write after several disks are lost in turn and a busy node is killed',
     async () => {
       const lives = patients.map((patient) => patient.live());
       await progress(20);
@@ -300,7 +300,7 @@ describe('a history of writes', () => {
     );
   };
 
-  it('is replicated elsewhere when an institution stays down, but counts its copies while it may still return', async () => {
+  it('records are re-replicated when an institution stays down, but not during a short outage', async () => {
     failed = true;
     const [patient] = patients as [Patient];
     const records = await written(patient);
@@ -318,7 +318,7 @@ describe('a history of writes', () => {
     failed = false;
   });
 
-  it('fails the check when a record is lost from every disk', async () => {
+  it('the check fails when a record is lost from every disk', async () => {
     const [patient] = patients as [Patient];
     const [record] = await written(patient);
     for (const cid of record?.blocks ?? [])

@@ -33,7 +33,7 @@ function projectFiles(): string[] {
 describe("the project's files", () => {
   const files = projectFiles();
 
-  it('are found', () => {
+  it("the scan finds the project's files", () => {
     expect(files).toContain('package-lock.json');
     expect(files.length).toBeGreaterThan(50);
   });
@@ -57,7 +57,7 @@ describe("the project's files", () => {
     expect(forbiddenIn(text)).toEqual([what]);
   });
 
-  it('may mention work/life, roots and a home institution', () => {
+  it('ordinary phrases about work/life, roots and a home institution are not flagged', () => {
     expect(forbiddenIn('homework/root/ ../work/x the state root / home: institution')).toEqual([]);
   });
 });

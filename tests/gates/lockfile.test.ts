@@ -72,7 +72,7 @@ describe('the installed dependencies', () => {
     expect(lockfileProblems(lockOf(entry))).toHaveLength(1);
   });
 
-  it('control: the check accepts a valid entry, and a choice of licences that can avoid GPL', () => {
+  it('control: the check accepts a valid entry, and a dual licence with a non-GPL option', () => {
     expect(lockfileProblems(lockOf(sound))).toEqual([]);
     expect(licenseAllowed('(BSD-3-Clause OR GPL-2.0)')).toBe(true);
     expect(licenseAllowed('GPL-2.0 OR LGPL-3.0')).toBe(false);

@@ -6,7 +6,7 @@ import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
 import { untilTrue } from '../until.ts';
 import { damageBlock } from '../support/packs.ts';
 
-describe('blocks requested over the network', () => {
+describe('block exchange', () => {
   let mesh: Mesh;
   const refusedTo = new Set<string>();
   const asked: string[] = [];
@@ -25,7 +25,7 @@ describe('blocks requested over the network', () => {
   afterAll(async () => mesh.stop());
   const damagedAt = (index: number, cid: CID): void => damageBlock(mesh.node(index).blockDirectory, cid);
 
-  it('come from a member that holds them, and are stored locally', async () => {
+  it('fetches a block from a member that holds it, and stores it locally', async () => {
     for (const length of [0, 1, 2 << 20]) {
       const { cid, bytes } = randomBlock(length);
       await mesh.node(1).network.blocks.put(cid, bytes);
@@ -35,7 +35,7 @@ describe('blocks requested over the network', () => {
     }
   });
 
-  it('are requested first from the holders that the caller names', async () => {
+  it('asks the holders that the caller names first', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -44,7 +44,7 @@ describe('blocks requested over the network', () => {
     expect(asked).toEqual([`2:${cid.toString()}`]);
   });
 
-  it('are fetched from the next holder when the first has none, is stuck, or refuses', async () => {
+  it('tries the next holder when the first lacks the block, hangs or refuses', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     expect(
@@ -59,7 +59,7 @@ describe('blocks requested over the network', () => {
     stuck = false;
   });
 
-  it('are passed on without being stored when the disk is full, unless they are erased', async () => {
+  it('returns a fetched block without storing it when the disk is full, unless the block was erased', async () => {
     const { cid, bytes } = randomBlock();
     const { blockstore, network } = mesh.node(0);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -73,7 +73,7 @@ describe('blocks requested over the network', () => {
     });
   });
 
-  it('are quarantined and fetched again from a holder when the local copy is damaged', async () => {
+  it('quarantines a damaged local block and fetches it again from a holder', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(0).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -84,7 +84,7 @@ describe('blocks requested over the network', () => {
     expect(await mesh.node(0).blockstore.read(cid)).toEqual(bytes);
   });
 
-  it("come from the next holder when the first holder's copy is damaged", async () => {
+  it("tries the next holder when the first holder's copy is damaged", async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);
@@ -94,7 +94,7 @@ describe('blocks requested over the network', () => {
     expect(mesh.node(1).blockstore.quarantined).toBeGreaterThan(0);
   });
 
-  it('replace a damaged copy when they are stored again', async () => {
+  it('replaces a damaged copy when the block is stored again', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(0).network.blocks.put(cid, bytes);
     damagedAt(0, cid);
@@ -102,7 +102,7 @@ describe('blocks requested over the network', () => {
     expect(await mesh.node(0).blockstore.read(cid)).toEqual(bytes);
   });
 
-  it('are refused to an unauthorized member, and when the authorization check throws', async () => {
+  it('refuses a block to an unauthorized member, and when the authorization check throws', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     for (const reason of [toHex(mesh.node(0).id), 'throw']) {
@@ -119,14 +119,14 @@ describe('blocks requested over the network', () => {
     expect(await mesh.node(0).network.blocks.get(cid)).toEqual(bytes);
   });
 
-  it('are reported as unavailable in bounded time when nobody has them', async () => {
+  it('reports a block as unavailable in bounded time when no member has it', async () => {
     const { cid } = randomBlock();
     const failure = await captureRejection(mesh.node(0).network.blocks.get(cid));
     expect(failure).toMatchObject({ name: 'NetworkError', code: 'block-unavailable' });
     expect(await mesh.node(0).network.blocks.has(cid)).toBe(false);
   });
 
-  it('are no longer awaited once the caller aborts', async () => {
+  it('stops waiting for a block when the caller aborts', async () => {
     const { cid } = randomBlock();
     stuck = true;
     const giveUp = new AbortController();
@@ -139,7 +139,7 @@ describe('blocks requested over the network', () => {
     stuck = false;
   });
 
-  it('can be deleted while another fetch hangs', async () => {
+  it('deletes a block while another fetch hangs', async () => {
     const { cid, bytes } = randomBlock();
     const missing = randomBlock();
     await mesh.node(0).network.blocks.put(cid, bytes);
@@ -155,7 +155,7 @@ describe('blocks requested over the network', () => {
     stuck = false;
   });
 
-  it('are not served for a request that is not a CID', async () => {
+  it('serves nothing for a request that is not a CID', async () => {
     for (const junk of [text(''), text('junk'), new Uint8Array(64).fill(255)]) {
       const failure = await captureRejection(
         mesh.node(0).network.request(mesh.node(1).id, BLOCK_PROTOCOL, junk, { bytesMax: 100 }),
@@ -164,7 +164,7 @@ describe('blocks requested over the network', () => {
     }
   });
 
-  it('come from the second holder when the first is dead', async () => {
+  it('fetches from the second holder when the first is offline', async () => {
     const { cid, bytes } = randomBlock();
     await mesh.node(1).network.blocks.put(cid, bytes);
     await mesh.node(2).network.blocks.put(cid, bytes);

@@ -122,7 +122,7 @@ describe('direct messages', () => {
     await untilTrue(() => mesh.node(1).log.some(({ event }) => event === 'direct-handler-failed'));
   });
 
-  it('are dropped with their stream when a frame is oversized, and later ones still arrive', async () => {
+  it('an oversized frame closes the stream, and later messages still arrive', async () => {
     // The two sides have different limits, so that one sends what the other must refuse.
     const other = await Mesh.start(
       2,

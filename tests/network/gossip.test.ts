@@ -125,7 +125,7 @@ describe('gossip along a line of three', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('is forwarded when accepted, and names the neighbour that forwarded it', async () => {
+  it('a node forwards an accepted message, and the receiver learns which neighbour forwarded it', async () => {
     await mesh.node(0).network.gossip.publish(TOPIC, text('good'));
     await untilTrue(() => seen.length === 2);
     expect(seen.map(({ at }) => at)).toEqual([1, 2]);

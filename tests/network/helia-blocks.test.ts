@@ -46,7 +46,7 @@ test('a hanging fetch or local read does not block writes and deletes', async ()
   expect(await Promise.all([fetched, read])).toEqual([far.bytes, undefined]);
 });
 
-test('only the store acknowledges a write, even for a block that is already present', async () => {
+test('every write goes to the store before it is acknowledged, even if the block is already present', async () => {
   const { network, blockstore } = mesh.node(0);
   const block = randomBlock();
   await network.blocks.putMany([block]);

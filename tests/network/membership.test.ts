@@ -5,7 +5,7 @@ import { DIRECT_PROTOCOL } from '../../node/network/direct-channel.ts';
 import { captureRejection, Mesh, randomBlock, text, textOf } from './mesh.ts';
 import { untilTrue } from '../until.ts';
 
-describe('members only', () => {
+describe('connections between members', () => {
   let mesh: Mesh;
   const heard: string[] = [];
   const peers: string[] = [];

@@ -180,7 +180,7 @@ describe('replication', () => {
     expect(kinds).toEqual(expected);
   });
 
-  it('signs for blocks sent with the request only if they are complete, valid and for this chain', async () => {
+  it('signs a receipt for inline blocks only if they are complete, valid and for this chain', async () => {
     await start(2);
     const { header, body, blocks } = sealed(1);
     const hold = { kind: 'hold', chainId, patient, headers: [header], blocks };
@@ -278,7 +278,7 @@ describe('replication', () => {
     expect(await mesh.node(1).blockstore.read(record.leaves[1]!)).toHaveLength(3000);
   });
 
-  it('fetches what the uploading node lacks, and fails clearly when nobody has it', async () => {
+  it('fetches blocks that the uploading node lacks, and fails with a clear error when no node has them', async () => {
     await start(3);
     const record = sealed(2);
     await upload(1, record);

@@ -89,7 +89,7 @@ describe('requests', () => {
     expect(answers).toEqual(Array.from({ length: 30 }, (_, index) => `request ${index}`));
   });
 
-  it('pass on the code of a failed handler, but not its message', async () => {
+  it("return a failed handler's error code to the caller, but not its error message", async () => {
     const failure = await captureRejection(ask('/phr/fail/1.0.0', text('grant-revoked')));
     expect(failure).toMatchObject({ code: 'remote-failed', remoteCode: 'grant-revoked' });
     const odd = (await captureRejection(ask('/phr/fail/1.0.0', text('Not A Code!')))) as NetworkError;
@@ -126,7 +126,7 @@ describe('requests', () => {
     expect(await captureRejection(ask('/phr/late/1.0.0', text('')))).toBeInstanceOf(NetworkError);
   });
 
-  it('are limited to half of the slots per peer and to a total, and get "busy" beyond that', async () => {
+  it('are refused with "busy" when one peer uses half of the slots or all slots are in use', async () => {
     gate = Promise.withResolvers<void>();
     const first = [1, 2].map(() => ask('/phr/slow/1.0.0', text('a')));
     await untilTrue(() => working === 2);
@@ -165,7 +165,7 @@ describe('requests', () => {
     });
   });
 
-  it('allow only one handler per protocol', () => {
+  it('only one handler can be registered per protocol', () => {
     expect(() =>
       mesh.node(0).network.handle('/phr/echo/1.0.0', async (_from, bytes) => bytes, {
         requestBytesMax: 1,
@@ -174,7 +174,7 @@ describe('requests', () => {
     ).toThrow(expect.objectContaining({ code: 'protocol-taken' }));
   });
 
-  it('report a peer that is down', async () => {
+  it('fail with an error when the peer is down', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(1).network.connected().length === 1);
     const failure = await captureRejection(

@@ -150,8 +150,8 @@ async function missingFrom(lines: string[]): Promise<string[]> {
   return lines.filter((_, i) => !offered[i]);
 }
 
-describe('the names that releases offered', () => {
-  it.each(RELEASES)('all exist today: %s', async (release) => {
+describe('the public names of earlier releases', () => {
+  it.each(RELEASES)('every name still exists: %s', async (release) => {
     const lines = readFileSync(new URL(`${release}/surface.txt`, FIXTURES), 'utf8')
       .trimEnd()
       .split('\n');
@@ -159,7 +159,7 @@ describe('the names that releases offered', () => {
     expect(await missingFrom(lines)).toEqual(NEVER_OFFERED[release] ?? []);
   });
 
-  it('include the prefix of the routes', () => {
+  it('the route prefix is unchanged', () => {
     expect(client.API_PREFIX).toBe('/api/v1');
   });
 

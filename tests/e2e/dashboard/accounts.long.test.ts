@@ -98,7 +98,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('does not open with a wrong passphrase, and says what is safe', async () => {
+  it('rejects a wrong passphrase with a message that says what is unaffected', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, `${FIRST}.`);
     await page.getByText(uiText('error.open-failed.message')).waitFor();
@@ -187,7 +187,7 @@ describe('an account', () => {
     await later.context.close();
   });
 
-  it('replaces its keys from the account page, and the new passphrase completes the change after the tab was closed', async () => {
+  it('the patient replaces her keys on the account page, and completes the change with the new passphrase after closing the tab', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, BETWEEN);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -219,7 +219,7 @@ describe('an account', () => {
     await later.context.close();
   });
 
-  it('is recovered with new keys by the institution, unless the owner of the old keys stops it', async () => {
+  it('the institution recovers an account with new keys, unless the holder of the old keys cancels the recovery', async () => {
     const { page, context } = await fixture.window();
     await page.goto('/recover/clinic');
     await page.getByLabel(uiText('public.recover.number')).fill(person);
@@ -316,7 +316,7 @@ describe('sessions', () => {
     }
   });
 
-  it('end in the block that suspends the account', async () => {
+  it("end as soon as the account's suspension is committed", async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, SECOND);
     await page.waitForURL((url) => url.pathname === '/patient');

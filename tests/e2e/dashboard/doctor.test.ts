@@ -110,7 +110,7 @@ const aliceAtWork = (): Promise<Page> => (herWindow ??= doctorAt('alice', 'north
 const next = (page: Page) => page.getByRole('button', { name: uiText('design.continue') }).click();
 
 describe('a doctor in charge', () => {
-  it('sees and acknowledges an urgent result, without the worklist opening any other finding', async () => {
+  it('sees and acknowledges an urgent result, and the worklist decrypts no other result', async () => {
     const page = await aliceAtWork();
     const urgent = page.locator('.urgent-box');
     await urgent
@@ -143,7 +143,7 @@ describe('a doctor in charge', () => {
     await page.getByText(uiText('urgent.none')).waitFor();
   });
 
-  it('reads the record under a banner, searches with a proof, and writes a note that is found', async () => {
+  it('reads the chart with the patient banner, runs a verified search, and writes a note that search then finds', async () => {
     const page = await aliceAtWork();
     await navigateInApp(page, `/doctor/patients/${patient}`);
     // The patient's name appears before the record is read.
@@ -248,7 +248,7 @@ describe('a doctor in charge', () => {
     expect(await current.innerText()).toContain('changed since: 1 no longer listed');
   });
 
-  it("replies to the patient's message, after which both see it and nothing is unread", async () => {
+  it("replies to a patient's message, and both then see the reply with no unread messages", async () => {
     const { page: hers } = await fixture.window();
     await signInWithForm(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
@@ -373,7 +373,7 @@ describe('a doctor in charge', () => {
     await alice.context().close();
   });
 
-  it("requests another patient's record, and is told what cannot be opened in an emergency", async () => {
+  it("requests another patient's record, and sees which data emergency access would not include", async () => {
     const bob = await doctorAt('bob', 'east');
     await navigateInApp(bob, '/doctor/requests/new');
     // Some of Maria's records were shared with Bob before.
@@ -410,7 +410,7 @@ describe('a doctor in charge', () => {
     await bob.context().close();
   });
 
-  it('opens the emergency summary once someone has countersigned, and nothing after the access ends', async () => {
+  it('can open the emergency summary after the request is countersigned, but not after the access ends', async () => {
     const latex = {
       resourceType: 'AllergyIntolerance',
       id: 'latex',
@@ -464,7 +464,7 @@ describe('a doctor in charge', () => {
 });
 
 describe('a second opinion', () => {
-  it('takes four clicks from the chart, and includes allergies, medicines and conditions', async () => {
+  it('can be requested in four clicks from the chart, and shares allergies, medicines and conditions', async () => {
     const page = await doctorAt('alice', 'north');
     await navigateInApp(page, `/doctor/patients/${patient}`);
     await page.getByRole('link', { name: uiText('doctor.patient.delegate'), exact: true }).click();

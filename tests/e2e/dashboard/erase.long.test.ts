@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => all.fixture.close());
 
-it('lists a shared file before an erasure, and erases it too on request', async () => {
+it('lists a shared file before an erasure, and also erases the file if the user asks', async () => {
   const { page, maria } = all;
   const chart = maria.chart();
   const { reference, binary } = attach({

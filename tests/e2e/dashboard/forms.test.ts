@@ -214,7 +214,7 @@ describe('drafts', () => {
     10 * WAIT_MS,
   );
 
-  it('a medicine draft keeps "no longer taken" through a lock, and is deleted on saving', async () => {
+  it('a medicine draft keeps its "no longer taken" setting after the screen locks, and is deleted on saving', async () => {
     const page = await windowOf('doctor');
     await navigateAndWait(page, `${chart}?form=drug`);
     await page.locator('#name').fill('Digoxin');
@@ -271,7 +271,7 @@ describe('a ward round', () => {
     expect(await axeViolations(page)).toEqual([]);
   });
 
-  it('uses the moment of saving for an untouched time field, even in a restored draft', async () => {
+  it('timestamps an entry at save time if the time field was not edited, even in a restored draft', async () => {
     const page = await windowOf('doctor');
     await button(page, uiText('entry.another')).click();
     await page.locator('#oxygen').fill('96');
@@ -324,7 +324,7 @@ describe('the workspace', () => {
     expect(new URL(page.url()).pathname).toBe(chart);
   });
 
-  it("is a sheet with the patient's name on a phone, and no tile wraps its value or tag in either text direction", async () => {
+  it("opens as a sheet with the patient's name on a phone, and no tile wraps its value or tag in LTR or RTL", async () => {
     const page = await windowOf('doctor');
     const isTooWide = () => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
     for (const language of ['ar', 'en'] as const)

@@ -162,7 +162,7 @@ describe('an unsent form', () => {
     expect(await page.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
   });
 
-  it('is not shown as unsent if it was submitted and got no response', async () => {
+  it('is not shown as a draft if it was submitted but the response was lost', async () => {
     await page.route('**/api/v1/transactions', () => undefined);
     await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Murmur');
     const sent = page.waitForRequest('**/api/v1/transactions');
@@ -257,7 +257,7 @@ describe('an unsent form', () => {
   });
 });
 
-describe('an older copy of the network', () => {
+describe('a node with an outdated ledger', () => {
   it('is rejected on a later visit, with a clear message', async () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
@@ -291,8 +291,8 @@ describe('an older copy of the network', () => {
   });
 });
 
-describe('without the node', () => {
-  it("the app opens from the browser's cache, says what is safe, and recovers automatically", async () => {
+describe('when the node is unreachable', () => {
+  it("the app loads from the browser's cache, explains the outage, and reconnects automatically", async () => {
     const served = await startTestDashboard({});
     const context = await all.fixture.browser.newContext();
     const page = await context.newPage();

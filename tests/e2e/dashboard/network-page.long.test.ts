@@ -161,7 +161,7 @@ describe('the live view', () => {
     await eventually(() => leftTheMachine()).toContain('http://example.invalid/');
   });
 
-  it('reports that the network stopped, what it is waiting for, and when it works again', async () => {
+  it('reports when the network stops, what it is waiting for, and when it resumes', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
     // The page would miss an event that is sent before it listens.
@@ -203,7 +203,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, '#connection')).toBe('');
   });
 
-  it('says why there is nothing to show yet', async () => {
+  it('explains why no data is available yet', async () => {
     const services = new FakeServices();
     services.current = services.statusWith(4, { height: 0, mempool: 0, timeMs: 0 });
     const { page } = await open(urlOf(await serve(services)));
@@ -250,7 +250,7 @@ describe('accessibility', () => {
     }
   });
 
-  it('has enough contrast in light and dark mode, working and stopped', async () => {
+  it('has enough contrast in light and dark mode, whether the network is running or stopped', async () => {
     const served = await serve();
     emitBlocks(served.services, 120, 128);
     const { page } = await open(urlOf(served));
@@ -320,7 +320,7 @@ describe('accessibility', () => {
   });
 });
 
-describe('the browser’s own defences, in a real browser', () => {
+describe('browser security mechanisms', () => {
   it('keep the session cookie out of reach of scripts', async () => {
     const served = await serve();
     const maria = personOf('maria');
@@ -346,7 +346,7 @@ describe('the browser’s own defences, in a real browser', () => {
     expect(cookies).toMatchObject([{ name: 'phr-session', httpOnly: true, sameSite: 'Strict' }]);
   });
 
-  it('stop a foreign page from reading, changing, framing or renaming the node', async () => {
+  it('stop a cross-origin page from reading from, writing to or framing the node', async () => {
     const served = await serve();
     const target = `http://127.0.0.1:${served.port}`;
     const foreign = createServer((_, response) => {
@@ -381,7 +381,7 @@ describe('the browser’s own defences, in a real browser', () => {
     expect(await framed?.locator('#headline').count()).toBe(0);
   });
 
-  it('stop a foreign host name that points at this machine from reaching the node', async () => {
+  it('block requests to the node under a foreign host name that resolves to this machine', async () => {
     const served = await serve();
     const rebinding = await launchChromium({ resolve: 'MAP rebound.example 127.0.0.1' });
     closers.push(() => rebinding.close());

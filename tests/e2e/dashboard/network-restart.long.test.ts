@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(async () => fixture?.close());
 
 describe('the dashboard after the network was restored', () => {
-  it('shows what was undone until dismissed, and turns emergency access off again', async () => {
+  it('shows the rollback notice until it is dismissed, and turns emergency access off again', async () => {
     const disaster = new Disaster(fixture.nodes);
     const maria = await fixture.admit('maria', {
       role: 'patient',

@@ -37,7 +37,7 @@ async function open(path: string, title: string | RegExp): Promise<void> {
 }
 
 describe('the patient’s home', () => {
-  it('shows pending tasks, whose record it is, and that the result is complete', async () => {
+  it("shows pending tasks, the patient's name, and that the list of records is complete", async () => {
     await open('/patient', uiText('patient.home.hello', { name: 'Maria Keller' }));
     await page.getByText('1 doctor proposed by your institution').waitFor();
     await page.getByRole('link', { name: uiText('patient.home.start.emergency') }).waitFor();
@@ -71,7 +71,7 @@ describe('the patient’s home', () => {
     expect(await page.evaluate(() => history.length)).toBe(before + 1);
   });
 
-  it('puts no doctor in charge before the patient has accepted', async () => {
+  it('does not put a doctor in charge until the patient has accepted the doctor', async () => {
     await open('/patient/doctors', 'Who can read my record');
     expect((await all.alice.care.patients(all.alice.keys.id))[0]?.hasKeys).toBe(false);
     await button('Accept: Alice Berg').click();
@@ -320,8 +320,8 @@ describe('who has seen my data', () => {
   });
 });
 
-describe('precautions', () => {
-  it('turn emergency access on only when the patient asks, and turn it off again', async () => {
+describe('patient account settings', () => {
+  it('the patient can turn emergency access on and off, and it is off by default', async () => {
     await open('/patient/emergency', 'Emergency access');
     await page.getByText(uiText('patient.emergency.off')).waitFor();
     await button(uiText('patient.emergency.prepare')).click();
@@ -337,7 +337,7 @@ describe('precautions', () => {
     expect(await all.maria.emergencies.summaryStatus(all.maria.keys.id)).toBe('off');
   });
 
-  it('enrol a device by exchanging two codes, and revoke it', async () => {
+  it('the patient can enrol a device by exchanging two codes, and revoke it', async () => {
     await open('/patient/devices', 'Devices');
     await button(uiText('patient.devices.invite')).click();
     const code = readEnrolmentCode(await page.locator('.copy-code code').innerText());
@@ -356,7 +356,7 @@ describe('precautions', () => {
     await page.getByText(uiText('patient.devices.status.revoked'), { exact: true }).waitFor();
   });
 
-  it('download everything as one file, exactly as it was written', async () => {
+  it('the patient can download the whole record as one file, with its content unchanged', async () => {
     await open('/patient/download', 'Download everything');
     await button(uiText('patient.download.start')).click();
     await button(uiText('patient.download.save')).waitFor();
@@ -374,7 +374,7 @@ describe('precautions', () => {
 });
 
 describe('every patient page', () => {
-  it('violated no policy and threw no error', () => {
+  it('no page violated its content security policy or threw an error', () => {
     expect(all.fixture.complaints).toEqual([]);
   });
 });

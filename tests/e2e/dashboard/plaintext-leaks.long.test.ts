@@ -82,8 +82,8 @@ async function window(): Promise<Page> {
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const next = (page: Page) => button(page, 'Continue');
 
-describe('what people type into a browser', () => {
-  it('includes names, an account name and a passphrase at registration', async () => {
+describe('entering secret text in the browser', () => {
+  it('a patient enters names, an account name and a passphrase at registration', async () => {
     const page = await window();
     await page.goto('/register/patient');
     await page.getByLabel(uiText('public.register.family')).fill(typed.word('family'));
@@ -108,7 +108,7 @@ describe('what people type into a browser', () => {
     await page.context().close();
   });
 
-  it('includes the passphrase again, a reading, a document and a reason', async () => {
+  it('the patient enters the passphrase, a reading, a document and a reason', async () => {
     const page = await window();
     await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -147,7 +147,7 @@ describe('what people type into a browser', () => {
     await page.context().close();
   });
 
-  it("includes a doctor's note, search word and printed page", async () => {
+  it('a doctor writes a note, searches for a word and prints a page', async () => {
     const page = await window();
     await signInWithForm(page, DOCTOR, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
@@ -187,7 +187,7 @@ async function heapSnapshot(pid: number): Promise<string> {
 const seen = (hits: readonly NeedleMatch[]): string[] =>
   hits.map(({ place, encoding, excerpt }) => `${place} as ${encoding}: ${excerpt}`);
 
-describe('afterwards, none of the typed text', () => {
+describe('searching for the entered text', () => {
   beforeAll(async () => {
     // Control: send a word to the node unencrypted. The search must find it.
     const json = {
@@ -202,7 +202,7 @@ describe('afterwards, none of the typed text', () => {
     expect((await fetch(`${fixture.node().apiUrl}/api/v1/wraps`, init)).status).toBe(204);
   });
 
-  it('was in any request from a window', async () => {
+  it('no browser request contains the text', async () => {
     const page = await window();
     await page.goto('/about');
     await page.evaluate(
@@ -219,7 +219,7 @@ describe('afterwards, none of the typed text', () => {
     await page.context().close();
   });
 
-  it("is on any node's disk, in its logs or in its file names", async () => {
+  it("no node's disk, logs or file names contain the text", async () => {
     const scans = (needles: typeof NEEDLES) =>
       Promise.all(
         fixture.plan.nodes.map(({ name }) =>
@@ -232,7 +232,7 @@ describe('afterwards, none of the typed text', () => {
     expect(seen(scan.hits)).toEqual([]);
   });
 
-  it("is in any node's memory or heap snapshot", async () => {
+  it("no node's memory or heap snapshot contains the text", async () => {
     const alive = aliveProcesses(requireDevnetState(fixture.dataDir));
     expect(alive).toHaveLength(fixture.plan.nodes.length);
     for (const { name, id } of alive) {
@@ -248,7 +248,7 @@ describe('afterwards, none of the typed text', () => {
     expect(seen(scanFile(snapshot, NEEDLES).hits)).toEqual([]);
   });
 
-  it('went over the wire, though it is in the memory of the browser', async () => {
+  it("network traffic does not contain the text, although the browser's memory does", async () => {
     const page = await window();
     await signInWithForm(page, ACCOUNT, PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');

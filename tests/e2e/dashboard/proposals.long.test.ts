@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('voters on new rules see the older clients, on the command line and on the page', async () => {
+it('the command line and the dashboard list outdated clients before a vote on new rules', async () => {
   const proposer = await site.client('east-admin-1');
   const genesis = genesisFile(site.dataDir);
   const unversioned: typeof fetch = (input, init) =>
@@ -52,7 +52,7 @@ it('voters on new rules see the older clients, on the command line and on the pa
   await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(4);
 });
 
-it('an administrator votes only with the right fingerprint, and stops a proposal about her institution', async () => {
+it('an administrator can vote only with the right fingerprint, and can stop a proposal about her own institution', async () => {
   const [own, other, { keys }] = await Promise.all([
     site.client('north-admin-1'),
     site.client('east-admin-1'),

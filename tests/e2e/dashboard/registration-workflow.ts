@@ -54,7 +54,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await press(uiText('shell.sign-out'));
   });
 
-  it('approving a namesake needs a second confirmation, and the administrator is told that the patient cannot be found by name', async () => {
+  it('approving a patient with the same name as another needs a second confirmation, and warns that name search will not find the patient', async () => {
     const fixture = clinic();
     await apply(fixture, `${account}-too`);
     await keyboardUser(await fixture.inEnglish(null)).press(uiText('shell.sign-out'));

@@ -64,7 +64,7 @@ function administratorWorkflow(): void {
 }
 
 function assignmentWorkflow(): void {
-  it('an administrator finds a doctor by speciality, proposes her, and ends the assignment after confirming', async () => {
+  it('an administrator finds a doctor by speciality, proposes the assignment, and ends it after confirming', async () => {
     const page = await fixture.inEnglish('north-admin-1');
     const { press, follow, choose, type, hear } = keyboardUser(page);
     await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
@@ -185,7 +185,7 @@ function auditorWorkflow(): void {
 
 function researcherWorkflow(): void {
   describe('a researcher', () => {
-    it('exports shared records through the institutions without Safe Harbor identifiers, and sees k', async () => {
+    it('exports shared records through the institutions without Safe Harbor identifiers, and sees their k-anonymity', async () => {
       const page = await fixture.inEnglish('henrik-solberg');
       const { press, follow, menu, hear } = keyboardUser(page);
       await menu(uiText('researcher.studies.title'));
@@ -216,7 +216,7 @@ function researcherWorkflow(): void {
 }
 
 function scenarioAsThePagesLeaveIt(): void {
-  it("the scenario stores the same data as the dashboard: a share's study, and the name of a requested patient", async () => {
+  it('the dashboard displays the study of a share and the patient name of a request that the demo scenario created', async () => {
     const [patient, doctor] = [
       await fixture.inEnglish('ove-lindqvist'),
       await fixture.inEnglish('alice-berg'),

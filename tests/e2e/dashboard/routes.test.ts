@@ -157,7 +157,7 @@ async function faultsOnPaper(page: Page): Promise<string[]> {
 }
 
 describe('every route', () => {
-  it('is visited, and no unknown route is', () => {
+  it('the test visits every known route and no others', () => {
     expect([...visits.keys()].toSorted()).toEqual(ALL_ROUTES.map(({ path }) => path).toSorted());
   });
 

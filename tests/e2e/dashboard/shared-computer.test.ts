@@ -105,7 +105,7 @@ describe('at a shared computer', () => {
     await expect.poll(statusOfSession).toBe(401);
   });
 
-  it('a tab that cannot reach the node leaves the session intact for the next page load', async () => {
+  it('a failed request for the wrapping key does not end the session, and the next page load resumes it', async () => {
     await context.route('**/session/wrapping-key', (route) => route.abort());
     await second.reload();
     await second.getByText(uiText('shell.sign-in-first.title')).waitFor();

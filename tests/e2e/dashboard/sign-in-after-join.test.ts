@@ -39,7 +39,7 @@ const alterStoredMembers = (page: Page): Promise<boolean> =>
       }),
   );
 
-it('people sign in, recover and register after a member joins a network older than 30 days', async () => {
+it('users can sign in, recover accounts and register after a member joins a network older than 30 days', async () => {
   const name = fixture.node().administrators[0]!;
   const { account, genesis } = await fixture.client(name);
   expect(Date.now() - genesis.timeMs).toBeGreaterThan(MEMBERS_TRUST_MS);

@@ -172,7 +172,7 @@ it('signs a doctor in during an EHR launch, and opens the app on her patient', a
   await see('Greta Lind is viewing Erna');
 });
 
-it("neither launches on nor finds another team's patient", async () => {
+it("does not launch an app for, or find, another team's patient", async () => {
   await launchFromEhr(otto);
   await see('not in your care');
   await page.goto(`${base}/staff`);

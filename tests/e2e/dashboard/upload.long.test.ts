@@ -44,7 +44,7 @@ const lineOf = (title: string) => page.getByRole('region', { name: title, exact:
 const goOn = () => button('Resume: Scan of the knee');
 
 describe('a document of 40 MB in the browser', () => {
-  it('can be paused, survives a node crash, and resumes after the stored parts', async () => {
+  it('the upload can be paused, survives a node crash, and resumes without resending stored parts', async () => {
     const { fixture } = all;
     // This does not depend on speed: the blocks after the first one and a half parts wait until the button is
     // pressed.
@@ -105,7 +105,7 @@ describe('a document of 40 MB in the browser', () => {
     expect(all.fixture.complaints).toEqual([]);
   });
 
-  it('is recognised when it is chosen again, so nothing is sent', async () => {
+  it('choosing the same file again uploads nothing', async () => {
     const blocks = all.fixture.blocksAt();
     await navigateInApp(page, '/patient/records?form=document');
     await page.locator('#file').setInputFiles(file);
@@ -115,7 +115,7 @@ describe('a document of 40 MB in the browser', () => {
     expect(all.fixture.blocksAt()).toBe(blocks);
   });
 
-  it('is listed as unfinished after a reload and a new sign-in, and can be resumed or discarded', async () => {
+  it('an interrupted upload is listed after a reload and a new sign-in, and can be resumed or discarded', async () => {
     const film = join(scratch, 'film.dcm');
     const other = join(scratch, 'other', 'film.dcm');
     mkdirSync(join(scratch, 'other'));
@@ -154,7 +154,7 @@ describe('a document of 40 MB in the browser', () => {
 });
 
 describe('several documents', () => {
-  it('each get their own title', async () => {
+  it('each uploaded document gets its own title', async () => {
     await openDocuments();
     const files = ['one.txt', 'two.txt'].map((name) => ({
       name,

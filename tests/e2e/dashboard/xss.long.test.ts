@@ -98,7 +98,7 @@ const pathsOf = (role: string, ids: Record<string, string>): string[] =>
     .map(({ path }) => path.replaceAll(/:([a-z]+)/g, (part, name: string) => ids[name] ?? part))
     .filter((path) => !path.includes(':'));
 
-describe('a hostile text', () => {
+describe('an XSS payload', () => {
   it('is rendered as text on every patient page, in every record, and in an uploaded file', async () => {
     const watched = await enter('maria');
     const ids = { position: '3', code: '8867-4' };
@@ -184,18 +184,18 @@ describe('a hostile text', () => {
     'Patient.name.family',
     'Patient.address.city',
     'Organization.alias',
-  ])('was shown verbatim somewhere: %s', (at) => {
+  ])('appears verbatim on at least one page: %s', (at) => {
     expect(shown.toLowerCase()).toContain(xssPayload(at).toLowerCase());
   });
 
-  it('was shown in full where there is room for it', () => {
+  it('appears untruncated wherever there is room for it', () => {
     for (const part of ['<svg/onload=xss()>', '{{constructor.constructor(', '</textarea></title></pre>'])
       expect(shown).toContain(part);
   });
 });
 
 describe('the detector', () => {
-  it('would notice an element, a script, a handler, a request and a policy violation', async () => {
+  it('detects an injected element, script, event handler or request, and a policy violation', async () => {
     const watched = await Watched.open();
     const { page } = watched;
     await page.goto('/about');

@@ -237,7 +237,7 @@ function losses(newBucket: NewBucket): void {
     expect([await node.readable(), await node.check()]).toEqual([8, 'ok']);
   });
 
-  test('a repair logs damage in the bucket for the next start, and a plain check does not', async () => {
+  test('a repair records bucket damage for the next start, but a read-only check does not', async () => {
     const s3 = await newBucket();
     const { dataDir, bucket, store } = await offloadedNode(s3);
     await store.close();
@@ -251,7 +251,7 @@ function losses(newBucket: NewBucket): void {
     expect([await loggedBy('read'), await loggedBy('live')]).toEqual([[], ['records']]);
   });
 
-  test('after a disk loss, deletes only its own orphaned packs, once no record needs them', async () => {
+  test('after a disk loss, a node deletes only its own orphaned packs, and only when no record needs them', async () => {
     const s3 = await newBucket();
     await offloadedNode(s3);
     const neighbour = await offloadedNode(s3, { id: 2 });

@@ -49,7 +49,7 @@ describe('KeyedQueue', () => {
 describe('sleep', () => {
   afterEach(() => void vi.useRealTimers());
 
-  it('waits for the whole time and then releases the signal', async () => {
+  it('waits for the full duration and then removes its abort listener', async () => {
     vi.useFakeTimers();
     const [{ signal }, woken] = [new AbortController(), vi.fn()];
     void sleep(100, signal).then(woken);

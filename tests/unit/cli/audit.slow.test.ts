@@ -166,7 +166,7 @@ describe('phr audit', () => {
     },
   );
 
-  it('reads a long audit one proof at a time with progress, and the file is still one canonical value', async () => {
+  it('downloads a long audit one proof at a time, shows progress, and writes one canonically encoded file', async () => {
     expect(Buffer.from(encode(decode(long, long.length))).equals(long)).toBe(true);
     const lengths: number[] = [];
     const read = (at: number, length: number): Uint8Array => (

@@ -52,7 +52,7 @@ function heightNow(): number {
   return application.height;
 }
 
-it('a backup before the first block leaves no files behind, and succeeds once that block exists', async () => {
+it('a backup fails cleanly before the first block exists, and succeeds afterwards', async () => {
   const [fresh, disk] = [scratchDirectory(), scratchDirectory()];
   const chain = new TestChain(join(fresh, 'ledger'));
   await (await openBlockstore(join(fresh, 'blocks'))).close();

@@ -106,7 +106,7 @@ describe('a single flipped bit', () => {
     [DATABASE, byTier(30, 400)],
     [PAGES, byTier(8, 100)],
     [BLOCK_INDEX, byTier(4, 50)],
-  ])('is reported and repaired, or has no effect, in %s', async (name, numRuns) => {
+  ])('a bit flip in %s is either harmless or reported and repaired', async (name, numRuns) => {
     let repairs = 0;
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -131,7 +131,7 @@ describe('a single flipped bit', () => {
     expect(repairs).toBeGreaterThan(0);
   });
 
-  it('is reported in a pack, and the repair keeps the other blocks', async () => {
+  it("a bit flip in a pack is reported, and the repair keeps the pack's other blocks", async () => {
     const name = relative(original, packFiles(join(original, 'blocks'))[0]!);
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -142,7 +142,7 @@ describe('a single flipped bit', () => {
     await fc.assert(property, { numRuns: byTier(3, 50) });
   });
 
-  it('is reported in the chain with its block, and a rebuild never shortens the chain', async () => {
+  it('a bit flip in the chain is reported with the affected block, and a rebuild never shortens the chain', async () => {
     const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -171,7 +171,7 @@ it('reports and repairs files that were truncated, deleted or emptied', async ()
   }
 });
 
-it('never returns a damaged row, and the next start rebuilds it and keeps the local rows', () => {
+it('a node never returns a damaged row, and rebuilds it at the next start without losing local rows', () => {
   const dataDir = damagedCopy(
     DATABASE,
     execute("UPDATE private SET value = x'00' WHERE room = 'directory-lines'"),

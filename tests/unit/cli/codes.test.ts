@@ -78,7 +78,7 @@ it('previews how the file would interpret results', async () => {
   expect(out).toMatch(/^.*: 78 .*critical, low/m);
 });
 
-it("keeps each unmapped code once in a server's list, across restarts", () => {
+it('the server lists each unmapped code once, across restarts', () => {
   const io = { cwd, out: () => undefined, err: () => undefined, signal: new AbortController().signal };
   const start = () =>
     unmappedCodesOption({ options: new Options({ 'unmapped-codes': 'list.txt' }, cwd), io });

@@ -247,9 +247,9 @@ describe('an interrupted backup', () => {
   });
 
   it.each([
-    ['among the rows starts again when they have changed', 'rows', 1, 'new'],
-    ['among the blocks keeps its snapshot', 'block', 1, 'old'],
-    ['more than a day ago starts again', 'block', DAY_MS + 1, 'new'],
+    ['restarts a backup that was interrupted while copying rows, if the rows have changed', 'rows', 1, 'new'],
+    ['keeps the snapshot of a backup that was interrupted while copying blocks', 'block', 1, 'old'],
+    ['restarts a backup that was interrupted more than a day ago', 'block', DAY_MS + 1, 'new'],
   ])('%s', async (_, words, nowMs, moment) => {
     const { ledger, copy, init } = begin();
     await expect(createBackup(init, brokenAt(words, 20))).rejects.toThrow('aborted');

@@ -177,7 +177,7 @@ describe('a backup', () => {
 describe('a continuous backup', () => {
   beforeEach(() => mkdirSync(directory));
 
-  it('can be restored after a kill at any step of an update, and then finishes its erasures', async () => {
+  it('stays restorable if an update is killed at any step, and then completes pending erasures', async () => {
     const erased = await write();
     store.put('advice-boxes', utf8('old'), utf8('note'));
     await update();
@@ -258,7 +258,7 @@ describe('a continuous backup', () => {
     });
   });
 
-  it('says what to do when the parent directory is missing, and creates nothing', async () => {
+  it('explains what to do when the parent directory is missing, and creates nothing', async () => {
     const disk = join(directory, 'unmounted');
     const { code, err } = await phr([
       'backup',
@@ -347,7 +347,7 @@ describe('a damaged continuous backup', () => {
     expect([(await restore()).problems, status()]).toEqual([[], undefined]);
   });
 
-  it('is reported as damaged, never as complete, from a failed verification until an update repairs it', async () => {
+  it('stays marked as damaged after a failed verification until an update repairs it', async () => {
     packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
     expect(await run('verify')).toMatchObject({ code: 1, out: expect.stringContaining('next update') });
     expect(status()?.isDamaged).toBe(true);
@@ -436,7 +436,7 @@ describe('restoring a damaged backup', () => {
     expect(headers.map((cid) => holds(cid, dataDir))).toEqual([false, true]);
   });
 
-  it('works without the manifest, and appears in the status until a new backup is made', async () => {
+  it('succeeds without the manifest, and the status reports the restore until a new backup is made', async () => {
     rmSync(join(directory, 'backup.json'));
     const { height, problems } = await restore(directory, anyway);
     expect([height, problems.length]).toEqual([clinic.network.height, 1]);
@@ -472,7 +472,7 @@ describe('a continuous backup after a clock jump', () => {
   });
 
   it.each([false, true])(
-    'can be restored to the block before the jump, with the keys valid then (after a snapshot: %s)',
+    'can be restored to the last block before the jump, with the keys that were valid at that block (after a snapshot: %s)',
     async (hasSnapshot) => {
       const { network } = clinic;
       if (hasSnapshot) {

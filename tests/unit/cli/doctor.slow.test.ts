@@ -185,7 +185,7 @@ describe('the advice for a stalled network', () => {
     return text.replaceAll(/\s+/g, ' ');
   }
 
-  it('recommends a restart where that would work', async () => {
+  it('recommends a restart when a restart would fix the stall', async () => {
     const text = await advice({}, ['south', 'west']);
     expect(text).toContain('Run "phr recover"');
     expect(text).toContain(APPROVAL);
@@ -219,7 +219,7 @@ describe('the advice for a stalled network', () => {
 });
 
 describe('phr doctor', () => {
-  it('warns while the rules allow no recovery, and lists the programs that the vote would lock out', async () => {
+  it('warns if the current rules do not support recovery, and lists the clients that new rules would lock out', async () => {
     const status = soundStatus();
     status.rules = { inForce: 3, known: 5, next: null, coming: 5 };
     for (const member of status.validators) member.rules = member.name === 'west' ? 3 : 5;

@@ -34,7 +34,7 @@ describe('an export', () => {
     await expect(bundleBy(client, { signal: stop.signal, onProgress })).rejects.toThrow(/abort/);
   };
 
-  it('leaves no plaintext when interrupted, opens only the remaining records on resuming, and produces the same bytes', async () => {
+  it('leaves no plaintext when interrupted, and on resuming decrypts only the remaining records and produces the same file', async () => {
     const { maria, alice } = clinic;
     const whole = await bundleBy(alice);
     for (const count of [1, REPORT_RECORDS_MAX + 1, 2 * REPORT_RECORDS_MAX + 1]) await brokenAt(alice, count);
@@ -47,7 +47,7 @@ describe('an export', () => {
     expect(named('open')).toHaveLength(whole.report.records - 2 * REPORT_RECORDS_MAX);
   });
 
-  it('leaves out what was erased during an interruption', async () => {
+  it('omits records that were erased while the export was interrupted', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     await brokenAt(maria, REPORT_RECORDS_MAX + 1);

@@ -72,38 +72,44 @@ const statusesIn = (ndjson) =>
     .map((line) => String(JSON.parse(line).status))
     .toSorted();
 
-it('warns that the later part of a share is also included in the export of its first grant', async () => {
+it('warns that exporting the first grant of a multi-part share also includes its later part', async () => {
   const run = await commandsOf(rita);
   expect((await run(`export --grant ${toHex(laterPart)} --out part.json`)).err).toContain(toHex(grant));
   expect((await run(`export --grant ${toHex(grant)} --out whole.json`)).err).not.toContain('one part');
 });
 
-describe('superseded versions are omitted from', () => {
-  it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])('phr export --format %s', async (format) => {
-    expect(dosesIn(await exported(maria, format))).toEqual(CURRENT);
-  });
+describe('superseded versions', () => {
+  it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])(
+    'phr export --format %s omits superseded versions',
+    async (format) => {
+      expect(dosesIn(await exported(maria, format))).toEqual(CURRENT);
+    },
+  );
 
-  it.each(['bundle', 'ndjson', 'bulk'])('the %s of a two-part share', async (format) => {
-    expect(dosesIn(await exported(rita, format, { grant }))).toEqual(CURRENT);
-  });
+  it.each(['bundle', 'ndjson', 'bulk'])(
+    'the %s of a two-part share omits superseded versions',
+    async (format) => {
+      expect(dosesIn(await exported(rita, format, { grant }))).toEqual(CURRENT);
+    },
+  );
 
-  it('a patient summary', async () => {
+  it('a patient summary omits superseded versions', async () => {
     for (const text of [await exported(maria, 'ips'), await exported(rita, 'ips', { grant })]) {
       expect(text).toContain('methotrexate weekly');
       expect(text).not.toMatch(OUTDATED);
     }
   });
 
-  it('"Download everything"', async () => {
+  it('"Download everything" omits superseded versions', async () => {
     const { file } = await downloadAll(fakeWorkerContext(maria));
     expect(dosesIn(await file.text())).toEqual(CURRENT);
   });
 
-  it('a research export under a grant that names its study', async () => {
+  it("a research export under a study's grant omits superseded versions", async () => {
     expect(statusesIn(await exported(rita, 'research', { grant }))).toEqual(['active', 'stopped']);
   });
 
-  it("the export from a study's page, with one share or two", async () => {
+  it("the export from a study's page omits superseded versions, with one share or two", async () => {
     const purpose = studyPurpose({ protocol: 'PHR-2', title: 'Doses' });
     for (const month of ['2026-09', '2026-10']) await shareWith(maria, rita, { purpose, months: [month] });
     for (const protocol of ['PHR-1', 'PHR-2']) {
@@ -112,7 +118,7 @@ describe('superseded versions are omitted from', () => {
     }
   });
 
-  it('$everything, $summary and $export', async () => {
+  it('$everything, $summary and $export omit superseded versions', async () => {
     const router = createTestRouter(alice);
     onTestFinished(() => router.close());
     const call = createRouterCaller(router);
@@ -128,7 +134,7 @@ describe('superseded versions are omitted from', () => {
     expect(dosesIn((await call('GET', `${job}/0.ndjson`)).text)).toEqual(CURRENT);
   });
 
-  it('the folder written by phr emergency open, while the summary is out of date', async () => {
+  it('phr emergency open omits superseded versions while the summary is out of date', async () => {
     const { gp, consultant, patient, ...region } = await openRegion();
     await writeVersions(gp, patient, { summary: 'later' });
     const request = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: 3_600_000 };
@@ -141,7 +147,7 @@ describe('superseded versions are omitted from', () => {
     expect(dosesIn(texts.join())).toEqual(CURRENT);
   });
 
-  it('the listing of phr open, although a replaced file can still be opened by its id', async () => {
+  it('phr open does not list a replaced file, but can still open it by id', async () => {
     const [kept, wrong] = [await uploadLetter(maria, 'Kept'), await uploadLetter(maria, 'Wrong')];
     await maria.chart().update(wrong.entry, { ...wrong.entry.resource, content: [{ attachment: {} }] });
     const run = await commandsOf(rita);

@@ -276,7 +276,7 @@ describe('phr import and phr export', () => {
       ['import', '--dry-run', '--date-order', 'dym', 'a.json'],
       /--date-order takes dmy/,
     ],
-    ['a column that holds nothing', ['import', '--dry-run', '--column', 'a=b', 'a.json'], /--column takes/],
+    ['an invalid --column value', ['import', '--dry-run', '--column', 'a=b', 'a.json'], /--column takes/],
     ['an unknown format', ['export', '--out', 'o', '--format', 'pdf'], /--format takes/],
     [
       'both keys',
@@ -313,7 +313,7 @@ describe('phr import and phr export', () => {
     expect(looked.err).toContain('nothing.csv: This is an empty file');
   });
 
-  it('name the people in one file from the Patient resources in another', async () => {
+  it('resolve patient names in one file from the Patient resources in another', async () => {
     const [anna, asthma] = [
       { resourceType: 'Patient', id: 'p1', name: [{ given: ['Anna'], family: 'Muster' }] },
       { resourceType: 'Condition', id: 'c1', subject: { reference: 'Patient/p1' }, code: { text: 'Asthma' } },

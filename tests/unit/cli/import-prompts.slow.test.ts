@@ -121,7 +121,7 @@ it("a non-interactive import stores the records of the patient or the file's onl
   expect(await importing(client, MARIA)).toMatchObject({ failure: undefined, err: '' });
 });
 
-it('a table that names a person is stored, and the report shows the name', async () => {
+it('imports a table that names a person, and shows the name in the report', async () => {
   const client = await registerAndApprove(clinic.network, 'ida', 'patient');
   const { uploaded, taken } = await importing(client, 'User,Date,SYS,DIA\nPapa,2026-02-03,118,74\n');
   expect({ uploaded, taken }).toEqual({ uploaded: 1, taken: [['Papa', true]] });

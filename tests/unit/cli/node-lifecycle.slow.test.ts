@@ -145,7 +145,7 @@ describe('keys, init and genesis', () => {
     expect(codeOf()).toBe('key-malformed');
   });
 
-  it('produces the same genesis for the same entries in any order, and a different one for a different time', async () => {
+  it('produces the same genesis for the same entries in any order, and a different genesis for a different timestamp', async () => {
     const { cwd, files } = entries();
     expect((await phr(genesisWords(files, 'a'), { cwd })).out).toMatch(/chain id {2}[0-9a-f]{64}/);
     expect((await phr(genesisWords(files.toReversed(), 'b'), { cwd })).code).toBe(0);

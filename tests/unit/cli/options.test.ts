@@ -51,13 +51,13 @@ describe('options', () => {
     );
   });
 
-  it('are accepted from a sibling subcommand, as in earlier releases, but hidden from help', async () => {
+  it("accept a sibling subcommand's option for backward compatibility, but hide it from help", async () => {
     expect(await parse('backup create --config c --backup b --yes')).toMatchObject({ backup: 'b' });
     expect((await phr(['backup', 'create', '--help'])).out).not.toContain('--yes');
     expect(await parse('backup create --config c --backup b --peers')).toContain("unknown option '--peers'");
   });
 
-  it('do not mistake the next option for their value', async () => {
+  it('an option that needs a value does not consume the next option', async () => {
     expect(await parse('init --name n --dir --devnet')).toContain('--dir needs a value');
     expect(await parse('upload --title=--draft f')).toEqual({ title: '--draft' });
   });
@@ -87,7 +87,7 @@ describe('defaults from the environment', () => {
     expect(await parse('open --node m --vault v')).toEqual({ node: 'm', vault: 'v' });
   });
 
-  it('never supply the passphrase of new keys', async () => {
+  it('are never used as the passphrase for new keys', async () => {
     vi.stubEnv('PHR_PASSPHRASE_FILE', 'p');
     expect(await parse('keys --out o --public q')).toEqual({ out: 'o', public: 'q' });
   });

@@ -36,7 +36,7 @@ describe('text on a terminal', () => {
   });
 });
 
-describe('a progress line', () => {
+describe('the progress line', () => {
   it("never fills the terminal's width, which would prevent redrawing", () => {
     for (const columns of [1, 20, 80]) {
       let drawn = '';

@@ -28,7 +28,7 @@ describe('a manually entered appointment', () => {
     expect(toAppointmentEntry({ resourceType: 'Encounter' })).toBeUndefined();
   });
 
-  it('keeps fields that the form does not have, and is rebooked if it was cancelled', () => {
+  it('editing keeps fields that the form does not show, and rebooks a cancelled appointment', () => {
     const stored = {
       resourceType: 'Appointment',
       id: 'x',

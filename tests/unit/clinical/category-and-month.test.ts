@@ -67,7 +67,7 @@ describe('categoryOf', () => {
 });
 
 describe('clinicalMonthOf', () => {
-  it.each(SYNTHEA_BUNDLES)('assigns every dated entry of $name the month written in its date', ({ url }) => {
+  it.each(SYNTHEA_BUNDLES)('files every dated entry of $name under the month in its date', ({ url }) => {
     const paths: Record<string, (r: Record<string, never>) => string | undefined> = {
       Observation: (r) => r['effectiveDateTime'],
       Encounter: (r) => r['period']?.['start'],
@@ -87,7 +87,7 @@ describe('clinicalMonthOf', () => {
     }
   });
 
-  it('keeps the local month of the place of care, in any time zone', () => {
+  it("uses the month in the entry's own time zone, whatever the local time zone is", () => {
     const effectiveDateTime = '2026-03-31T23:30:00-05:00';
     expect(clinicalMonthOf({ resourceType: 'Observation', effectiveDateTime })).toBe('2026-03');
   });

@@ -247,7 +247,7 @@ describe('an export for research', () => {
     expect(resources.map(({ birthDate }) => birthDate)).toEqual(['1937', '1936', '1936']);
   });
 
-  it('drops local codes, free text and unlisted members', async () => {
+  it('drops local codes, free text and fields that are not on the allowlist', async () => {
     const { resources } = await exported([
       {
         resourceType: 'Observation',
@@ -270,7 +270,7 @@ describe('an export for research', () => {
     });
   });
 
-  it('refuses what the Safe Harbor check finds, and reports the path but not the content', async () => {
+  it("refuses a resource that fails the Safe Harbor check, and reports the field's path but not its content", async () => {
     const { report, lines } = await exported([
       {
         resourceType: 'Observation',
@@ -291,7 +291,7 @@ describe('an export for research', () => {
     expect(JSON.stringify(report)).not.toContain('example.org');
   });
 
-  it('computes k-anonymity over sex and year of birth, and claims nothing stronger', async () => {
+  it('computes k-anonymity over sex and year of birth only', async () => {
     const person = (id: number, gender: string, birthDate: string) => ({
       resourceType: 'Patient',
       id: `p${id}`,

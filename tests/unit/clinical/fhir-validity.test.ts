@@ -139,7 +139,7 @@ describe('our own schemas', () => {
 });
 
 describe('exports of grants and audit lines', () => {
-  it('say who, what, which months, what for and until when', () => {
+  it('a Consent states the grantee, categories, months, purpose and expiry', () => {
     const consent = consentOf(SAMPLE_GRANT_FACTS, AUTHORED_START_MS);
     expect(consent.status).toBe('active');
     expect(consent.provision.dataPeriod).toEqual({ start: '2025-12-01', end: '2026-02-28' });
@@ -203,7 +203,7 @@ describe('exports of grants and audit lines', () => {
 });
 
 describe('a patient summary', () => {
-  it('has the three required sections, and an empty section says only that nothing is recorded here', () => {
+  it('has the three required sections, and an empty section says only that no information is recorded', () => {
     const { entry } = sampleSummaryBundle() as {
       entry: { resource: { section: { title: string; emptyReason?: unknown }[] } }[];
     };

@@ -190,7 +190,7 @@ describe('an abnormal flag', () => {
     [50, []],
     [100, []],
     [101, ['high']],
-  ])('follows the adult table for a heart rate of %i', (value, expected) => {
+  ])('follows the adult reference table for a heart rate of %i', (value, expected) => {
     expect(flags(observation(quantity(value)))).toEqual(expected);
   });
 
@@ -241,7 +241,7 @@ describe('an abnormal flag', () => {
     }
   });
 
-  it('becomes a keyword', () => {
+  it('is indexed as a search keyword', () => {
     expect(keywordsOf(observation(quantity(140)), context)).toEqual(
       expect.arrayContaining(['flag:abnormal', 'flag:high']),
     );
@@ -300,7 +300,7 @@ describe('wordsOf', () => {
 });
 
 describe('a typed query', () => {
-  it('matches a month for a date in any common format, and a year only on its own', () => {
+  it('maps a date in any common format to its month, and treats a number as a year only when it is the whole query', () => {
     for (const date of [
       '2026-12-02',
       '2026-12',
@@ -314,7 +314,7 @@ describe('a typed query', () => {
     expect(searchTermsOf('vitamin 2000')).toEqual([['vitamin']]);
   });
 
-  it('suggests words that contain it or are one typo away, but never their opposites', () => {
+  it('suggests words that contain the query or are one typo away, but never words with the opposite meaning', () => {
     const known = ['creatinine', 'creatine', 'potassium', 'hypertension', 'œdème', 'anämie', 'flu'];
     const like = (typed: string): string => similarWords(typed, known).join();
     expect(['creat', 'cr', 'tension', 'anamie'].map(like)).toEqual([
@@ -328,7 +328,7 @@ describe('a typed query', () => {
     expect(['hypotension', 'fly', 'ss'].map(like)).toEqual(['', '', '']);
   });
 
-  it('is also completed from the words of notes and messages, but not from codes', () => {
+  it('suggests completions from the words of notes and messages, but not from codes', () => {
     const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
     const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
     expect(searchableWords(note)).toContain('palpitations');

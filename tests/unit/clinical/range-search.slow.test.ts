@@ -37,17 +37,20 @@ describe('numeric ranges as keywords', () => {
     '<': (a: number, b: number) => a < b,
     '=': (a: number, b: number) => a === b,
   };
-  it.each(Object.entries(operators))('find exactly the whole numbers %s every bound', (operator, holds) => {
-    const readings = Array.from({ length: 281 }, (_, i) => i + 20);
-    const found = readings.map((value) => new Set(keywords(heartRate(value))));
-    for (let bound = 0; bound <= 310; bound += 7) {
-      const terms = rangeKeywordsOf(`8867-4${operator}${bound}`) ?? [];
-      const values = readings.filter((_, i) => terms.some((keyword) => found[i]?.has(keyword)));
-      expect(values).toEqual(readings.filter((value) => holds(value, bound)));
-    }
-  });
+  it.each(Object.entries(operators))(
+    'a range query with the operator %s matches exactly the right integers for every bound',
+    (operator, holds) => {
+      const readings = Array.from({ length: 281 }, (_, i) => i + 20);
+      const found = readings.map((value) => new Set(keywords(heartRate(value))));
+      for (let bound = 0; bound <= 310; bound += 7) {
+        const terms = rangeKeywordsOf(`8867-4${operator}${bound}`) ?? [];
+        const values = readings.filter((_, i) => terms.some((keyword) => found[i]?.has(keyword)));
+        expect(values).toEqual(readings.filter((value) => holds(value, bound)));
+      }
+    },
+  );
 
-  it('match a superset between bucket boundaries, which is then filtered exactly after opening', () => {
+  it('a bound between bucket boundaries matches extra records, which are filtered out after decryption', () => {
     const warm = measure(TEMPERATURE, { value: 37.96 }, context);
     expect(finds('8310-5>=37.98', warm)).toBe(true);
     expect(isInRange('8310-5>=37.98', warm)).toBe(false);
@@ -180,7 +183,7 @@ describe('a query with ranges', () => {
 });
 
 describe('sampled data', () => {
-  it("is found by a range that contains one of a day's samples, and not by one that contains none", () => {
+  it("matches a range only if one of the day's samples is inside it", () => {
     const ran = day('8867-4', [...restAndRun(130), 155]);
     const rested = day('8867-4', restAndRun(130));
     expect(finds('8867-4=150..160', ran)).toBe(true);
@@ -216,7 +219,7 @@ describe('sampled data', () => {
     near: fc.option(fc.nat(), { nil: undefined }),
   });
 
-  it('is never missed, and is a false positive only if a sample lies within one bucket of the range', () => {
+  it('has no false negatives, and false positives only when a sample is within one bucket of the range', () => {
     fc.assert(
       fc.property(rows, ({ code, steps, low, width, near }) => {
         const step = signs[code as keyof typeof signs];
@@ -254,7 +257,7 @@ describe('sampled data', () => {
     expect(level(Array.from({ length: 1024 }, (_, i) => i))).toEqual(['6']);
   });
 
-  it('never causes a single value to be found outside its range', () => {
+  it('indexing samples never makes a single value match a range that excludes it', () => {
     for (let bound = 0; bound <= 200; bound += 7) {
       const found = [60, 61, 62, 100, 155].filter((value) =>
         finds(`8867-4=${bound}..${bound + 5}`, heartRate(value)),
@@ -263,7 +266,7 @@ describe('sampled data', () => {
     }
   });
 
-  it('gets no keywords without a known sign, unit or shape, and neither does a reversed range', () => {
+  it('no keywords are generated for an unknown vital sign, unit or data shape, or for a reversed range', () => {
     const row = day('8867-4', [150, 151]) as unknown as Record<string, Record<string, unknown>>;
     const changed = (change: object) => ({
       ...row,
@@ -302,7 +305,7 @@ describe('convertUnit', () => {
     expect(convertUnit(1, 'constructor', 'cm')).toBeUndefined();
     expect(convertUnit(1, 'kg', '__proto__')).toBeUndefined();
   });
-  it('is applied to readings', () => {
+  it('converts the unit of a reading', () => {
     expect(measure(GLUCOSE, { value: 90.078, unit: 'mg/dl' }, context).valueQuantity?.value).toBeCloseTo(
       5,
       9,

@@ -60,7 +60,7 @@ const with_ = (secret: string): Resource[] => [
   { ...patient, gender: secret },
 ];
 
-describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
+describe('45 CFR 164.514(b)(2)(i): research exports', () => {
   it.each([
     ['A', 'names', 'Anna Muster'],
     ['B', 'geographic parts of a state', '10115 Berlin'],
@@ -80,7 +80,7 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
     ['P', 'biometric identifiers', 'iris:9f3a77c1'],
     ['Q', 'photographs of a face', 'data:image/jpeg;base64,AAAA'],
     ['R', 'other unique numbers, characteristics or codes', 'Queen of the Netherlands'],
-  ])('no (%s) %s', async (_letter, _what, secret) => {
+  ])('removes identifier (%s): %s', async (_letter, _what, secret) => {
     const resources = with_(secret);
     expect(JSON.stringify(resources).split(secret).length).toBeGreaterThan(20);
     const { text, report } = await exported(resources);
@@ -92,7 +92,7 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
     expect(text).toContain('"value":71');
   });
 
-  it('no age above 89, whether from a birth date, an old illness, a number or an age range', async () => {
+  it('reveals no age above 89, whether from a birth date, an old illness, a number or an age range', async () => {
     const years = (value: number, unit = 'a') => ({
       value,
       unit,
@@ -136,7 +136,7 @@ describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
     expect(young.resources).toMatchObject([{ birthDate: '1938' }, { valueQuantity: { value: 88 } }]);
   });
 
-  it('no file number in place of a count', async () => {
+  it('removes a file number that is stored as a count', async () => {
     const { report } = await exported([{ ...pulse, valueQuantity: undefined, valueInteger: 10_115 }]);
     expect(report.refused).toEqual([
       { position: 1, findings: [{ path: 'valueInteger', what: 'contact or number' }] },

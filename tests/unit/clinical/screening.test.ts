@@ -189,7 +189,7 @@ describe('a value that cannot be checked', () => {
     ['a sensor that has come off', 'implausible', result('8867-4', [0, '/min'], SENSED)],
   ])('is marked for %s as "%s"', (_, expected, resource) => expect(outcome(resource)).toBe(expected));
 
-  it('takes its specimen from its report', () => {
+  it('a result inherits the specimen of its report', () => {
     const report = (text: string) => ({
       resourceType: 'DiagnosticReport',
       code: { text },
@@ -213,7 +213,7 @@ describe('a value that cannot be checked', () => {
       expect(outcome(result(`Potassium (${label})`, [value, 'mmol/L']))).toBe(expected),
   );
 
-  it('is marked as unchecked in the list and in its trend, unlike a normal one', () => {
+  it('an unchecked value is marked in the list and in its trend, and a normal value is not', () => {
     const context = contextOf([
       result('Ammonia', [30, 'umol/L']),
       result('2093-3', [250, 'mg/dL']),
@@ -298,15 +298,15 @@ describe('alerts and reviews', () => {
 describe("an institution's local codes", () => {
   const vancomycin = coded('https://lab.north.example/codes', 'VANC');
   it.each<[string, string, string, Resource, string?]>([
-    ['name a test and its unit', 'test', 'urgent', result(northCode('KS'), [7.5])],
+    ['map a local code to a test and its unit', 'test', 'urgent', result(northCode('KS'), [7.5])],
     ['overrule a name', 'urgent', 'test', result(northCode('KU', 'Potassium'), [38, 'mmol/L'])],
     [
-      "leave another sender's code alone",
+      'do not apply to the same code from another sender',
       'test',
       'test',
       result(coded('urn:phr-mesh:hl7:code:SOUTH:L', 'KS'), [7.5, 'mmol/L']),
     ],
-    ['name a row of a table', 'test', 'urgent', result('PLAQUETTES', [8, 'G/L'])],
+    ["map a table row's label to a test", 'test', 'urgent', result('PLAQUETTES', [8, 'G/L'])],
     [
       'explain a flag',
       'test, review',
@@ -314,10 +314,20 @@ describe("an institution's local codes", () => {
       result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'CH' }] }),
     ],
     ['move a limit', 'urgent', 'fine', result('2823-3', [6.2, 'mmol/L'])],
-    ['keep the default on the other side', 'urgent', 'urgent', result('2823-3', [2.2, 'mmol/L'])],
-    ["keep an adult's limit from a child", 'urgent', 'urgent', result('2823-3', [6.2, 'mmol/L']), CHILD],
+    [
+      'keep the default for the bound that they do not override',
+      'urgent',
+      'urgent',
+      result('2823-3', [2.2, 'mmol/L']),
+    ],
+    ['do not apply an adult limit to a child', 'urgent', 'urgent', result('2823-3', [6.2, 'mmol/L']), CHILD],
     ['set a limit for newborns', 'fine', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
-    ['set a limit for a test that we do not know', 'test', 'urgent', result(vancomycin, [40, 'ug/mL'])],
+    [
+      'set a limit for a test that has no built-in limits',
+      'test',
+      'urgent',
+      result(vancomycin, [40, 'ug/mL']),
+    ],
   ])('%s', (_, before, after, resource, born) => {
     expect([resource, withLocalCodes(resource, sampleCodes())].map((one) => outcome(one, born))).toEqual([
       before,

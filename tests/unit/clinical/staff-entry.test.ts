@@ -12,7 +12,7 @@ it.each([
   '"meta":{"tag":"x"},"meta":{},"reportedBoolean":true,"reportedBoolean":false',
   String.raw`"m\u0065ta":[]`,
   `"meta":{},"deep":${'['.repeat(200)}${']'.repeat(200)}`,
-])('a writer cannot avoid the staff mark, and marking preserves decimals (%#)', (members) => {
+])('marks every staff entry whatever the writer sends, and preserves decimals (%#)', (members) => {
   expect(JSON.parse(marked(members))).toMatchObject({
     meta: { tag: [{ code: 'staff' }] },
     reportedBoolean: true,

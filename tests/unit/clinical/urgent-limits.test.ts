@@ -53,12 +53,12 @@ describe('urgent limits', () => {
     expect(urgentSideOfPart(part(code, value, unit))).toBe(side);
   });
 
-  it('treats a bound as urgent only in the direction that it proves', () => {
+  it('treats a comparator value as urgent only if every value that it allows is urgent', () => {
     expect(urgentSideOfPart(part('2823-3', 8, 'mmol/L', '>'))).toBe('high');
     expect(urgentSideOfPart(part('2823-3', 8, 'mmol/L', '<'))).toBeUndefined();
   });
 
-  it("depends on the patient's age", () => {
+  it("uses limits that depend on the patient's age", () => {
     expect(urgentSideOfPart(part('8867-4', 150, '/min'), { years: 0.5 })).toBeUndefined();
     expect(urgentSideOfPart(part('8867-4', 55, '/min'), { years: 0.5 })).toBe('low');
     expect(urgentSideOfPart(part('8310-5', 38.1, 'Cel'), { years: 0.1 })).toBe('high');

@@ -23,12 +23,12 @@ describe.each(backends)('sealed boxes on $name', (backend) => {
     expect(openBox(backend, init)).toEqual(utf8('seeds'));
     expect(box.length).toBe(BOX_OVERHEAD_BYTES + 5);
   });
-  it('Lengths that need one byte of padding, none, or a whole new unit, and lengths just before, at and after the end of a chunk.', () => {
+  it("opens a box sealed to one of the recipient's former keys, and fails if that key is missing", () => {
     const withFormer = (...former: (typeof bob.seal)[]) => ({ ...init, recipient: { ...eve.seal, former } });
     expect(openBox(backend, withFormer(alice.seal, bob.seal))).toEqual(utf8('seeds'));
     expect(() => openBox(backend, withFormer(alice.seal))).toThrow(failed);
   });
-  it('refuses another recipient, sender, context, length, and sampled bit flips, all with one error', () => {
+  it('rejects a wrong recipient, sender, context or length, and sampled bit flips, all with the same error', () => {
     const wrong = [
       { ...init, recipient: eve.seal },
       { ...init, senderPublicKey: eve.sign.publicKey },

@@ -159,7 +159,7 @@ describe('code systems', () => {
     ['a sct:1', 'a sct:1'],
     ['a\u0000b\u0007\u2028c', 'a b c'],
     ['\u{1d400}\ud800', 'a\ufffd'],
-  ])('%s is %s', (text, keyword) => {
+  ])('normalises %s to %s', (text, keyword) => {
     expect(normaliseKeyword(text)).toBe(keyword);
     expect(normaliseKeyword(keyword)).toBe(keyword);
   });
@@ -174,7 +174,7 @@ describe('links', () => {
     digest: value,
     bytes: Uint8Array.of(code, value.length, ...value),
   });
-  it('are of version 1, SHA-256 and one of two codecs', () => {
+  it('must use CID version 1, SHA-256 and one of two codecs', () => {
     const [raw, cbor] = [linkOf('raw', bytes), linkOf('dag-cbor', bytes)];
     expect([raw.code, cbor.code, raw.multihash.code]).toEqual([0x55, 0x71, 0x12]);
     expect([isLink(raw), isLink(cbor), isLink(raw, 'raw'), isLink(cbor, 'dag-cbor')]).toEqual(
@@ -214,7 +214,7 @@ describe('a record', () => {
     15 * 65_536 - 1,
     15 * 65_536,
   ];
-  it.each(lengths)('of %i bytes round-trips, whatever its last bytes are', async (length) => {
+  it.each(lengths)('round-trips a plaintext of %i bytes, whatever its last bytes are', async (length) => {
     const key = { kind: 'owner', compartment: compartmentOf() } as const;
     for (const last of [0, 0x80, 1]) {
       const plaintext = new Uint8Array(length).fill(last, -2);
@@ -298,7 +298,7 @@ describe('emergency access', () => {
     return () => combineReleases(nativeBackend, releases, compartmentOf().name);
   }
 
-  it('comes only from a sharing that has both a scalar and 64 bytes', () => {
+  it('requires a sharing that contains both a scalar and a 64-byte secret', () => {
     const { a, A } = compartmentOf();
     const both = combinedOver({ scalar: a, bytes: new Uint8Array(64).map((_, i) => i) })();
     expect(both.compartment).toMatchObject({ A, kappa: Uint8Array.from({ length: 32 }, (_, i) => i) });
@@ -317,7 +317,7 @@ describe('emergency access', () => {
 });
 
 describe('bytes', () => {
-  it('compare by the first difference, unsigned, a prefix first', () => {
+  it('are ordered lexicographically as unsigned values, with a prefix sorting first', () => {
     const bytes = (...values: number[]) => Uint8Array.from(values);
     expect(compareBytes(bytes(1, 255), bytes(1, 2))).toBeGreaterThan(0);
     expect(compareBytes(bytes(1, 2), bytes(1, 255))).toBeLessThan(0);
@@ -336,7 +336,7 @@ describe('bytes', () => {
     expect(await webBodies.sha256(shared)).toEqual(sha256(own));
   });
 
-  it('come from two backends that identify themselves', () => {
+  it('the two backends are named noble and native', () => {
     expect(backends.map(({ name }) => name)).toEqual(['noble', 'native']);
   });
 });

@@ -95,7 +95,7 @@ describe('links', () => {
 });
 
 describe('bytes as text', () => {
-  it('is strict in both directions', () => {
+  it('round-trips base64url and hex, and rejects non-canonical input', () => {
     for (const length of [0, 1, 2, 3, 4, 31, 255]) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 37) & 255);
       expect(toBase64Url(bytes)).toBe(Buffer.from(bytes).toString('base64url'));
@@ -106,7 +106,7 @@ describe('bytes as text', () => {
       expect(() => fromBase64Url(wrong)).toThrow(encoding);
     for (const wrong of ['0', 'AA', '0g', ' 0']) expect(() => fromHex(wrong)).toThrow(encoding);
   });
-  it('compares', () => {
+  it('compares byte strings for equality and order', () => {
     expect(equalBytes(utf8('ab'), utf8('ab'))).toBe(true);
     expect(equalBytes(utf8('ab'), utf8('ac'))).toBe(false);
     expect(equalBytes(utf8('ab'), utf8('abc'))).toBe(false);
@@ -135,12 +135,12 @@ describe('hashes', () => {
     const expected = Buffer.from(hkdfSync('sha256', key, new Uint8Array(0), message, 100)).toString('hex');
     expect(toHex(kdf(DOMAIN.vote, key, parts, 100))).toBe(expected);
   });
-  it('depend on the tag and on where parts end', () => {
+  it('depend on the domain tag and on the boundaries between parts', () => {
     expect(hash(DOMAIN.vote, utf8('a'), utf8('bc'))).not.toEqual(hash(DOMAIN.vote, utf8('ab'), utf8('c')));
     expect(hash(DOMAIN.vote, utf8('a'))).not.toEqual(hash(DOMAIN.vote, utf8('a'), new Uint8Array(0)));
     expect(hash(DOMAIN.vote, utf8('a'))).not.toEqual(hash(DOMAIN.receipt, utf8('a')));
   });
-  it('use every domain tag once', () => {
+  it('every domain tag is unique and well formed', () => {
     const tags = Object.values(DOMAIN);
     expect(new Set(tags).size).toBe(tags.length);
     expect(tags.every((tag) => /^phr-mesh\/v1\/[a-z0-9-]+$/.test(tag))).toBe(true);
@@ -148,7 +148,7 @@ describe('hashes', () => {
 });
 
 describe('error codes', () => {
-  it('are all documented in SCHEME.md, and no others', async () => {
+  it('match the list in SCHEME.md exactly', async () => {
     const text = await readFile(new URL('../../../crypto/SCHEME.md', import.meta.url), 'utf8');
     const section = text.slice(text.indexOf('## Errors'));
     const documented = [...section.matchAll(/^\| `([a-z-]+)`\s*\|/gm)].map(([, code]) => code);

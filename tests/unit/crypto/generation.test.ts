@@ -46,7 +46,7 @@ describe('a generation', () => {
   it.each([
     ['full', ['laboratory', 'document', 'study-a']],
     ['summary', ['demographics', 'allergy', 'medication', 'condition', 'emergency']],
-  ])('follows the formulas for the scope %s', (scope, categories) => {
+  ])('matches the formulas in SCHEME.md for the scope %s', (scope, categories) => {
     const secret = secretsOf(generation)[scope];
     const commitment = hash(tag('generation'), bytes(1), bytes(2), uint32(7), utf8(scope), secret);
     expect(generation.commitments[scope]).toEqual(commitment);
@@ -63,7 +63,7 @@ describe('a generation', () => {
 describe('a key box', () => {
   const box = sealKeyBox(nobleBackend, generation, reader);
 
-  it('follows the formulas', () => {
+  it('matches the formulas in SCHEME.md', () => {
     const salt = box.slice(40, 56);
     const label = hash(
       tag('lock-label'),
@@ -87,7 +87,7 @@ describe('a key box', () => {
     expect(verifyKeyBox(generation, reader, flipped(box, 8))).toBe(false);
   });
 
-  it('identifies its patient in a mark, which is valid only when complete', () => {
+  it('starts with an owner mark that identifies its patient, and a truncated mark is invalid', () => {
     for (const marked of [box, box.slice(0, 40)]) expect(markedOwner(marked)).toEqual(generation.patient);
     for (const unmarked of [box.slice(0, 39), flipped(box, 0), flipped(box, 7), new Uint8Array()])
       expect(markedOwner(unmarked)).toBeUndefined();
@@ -126,7 +126,7 @@ describe('a supplement', () => {
   const parts = { summary: utf8('a'), full: new Uint8Array(4093).fill(1) };
   const block = sealSupplement(nobleBackend, generation, parts);
 
-  it('follows the formulas, and its first part needs only the summary secret', () => {
+  it('matches the formulas in SCHEME.md, and its first part opens with the summary secret alone', () => {
     expect([block.length, block.slice(0, 44)]).toEqual([
       44 + 4176 + 8272,
       concatBytes(utf8('phr-keys'), bytes(2), uint32(4176)),

@@ -45,7 +45,7 @@ describe('the oblivious PRF', () => {
     ]);
   });
 
-  it('gives the same tag for an input whoever asks, and a different one at each institution', () => {
+  it('gives every requester the same tag for an input, and a different tag at each institution', () => {
     const [first] = tagsOf(north, PIA);
     expect(tagsOf(north, PIA)).toEqual([first]);
     expect(tagsOf(east, PIA)).not.toEqual([first]);
@@ -55,7 +55,7 @@ describe('the oblivious PRF', () => {
     expect(tagsOf(north, PIA, identityInput('number', 'CH', '756'))[0]).toBe(first);
   });
 
-  it('derives one witnessed tag from two tags, depending on their order', () => {
+  it('combines the home and witness tags into one tag that depends on their order', () => {
     const [home, witness] = [bytesOf('home'), bytesOf('witness')];
     expect(witnessedTag(home, witness)).toEqual(hash(DOMAIN.identityWitnessed, home, witness));
     expect(witnessedTag(witness, home)).not.toEqual(witnessedTag(home, witness));
@@ -72,7 +72,7 @@ describe('the oblivious PRF', () => {
     expect(toHex(one.blinded)).toBe(toHex(two.blinded));
   });
 
-  it('refuses an evaluation with another key, another proof, another point, or too few', () => {
+  it('rejects an evaluation with the wrong key, proof or point, or with too few elements', () => {
     const item = blindIdentity(backend, PIA);
     const good = evaluateIdentities(backend, north, [item.blinded]);
     const open = (answer: typeof good, key = north.publicKey): string => {
@@ -103,7 +103,7 @@ describe('the oblivious PRF', () => {
     expect(evaluateIdentities(nobleBackend, north, [point, point]).evaluated).toHaveLength(2);
   });
 
-  it("lets nobody test a dictionary against another institution's tags with their own key", () => {
+  it("prevents a dictionary attack on one institution's tags with another institution's key", () => {
     const dictionary = Array.from({ length: 40 }, (_, i) =>
       identityInput('names', 'muller', 'pia', `1961-03-${String(i + 1).padStart(2, '0')}`),
     );

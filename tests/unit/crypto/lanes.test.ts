@@ -106,7 +106,7 @@ describe("another writer's lane", () => {
     expect(slotFor(honest, laboratory)).toBe(0);
   });
 
-  it('cannot be given gaps, since its tags follow its own counter whatever others anchor', () => {
+  it('cannot be given gaps, because its tags depend only on its own counter', () => {
     const words = Array.from({ length: 40 }, (_, i) => WORDS[(i * i) % 5]!);
     const alone = lane(hers, words);
     const others = [mine, laneIndexKey(laboratory.ix, alice.id)].flatMap((key) => lane(key, words));
@@ -121,7 +121,7 @@ describe("another writer's lane", () => {
     expect(ledger.size).toBe(alone.length + others.length);
   });
 
-  it('accepts a writer kit only with a 32-byte id, an integer serial and a valid element', () => {
+  it('a writer kit must have a 32-byte id, an integer serial and a valid group element', () => {
     const delegated = delegateCompartment(laboratory);
     expect(writerKit(nobleBackend, delegated, watch.id, 0)).toEqual(
       writerKit(nativeBackend, laboratory, watch.id, 0),
@@ -166,7 +166,7 @@ describe('the hidden-keyword game', () => {
   const counterless = (key: Uint8Array, words: readonly string[]) =>
     words.map((word) => toHex(searchTag(keywordKey(key, word), 0)));
 
-  it('is won only by chance from tags, but always without counters or with the lane key', () => {
+  it('an attacker who sees tags does no better than chance, but always wins without counters or with the lane key', () => {
     // Four standard deviations; the rounds are fixed, so the verdict never changes by chance.
     expect(Math.abs(wins(lane, false) - ROUNDS / 2)).toBeLessThan(4 * Math.sqrt(ROUNDS / 4));
     expect(wins(counterless, false)).toBeGreaterThan(0.7 * ROUNDS);

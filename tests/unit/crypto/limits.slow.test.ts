@@ -56,7 +56,7 @@ async function* once(bytes: Uint8Array) {
 }
 
 describe('numbers as bytes', () => {
-  it('accept exactly their range', () => {
+  it('accept every value in range and reject values outside it', () => {
     expect(uint32(0)).toEqual(new Uint8Array(4));
     expect(uint32(0x01020304)).toEqual(Uint8Array.of(1, 2, 3, 4));
     expect(uint32(0xffff_ffff)).toEqual(new Uint8Array(4).fill(255));
@@ -111,7 +111,7 @@ describe.each(backends)('sums on $name', (backend) => {
     }
   });
 
-  it('derive a signing key only from a 32-byte seed', () => {
+  it('a signing key can be derived only from a 32-byte seed', () => {
     for (const length of [0, 31, 33, 64]) {
       expect(() => backend.signatures.keyPair(new Uint8Array(length))).toThrow(refusal('key-invalid'));
       expect(() => backend.signatures.sign(utf8('m'), new Uint8Array(length))).toThrow(
@@ -123,7 +123,7 @@ describe.each(backends)('sums on $name', (backend) => {
     expect(backend.signatures.verify(signature, utf8('m'), publicKey)).toBe(true);
   });
 
-  it('give random bytes up to 64 KiB at once', () => {
+  it('the backend returns up to 64 KiB of random bytes per call', () => {
     expect(backend.random(65_536)).toHaveLength(65_536);
     expect(backend.random(0)).toHaveLength(0);
     for (const wrong of [65_537, -1, 1.5])
@@ -164,7 +164,7 @@ describe('shapes', () => {
     for (const one of wrong) expect(one, String(one)).toThrow(refusal('encoding'));
   });
 
-  it('name the field and the bound in the refusal, never the value', () => {
+  it('name the field and the limit in an error, but never the value', () => {
     expect(() => expectBytes(utf8('secret'), 2, 'salt')).toThrow('salt: expected 2 bytes');
     expect(() => expectText('secret', 2, 'purpose')).toThrow('purpose: expected text of at most 2');
   });
@@ -216,7 +216,7 @@ describe('the image of a share', () => {
     expect(sharePublic(nativeBackend, commitments, 255)).toHaveLength(32);
   });
 
-  it('has factors only for distinct indices from 1 to 255', () => {
+  it('interpolation factors require distinct indices from 1 to 255', () => {
     expect(lagrangeAtZero([1, 2, 3])).toEqual({ numerators: [3n, -3n, 1n], denominator: 1n });
     expect(lagrangeAtZero([2, 4, 255]).numerators).toHaveLength(3);
     for (const wrong of [
@@ -265,7 +265,7 @@ describe('records', () => {
     }
   });
 
-  it('have at most 1 GiB sealed: the largest padded length that fits is accepted, and one more byte is not', async () => {
+  it('accept the largest padded length within the 1 GiB limit, and reject one more byte', async () => {
     // 2^30 - 2^24 is the last Padme length whose chunks with their tags stay below 2^30.
     const largest = 2 ** 30 - 2 ** 24 - 1;
     const zeros = new Uint8Array(2 ** 24);
@@ -289,7 +289,7 @@ describe('records', () => {
     expect(blocks).toBe(before);
   });
 
-  it('end where the plaintext ends, also when whole chunks of the body are padding', async () => {
+  it('decrypt to the exact plaintext length, even when whole chunks of the body are padding', async () => {
     // 4 MiB plus one byte is padded by 128 KiB less one byte, so more than a chunk of zeros follows the
     // marker.
     const long = Uint8Array.from({ length: 4 * 2 ** 20 + 1 }, (_, i) => (i * 7) & 255);
@@ -301,7 +301,7 @@ describe('records', () => {
     }
   });
 
-  it('propagate unexpected errors when checked for whether they open', async () => {
+  it('canOpen rethrows an unexpected error instead of returning false', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const key = { kind: 'owner', compartment: laboratory } as const;
     const broken = {

@@ -21,9 +21,9 @@ function coverage(...args: string[]): { readonly code: number | null; readonly o
   return { code: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
-describe('the lines of crypto/', () => {
+describe('line coverage of crypto/', () => {
   it(
-    'are all run by its own tests, including those for drafts and dealing shares',
+    'the crypto tests run every line, including the code for drafts and dealing shares',
     { timeout: TIMEOUT_MS },
     () => {
       const { code, output } = coverage('--lines');
@@ -32,7 +32,7 @@ describe('the lines of crypto/', () => {
     },
   );
 
-  it('are reported as a failure if no test runs them', { timeout: TIMEOUT_MS }, () => {
+  it('the check fails for a line that no test runs', { timeout: TIMEOUT_MS }, () => {
     const { code, output } = coverage('--lines', '--tests', 'unit/crypto/keystore/draft');
     expect(output).toMatch(/^crypto\/sharing\/sub-dealing\.ts: not run \d/m);
     expect(output).not.toMatch(/^crypto\/keystore\/draft\.ts: not run/m);
@@ -40,7 +40,7 @@ describe('the lines of crypto/', () => {
   });
 
   it(
-    'do not count as run just because tests call other functions in their file',
+    'a line is not counted as covered just because tests call other functions in its file',
     { timeout: TIMEOUT_MS },
     () => {
       const { output } = coverage('--lines', '--tests', 'unit/crypto/box');

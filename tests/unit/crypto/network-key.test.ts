@@ -72,7 +72,7 @@ test('a dealer’s proof is bound to the key, the epoch, the dealer, the lock an
     expect(verifyNewKeyDeal(backend, { ...claim, ...change }, deal.proof)).toBe(false);
 });
 
-test('three answers combine into r*K, and two do not', () => {
+test('three answers combine into r*K, but two answers are not enough', () => {
   const combine = (...indices: number[]) => combineUnlockAnswers(backend, indices.map(answerOf), 1);
   expect([combine(1, 2, 3), combine(5, 2, 9)]).toEqual([times(21n), times(21n)]);
   expect(combine(1, 2)).not.toEqual(times(21n));
@@ -95,7 +95,7 @@ test('an answer’s proof holds only for its own request, share and points', () 
     expect(verifyUnlockAnswer(backend, context, commitments, bad)).toBe(false);
 });
 
-test('a sealed answer opens for the requester and her request alone', () => {
+test('a sealed answer opens only for its requester and request', () => {
   const requester = deriveNodeKeys(backend, other).seal;
   const answer = { ...answerOf(1), innerKeys: [null, other] };
   const box = sealUnlockAnswer(backend, context, answer, sender, requester.publicKey);

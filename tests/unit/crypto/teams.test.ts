@@ -70,7 +70,7 @@ describe('a box with two locks', () => {
       expect(openLockedBox({ box, label, E, ...keys, ...lacking })).not.toEqual(secret);
   });
 
-  it('has a capsule that is valid only for its own position and box', () => {
+  it("has a capsule that verifies only with the box's own label and link", () => {
     expect(verifyLockCapsule(backend, label, link, capsule)).toEqual(E);
     const moved = [
       boxLabel({ ...generation, patient: bytes(9) }, reader),

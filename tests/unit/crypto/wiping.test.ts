@@ -70,7 +70,7 @@ describe('single-use secrets', () => {
     expect(isZero(watch.sign.secretKey)).toBe(false);
   });
 
-  it('are overwritten once a proxy has answered, but its share is not', () => {
+  it("a proxy's temporary secrets are overwritten after it answers, but its share is kept", () => {
     const { backend, seen } = watching();
     const grant = grantTo([laboratory]);
     const share = Uint8Array.from(grant.shares[0]![0]!);
@@ -82,7 +82,7 @@ describe('single-use secrets', () => {
     expect(share).toEqual(grant.shares[0]![0]);
   });
 
-  it('do not include the caller’s secret, which is left unchanged when it is shared', () => {
+  it('sharing a secret does not overwrite the caller’s copy', () => {
     const bytes = bytesOf('root');
     const holders = nodes.map(({ id, seal }, i) => ({ id, index: i + 1, seal: seal.publicKey }));
     createSharing(nativeBackend, {

@@ -80,7 +80,7 @@ it.each(['open', 'refused'] as const)(
   },
 );
 
-it('reports the end of a session once, but not for a single response that overlapped a sign-in', async () => {
+it('reports an ended session once, and ignores a single stale response that overlapped a sign-in', async () => {
   open('refused');
   await vi.advanceTimersByTimeAsync(1_000);
   for (const session of ['ended', 'live']) {

@@ -52,7 +52,7 @@ describe('the assets', () => {
   });
 
   it.each([
-    ['a file that keeps its name', { 'assets/main.js': '' }],
+    ['a file without a content hash in its name', { 'assets/main.js': '' }],
     ['a file of an unknown type', { 'assets/main.0123abcd.wasm': '' }],
     ['an inline script', { 'index.html': '<script>run()</script>' }],
     ['an inline style', { 'index.html': '<p style="color: red"></p>' }],
@@ -62,13 +62,13 @@ describe('the assets', () => {
     expect(() => loadAssets(distWith(files))).toThrow(expect.objectContaining({ code: 'assets-invalid' }));
   });
 
-  it('report clearly if they were never built', () => {
+  it('a clear error is reported if the assets were never built', () => {
     expect(() => loadAssets(pathToFileURL(join(tmpdir(), 'phr-nothing-here/')))).toThrow(
       expect.objectContaining({ code: 'assets-missing', message: expect.stringContaining('npm run build') }),
     );
   });
 
-  it('may be missing: the node logs it, responds with 503 and advice, and still serves its API', async () => {
+  it('without assets, the node logs the problem, responds to pages with 503 and advice, and still serves its API', async () => {
     const served = await startTestDashboard({
       options: { assets: pathToFileURL(join(tmpdir(), 'phr-nothing-here/')) },
     });
@@ -92,7 +92,7 @@ describe('the assets', () => {
     expect(paths.filter(isPage)).toEqual(['/', '/patient/records/b1']);
   });
 
-  it('cover everything that the page requests, with nothing inline', async () => {
+  it('include every file that the page requests, and the page has no inline code', async () => {
     const served = await startTestDashboard();
     try {
       const page = await served.ask({ path: '/' });

@@ -4,7 +4,7 @@ import { FAILURE_KEPT_MS } from '../../../dashboard/failing-routes.ts';
 import { FakeServices } from './fake-services.ts';
 import { startTestDashboard } from './harness.ts';
 
-it('reports a route after three unexpected errors in a row, until it works or a minute has passed', async () => {
+it('reports a route as failing after three unexpected errors in a row, until it succeeds or a minute has passed', async () => {
   const services = new FakeServices();
   const served = await startTestDashboard({ services });
   onTestFinished(() => served.dashboard.stop());

@@ -157,7 +157,7 @@ describe('an email address', () => {
     expect(smtp.inbox).toEqual([]);
   });
 
-  it('gets only a few codes per hour, whoever requests them, and each expires soon', async () => {
+  it('receives only a few confirmation codes per hour, whoever requests them, and each code expires soon', async () => {
     for (let n = 0; n < CODES_PER_HOUR; n++) expect((await choose(maria, ADDRESS)).status).toBe(200);
     expect((await choose(maria, 'other@mail.example')).status).toBe(429);
     expect((await choose(alice, ADDRESS.toUpperCase())).status).toBe(429);
@@ -169,8 +169,8 @@ describe('an email address', () => {
   });
 });
 
-describe('people are notified', () => {
-  it('of an emergency immediately, and of other news in one anonymous email every few hours', async () => {
+describe('email notifications', () => {
+  it('sends an emergency notice immediately, and batches other updates into one anonymous email every few hours', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example', { topics: ['emergency'] });
     await subscribe(office, 'office@mail.example', { language: 'ar' });
@@ -197,7 +197,7 @@ describe('people are notified', () => {
     expect(all).not.toMatch(/emergency|record|patient|doctor|result|message for|[0-9a-f]{64}/i);
   });
 
-  it('of a reply under a share, which is not in any block', async () => {
+  it('notifies a person of a reply under a share, although the reply is not in any block', async () => {
     await subscribe(alice, 'alice@mail.example');
     await subscribe(maria, ADDRESS, { topics: ['emergency'] });
     for (const { id } of [maria, office, alice]) services.emit({ kind: 'advice', reader: id });
@@ -205,7 +205,7 @@ describe('people are notified', () => {
     expect(smtp.inbox[0]?.text).toContain('Something new is waiting for you');
   });
 
-  it('exactly once of events that happened while the node was down', async () => {
+  it('sends exactly one notification for events that happened while the node was down', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     height += 1;
@@ -221,7 +221,7 @@ describe('people are notified', () => {
   });
 
   it.each(['is-busy', 'hangs-up'] as const)(
-    'later if the mail server %s, and only the error code is logged',
+    'retries later if the mail server %s, and logs only the error code',
     async (mood) => {
       await subscribe(maria, ADDRESS);
       smtp.mood = mood;
@@ -238,14 +238,14 @@ describe('people are notified', () => {
     },
   );
 
-  it('of an alert at once, whatever topics they chose', async () => {
+  it('sends an alert immediately, whatever topics the person chose', async () => {
     await subscribe(maria, ADDRESS, { topics: [] });
     commit({ kind: 'alert', people: [maria.id] });
     await soon(recipients).toEqual([`<${ADDRESS}>`]);
     expect(smtp.inbox[0]?.text).toContain('Something urgent is waiting for you');
   });
 
-  it('only of urgent events while they are suspended', async () => {
+  it('sends a suspended person only urgent notifications', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example');
     services.addAccount(maria, 'suspended', { home: services.nodeId });
@@ -308,16 +308,16 @@ describe('a refused mail', () => {
   });
 });
 
-describe('an address is deleted', () => {
+describe('deleting email addresses', () => {
   const isKept = (): boolean => stored().includes(Buffer.from(maria.id).toString('latin1'));
 
-  it('in the block that closes its account', async () => {
+  it('deletes an address as soon as its account is closed', async () => {
     await subscribe(maria, ADDRESS);
     commit({ kind: 'gone', people: [maria.id] });
     expect(isKept()).toBe(false);
   });
 
-  it('when an old disk is restored after its owner has moved', async () => {
+  it('deletes an address restored from an old disk if its owner has moved to another institution', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     services.addAccount(maria, 'active', { home: idOf('East Clinic') });
@@ -325,7 +325,7 @@ describe('an address is deleted', () => {
     expect(isKept()).toBe(false);
   });
 
-  it("when the node's key changes", async () => {
+  it("deletes the addresses when the node's key changes", async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     const other = createSelfSealer({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
@@ -335,7 +335,7 @@ describe('an address is deleted', () => {
     expect(isKept()).toBe(false);
   });
 
-  it('when the mail server is removed from the configuration', async () => {
+  it('deletes the addresses when the mail server is removed from the configuration', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     await start(false);
@@ -386,7 +386,7 @@ describe('an urgent value', () => {
     for (const { text } of smtp.inbox) expect(text).not.toContain(toHex(maria.id).slice(0, 8));
   });
 
-  it('is emailed to the nurses who opted in, but only doctors are reported to the ledger', async () => {
+  it('is emailed to nurses who opted in, but only emails to doctors are recorded on the ledger', async () => {
     const nurses = [personOf('nina'), personOf('noor')];
     for (const [i, nurse] of nurses.entries()) {
       services.addAccount(nurse, 'active', { home: services.nodeId, role: 'staff' });

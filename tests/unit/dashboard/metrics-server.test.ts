@@ -38,7 +38,7 @@ const linesAt = async (path: string): Promise<string[]> =>
   (await (await fetch(`${base}${path}`)).text()).split('\n');
 
 describe('health', () => {
-  it('is alive while it responds, and ready while the network commits blocks', async () => {
+  it('reports the node as alive while it responds, and as ready while the network commits blocks', async () => {
     expect((await fetch(`${base}/healthz`)).status).toBe(200);
     expect((await fetch(`${base}/readyz`)).status).toBe(200);
     services.current = services.statusWith(2);

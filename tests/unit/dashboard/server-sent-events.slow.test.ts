@@ -98,7 +98,7 @@ describe('polling', () => {
     expect(told).toEqual([false, true, false]);
   });
 
-  it('distinguishes an ended session from a closed one', async () => {
+  it('reports a signed-out session differently from a session that a suspension closed', async () => {
     const served = await serve();
     const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
     expect((await poll(served, alice)).session).toBe('live');
@@ -182,7 +182,7 @@ describe('an event stream', () => {
     viewer.leave();
   });
 
-  it('gets a heartbeat, and status changes that no event announced', async () => {
+  it('gets heartbeats, and status changes that happen without an event', async () => {
     const served = await serve();
     const viewer = await view(served);
     await eventually(() => viewer.events.length).toBe(1);
@@ -196,7 +196,7 @@ describe('an event stream', () => {
     viewer.leave();
   });
 
-  it('runs no timers when there are no viewers', async () => {
+  it('the server runs no timers when no stream is open', async () => {
     const served = await serve();
     const idle = served.clock.timers;
     const viewer = await view(served);
@@ -218,7 +218,7 @@ describe('an event stream', () => {
     await eventually(async () => (await view(served, bob)).status).toBe(200);
   });
 
-  it('uses a separate pool without an approved account, with a quota for each untrusted address', async () => {
+  it('streams without an approved account use a separate pool, with a quota for each untrusted address', async () => {
     const options = { behindProxy: true, trustedNetworks: ['198.51.100.7'] };
     const served = await serve({ limits: { streamsMax: 8 }, options });
     const applicant = await signedIn(served, 'pia', 'pending');

@@ -186,7 +186,7 @@ describe('the host of a request', () => {
     expect(await to(PATH, `NORTH.localhost:${port}`)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it('cannot be used as a tunnel', async () => {
+  it('the server refuses a CONNECT request', async () => {
     const { port } = await serve();
     expect(await raw(port, `CONNECT evil.example:443 HTTP/1.1\r\nHost: evil.example:443\r\n\r\n`)).toBe('');
   });
@@ -228,7 +228,7 @@ describe('slow and broken clients', () => {
       /^HTTP\/1\.1 400 /,
     ],
     [
-      'a length and chunks',
+      'both Content-Length and chunked encoding',
       'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
       /^HTTP\/1\.1 400 /,
     ],
@@ -240,7 +240,7 @@ describe('slow and broken clients', () => {
     expect(logger.lines.filter(({ level }) => level === 'error')).toEqual([]);
   });
 
-  it('have their bodies measured while streaming, whatever length they declare', async () => {
+  it('the server enforces the body limit while streaming, whatever length the client declares', async () => {
     const served = await serve();
     served.services.addAccount(maria);
     const head = [
@@ -256,14 +256,14 @@ describe('slow and broken clients', () => {
     expect(answer).toContain('"too-large"');
   });
 
-  it('are drained after a refusal, since some proxies and programs read only after sending everything', async () => {
+  it('the server drains the body of a refused request, because some clients read only after sending everything', async () => {
     const served = await serve();
     const bytes = 20_000_000;
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: ${bytes}\r\n\r\n`;
     expect(await firstOf(served.port, head + ' '.repeat(bytes))).toMatch(/^HTTP\/1\.1 401 /);
   });
 
-  it('are drained only briefly after a refusal if they never finish', async () => {
+  it('the server stops draining a refused request that never finishes', async () => {
     const served = await serve();
     const head = `POST /api/v1/state HTTP/1.1\r\nHost: ${served.host}\r\nContent-Length: 9\r\n\r\n`;
     let answer = '';
@@ -274,7 +274,7 @@ describe('slow and broken clients', () => {
     }).toMatch(/^HTTP\/1\.1 401 /);
   });
 
-  it('share one budget of bytes in flight, which is released afterwards', async () => {
+  it('all requests share one budget of in-flight bytes, which is released when they end', async () => {
     const served = await serve({ limits: { bodyBytesInFlightMax: 1000 } });
     served.services.addAccount(maria);
     const token = await served.signIn(maria);
@@ -294,7 +294,7 @@ describe('slow and broken clients', () => {
 });
 
 describe('a slow service', () => {
-  it('is abandoned at the time limit, and the response says what is known', async () => {
+  it('the server times out a slow call, and the response says what is known about the outcome', async () => {
     const served = await serve({ limits: { serviceTimeoutMs: 5_000 } });
     served.services.commit = Promise.withResolvers<void>().promise;
     const idle = served.clock.timers;
@@ -326,7 +326,7 @@ describe('a slow service', () => {
     await stopped;
   });
 
-  it('responds with its own error when it has one', async () => {
+  it("the server returns the service's own error if the service fails with one", async () => {
     const served = await serve();
     served.services.addAccount(maria);
     const token = await served.signIn(maria);

@@ -53,7 +53,7 @@ describe('the demo', () => {
     expect(outcomeText(outcomes[4]!)).toMatch(/FAILED.*broken/s);
   });
 
-  it('shows evidence only on request, but always says what it could not check', async () => {
+  it('shows evidence only on request, but always reports checks that it could not run', async () => {
     const whole = step(1, [], async () => 'Evidence.');
     const partial = { ...whole, run: async () => ({ evidence: [], unchecked: 'Memory is unreadable.' }) };
     const [passed, inconclusive] = await playSteps(demo, [whole, partial], () => undefined);
@@ -74,7 +74,7 @@ describe('the demo', () => {
     ).rejects.toThrow('aborted');
   });
 
-  it('asserts on content, not on counts', () => {
+  it('its assertions compare the items themselves, not just their count', () => {
     expect(() => assertSameItems(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
     for (const actual of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
       expect(() => assertSameItems(actual, ['a', 'b'], 'x')).toThrow(DemoAssertionError);

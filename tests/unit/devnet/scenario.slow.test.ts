@@ -59,7 +59,7 @@ describe('the scenario clinic', () => {
     expect(plan.months).toEqual(['2026-10', '2026-11']);
   });
 
-  it('refers only to its own people, and makes nobody her own doctor or delegate', () => {
+  it('refers only to people in the scenario, and makes nobody their own doctor or delegate', () => {
     const known = new Set([...plan.people, ...plan.administrators].map(({ account }) => account));
     const named = [
       ...plan.assignments.flatMap(({ patient, doctor }) => [patient, doctor]),
@@ -96,7 +96,7 @@ describe('the scenario clinic', () => {
     }
   });
 
-  it('has documents and grants only from the patient or her doctor in charge', () => {
+  it("every document and grant comes from the patient or the patient's doctor in charge", () => {
     const inCharge = (patient: string, who: string): boolean =>
       patient === who ||
       plan.assignments.some((one) => one.patient === patient && one.doctor === who && one.state === 'active');
@@ -113,7 +113,7 @@ describe('the scenario clinic', () => {
 });
 
 describe('charts', () => {
-  it('are identical for the same seed, and differ between seeds where they are generated', () => {
+  it('are identical for the same seed, and generated charts differ between seeds', () => {
     expect(charts('demo')).toEqual(charts('demo'));
     const [one, other] = [charts('demo'), charts('other')];
     const drawn = patients.flatMap(({ account }, i) => (one[i] === other[i] ? [] : [account]));

@@ -52,7 +52,7 @@ describe('a doctor’s FHIR server', () => {
     expect(await named()).toEqual([result]);
   });
 
-  it('refuses a suspended patient under earlier rules, and marks a search of all patients as incomplete', async () => {
+  it("refuses to serve a suspended patient's records under earlier rules, and marks a search of all patients as incomplete", async () => {
     const { network, administrators, alice, patient, serve } = await scene(3);
     const tom = await registerAndApprove(network, 'tom', 'patient');
     await administrators[0]!.care.assign(tom.keys.id, alice.keys.id);

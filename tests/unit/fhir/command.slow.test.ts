@@ -119,7 +119,7 @@ it("pulls a Group's export as a registered client of our server", async () => {
   expect((await pull('--group ward-5 --to-client-id puller')).err).toContain('another pull');
 });
 
-it('files a result that arrives after discharge, and pages staff anonymously for an unknown patient on a live ward', async () => {
+it('files a result that arrives after discharge, and pages staff without identifying data about an unknown patient on a live ward', async () => {
   const pager = await startMockSource();
   const paged = Promise.withResolvers<unknown>();
   pager.faults.set('/page', [(response) => paged.resolve(json(response.req).finally(() => response.end()))]);

@@ -34,7 +34,9 @@ it("matches a desk-issued patient number only if the server's own institution is
   expect((await send('Seven')).body.subject.reference).toBe(`Patient/${toHex(patient)}`);
 });
 
-it("keeps each institution's number when another adds its own", async ({ onTestFinished }) => {
+it("keeps each institution's patient number when another institution adds its own", async ({
+  onTestFinished,
+}) => {
   const { gp, program, practiceSystem, failures } = hospital;
   const { reference } = await hospital.admit('Eight');
   const identifier = [desk('Eight', practiceSystem), desk('H-1')];
@@ -55,7 +57,7 @@ it("keeps each institution's number when another adds its own", async ({ onTestF
   });
 });
 
-it("does not mistake a transferred patient's old number for one of its own", async () => {
+it("does not mistake a transferred patient's old number for a number issued by this institution", async () => {
   const { network, program, ward } = hospital;
   const maria = await hospital.join('maria', 'patient', 0);
   const { id } = maria.keys;

@@ -28,7 +28,7 @@ const result = (value: number, subject: object = { identifier: { system: SYSTEM,
 });
 
 describe('a hospital system that patients have enrolled', () => {
-  it('writes results for them, each once, and can read nothing', async () => {
+  it("writes each result once to the patient's record, and cannot read any record", async () => {
     const { network, maria, alice } = await openClinic();
     const { backend } = network;
     const keys = derivePersonKeys(backend, backend.random(32));
@@ -106,7 +106,7 @@ describe('a hospital system that patients have enrolled', () => {
     });
   });
 
-  it('is served by phr fhir from the folder of its enrolments', async () => {
+  it('phr fhir serves the system from its enrolments folder', async () => {
     const fixture = await GatewayFixture.open();
     const file = (name: string, text: string): string => {
       writeFileSync(join(fixture.directory, name), text);

@@ -116,7 +116,7 @@ it('reads back every version as it was sent, however it was written', async () =
 });
 
 describe('shared resources', () => {
-  it('copies the drug and its manufacturer into the record of each prescription', async () => {
+  it('copies a drug and its manufacturer into the record of each patient who has a prescription for it', async () => {
     const maker = await ward.create({ resourceType: 'Organization', name: 'Maker' });
     const warfarin = {
       resourceType: 'Medication',
@@ -167,7 +167,7 @@ describe('shared resources', () => {
     );
   });
 
-  it('copies them only into records that refer to them, and keeps them encrypted', async () => {
+  it('copies shared resources only into records that refer to them, and keeps them encrypted', async () => {
     const signed = (id: string) => postEntry(result(ward.a, id, { performer: [to(`Practitioner/${id}`)] }));
     const batch = await ward.batch(
       putEntry(doctor('y', 'Used')),

@@ -40,7 +40,7 @@ beforeAll(async () => {
   await writeUnderLostKey(lacking, allergy('Penicillin'));
 });
 
-describe('a record with entries that the server has no keys for', () => {
+describe('a record that the server can only partly decrypt', () => {
   it.each([
     'AllergyIntolerance?patient=ID',
     'AllergyIntolerance?_summary=count',
@@ -60,7 +60,7 @@ describe('a record with entries that the server has no keys for', () => {
     expect(tagsOf(await lacking.call('GET', '_history'))).toEqual(['incomplete']);
   });
 
-  it('has no $summary', async () => {
+  it('$summary is refused for the record', async () => {
     expect((await whole.call('GET', `Patient/${whole.patient}/$summary`)).status).toBe(200);
     expect((await catchFhirError(lacking.call('GET', `Patient/${lacking.patient}/$summary`))).status).toBe(
       409,

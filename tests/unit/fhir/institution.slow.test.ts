@@ -185,7 +185,7 @@ describe("an institution's FHIR server", () => {
     expect(responders).toContainEqual(hospital.consultant.keys.id);
   });
 
-  it('reads a prescription back as it was sent, and leaves it marked for other readers', async () => {
+  it('returns a prescription unchanged to its sender, and marks it as a staff entry for other readers', async () => {
     const order = {
       resourceType: 'MedicationRequest',
       id: 'rx',
@@ -266,7 +266,7 @@ describe("an institution's FHIR server", () => {
     expect((await server.post(result(byNumber('Benedict'), 'Urea'))).status).toBe(422);
   });
 
-  it("blocks only the patient whose record cannot be read, and doesn't claim completeness", async () => {
+  it('fails only for the patient whose record cannot be read, and marks the results as incomplete', async () => {
     const { records } = server.client;
     const { search } = records;
     const broken = vi
@@ -339,7 +339,7 @@ describe("an institution's FHIR server", () => {
     expect(await send()).toBe(201);
   });
 
-  it('drops a patient when her care expires, and all patients of a team that it leaves', async () => {
+  it('stops serving a patient whose care period expires, and all patients of a team that the server leaves', async () => {
     const { network, dayNurse, consultant, ward, program } = hospital;
     wait(network, 93 * DAY_MS);
     expect(await server.total('Patient')).toBe(0);

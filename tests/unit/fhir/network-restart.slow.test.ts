@@ -19,7 +19,7 @@ describe('a FHIR server that keeps running through an agreed network restart', (
   it.each([
     ['a doctor', async ({ alice }: Clinic) => createTestRouter(alice)],
     ['an enrolled system', enrolledRouter],
-  ])('stores undone or lost resources again exactly once, as %s', async (_, open) => {
+  ])('stores rolled-back or lost resources again exactly once, as %s', async (_, open) => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     const patient = maria.keys.id;

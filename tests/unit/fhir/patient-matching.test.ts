@@ -53,13 +53,13 @@ describe('the patient of a resource written through the FHIR server', () => {
     ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
     ['that number as an identifier', { identifier: FAMILY }, 422],
     [
-      'the address of one and the number of another',
+      "one patient's URL and another patient's number",
       { reference: 'Patient?identifier=urn:hospital|1', identifier: number('2') },
       412,
     ],
     ['a group', { reference: 'Group/1' }, 422],
     ['a name alone', { display: 'Olga' }, 422],
-    ['an address that cannot be read', { reference: 'Patient?identifier=%zz' }, 422],
+    ['a URL that cannot be parsed', { reference: 'Patient?identifier=%zz' }, 422],
   ])('is not guessed from %s', async (_, subject, status) => {
     const error = await catchFhirError(post(glucose({ subject })));
     expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);

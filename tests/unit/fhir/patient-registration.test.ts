@@ -92,7 +92,7 @@ describe('a program that creates patients', () => {
     expect([assign.mock.calls.length, codes.length]).toEqual([2, before + 1]);
   });
 
-  it('creates only one patient if the rest of the Bundle was refused at first', async () => {
+  it('creates only one patient when a refused Bundle is retried', async () => {
     const before = codes.length;
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const send = async (reference: string): Promise<FhirTestResponse> => {
@@ -110,7 +110,7 @@ describe('a program that creates patients', () => {
     expect(codes.length).toBe(before + 1);
   });
 
-  it('gets an error for a duplicate, without the account number, and for a missing name', async () => {
+  it('gets an error for a missing name, and an error for a duplicate patient that does not reveal the account number', async () => {
     const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
     const duplicate = await catchFhirError(post(again));
     expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });

@@ -53,7 +53,7 @@ beforeAll(async () => {
 });
 
 describe('a record behind the FHIR server', () => {
-  it('has one Patient, whose id is the account number and to which everything refers', async () => {
+  it('has one Patient resource, whose id is the account number and which all other resources reference', async () => {
     const { body } = await get('Patient');
     expect(body).toMatchObject({ type: 'searchset', total: 1 });
     expect(body.entry?.[0]).toMatchObject({

@@ -68,7 +68,7 @@ describe('matching a patient', () => {
       expect((await ward.post(result('', 'K', { subject }))).status).toBe(422);
   });
 
-  it('finds resources sent with a patient number by patient, including those from earlier releases', async () => {
+  it('a search by patient finds resources that were sent with a patient number, including by earlier releases', async () => {
     const allergy = (text: string) => ({
       resourceType: 'AllergyIntolerance',
       code: { text },
@@ -216,7 +216,7 @@ describe('updating a patient', () => {
       ).toEqual([422, 409]);
   });
 
-  it('refuses a create that would drop details, and a number that belongs to someone else', async () => {
+  it('refuses a create that would drop existing details, and a patient number that belongs to someone else', async () => {
     const id = ward.a.slice(8);
     const answers = [
       await ward.post(person('Ann')),
@@ -302,12 +302,12 @@ describe('registering a patient', () => {
     expect(entryStatuses(again)).toEqual([201, 201]);
   });
 
-  it('registers a namesake with a different number, and flags one who has only a year of birth', async () => {
+  it('registers a same-name patient with a different number, and flags a same-name patient who has only a year of birth', async () => {
     expect((await ward.post(person('Ann', { identifier: undefined, birthDate: '2020' }))).status).toBe(409);
     expect(await ward.create(person('Ann', { identifier: [mrn('Ann II')] }))).not.toBe(ward.a);
   });
 
-  it('asks the sender about a namesake at another institution, and approves nobody meanwhile', async () => {
+  it('asks the sender to confirm when another institution has a patient with the same name, and approves nobody meanwhile', async () => {
     const { identities, people } = ward.administrators[0]!;
     const match = { institution: ward.bob.nodeId, person: ward.bob.keys.id, basis: 'names' } as const;
     const check = vi.spyOn(identities, 'check').mockImplementation(async (_, { givenNames }) => ({
@@ -342,7 +342,7 @@ describe('registering a patient', () => {
 });
 
 describe('a Bundle', () => {
-  it('may link the entries of a batch, and a refused link blocks only what depends on it', async () => {
+  it('entries of a batch can reference each other, and a refused entry blocks only the entries that depend on it', async () => {
     const visit = (patient: string) => ({
       resourceType: 'Encounter',
       status: 'planned',
@@ -374,7 +374,7 @@ describe('a Bundle', () => {
     expect(linked).toMatchObject({ extension: [{ valueUri: `Specimen/${specimen?.id}` }] });
   });
 
-  it('may repeat a Patient who has no declared number, but does not confuse her with her twin', async () => {
+  it('a repeated Patient without a declared number is treated as one person, but is not confused with her twin', async () => {
     const pia = person('Pia', { identifier: [{ system: 'urn:policy', value: 'F-2' }] });
     await ward.put({ ...pia, id: toHex(ward.maria.keys.id) });
     const condition = 'identifier=urn:policy|F-2';
@@ -391,7 +391,7 @@ describe('a Bundle', () => {
       expect((await ward.post({ ...pia, name }, { 'if-none-exist': condition })).status).toBe(412);
   });
 
-  it('is refused before anybody is registered if it must be atomic and cannot be', async () => {
+  it('a transaction that cannot be applied atomically is refused before any patient is registered', async () => {
     const { height } = ward.network;
     const body = {
       resourceType: 'Bundle',

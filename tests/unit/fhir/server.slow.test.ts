@@ -63,7 +63,7 @@ describe('the FHIR server over HTTP', () => {
     }
   });
 
-  it('accepts the token in the URL, for programs that support nothing else', async () => {
+  it('accepts the token in the URL, for clients that cannot send it any other way', async () => {
     const base = `${origin}/${TOKEN}/fhir`;
     const found = (await (await fetch(`${base}/Patient`)).json()) as TestBundle;
     expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${fixture?.patient}`);
@@ -150,7 +150,7 @@ describe('the FHIR server over HTTP', () => {
     expect(await resource.json()).toMatchObject({ contentType: 'image/png', data: 'AP8NCg==' });
   });
 
-  it('searches by a form, so that the terms are not in the URL', async () => {
+  it('supports search by POST, which keeps the search terms out of the URL', async () => {
     const body = new URLSearchParams({ code: 'http://loinc.org|4548-4' });
     const answer = await call('/fhir/Observation/_search', { method: 'POST', body });
     expect(await answer.json()).toMatchObject({ total: 1 });
@@ -185,7 +185,7 @@ interface TokenAnswer {
   readonly error: string;
 }
 
-describe('programs with their own tokens', () => {
+describe('OAuth clients', () => {
   const form = async (path: string, fields: Record<string, string>): Promise<Response> =>
     await fetch(`${origin}${path}`, {
       method: 'POST',
@@ -214,7 +214,7 @@ describe('programs with their own tokens', () => {
         scope,
       });
 
-    it('gets a token for its registered scopes, and can do no more with it', async () => {
+    it('gets a token that is limited to its registered scopes', async () => {
       const configuration = await fetch(`${origin}/fhir/.well-known/smart-configuration`);
       expect(await configuration.json()).toMatchObject({ token_endpoint: `${origin}/fhir/auth/token` });
       const answer = await signIn(await proof(), 'system/Observation.rs system/Condition.rs');
@@ -265,7 +265,7 @@ describe('programs with their own tokens', () => {
       });
     const system = { grant_type: 'client_credentials', scope: 'system/Observation.rs' };
 
-    it('gets a token by sending it in the header or the form, and in no other way', async () => {
+    it('gets a token only by sending its secret in the header or the form body', async () => {
       const answer = (await (await signIn(system, SECRET)).json()) as TokenAnswer;
       expect(await statusOf(answer.access_token, 'Observation')).toBe(200);
       const inForm = { ...system, client_id: 'ward-board', client_secret: SECRET };
@@ -374,7 +374,7 @@ describe('programs with their own tokens', () => {
       expect(await statusOf(held.access_token, 'Subscription')).toBe(401);
     });
 
-    it('gets nothing for a code that it did not request or has already used', async () => {
+    it('cannot redeem a code that another client requested or that was already used', async () => {
       const codes = [1, 2, 3].map(async () => codeOf(await form(question(), { token: TOKEN })));
       const [first = '', second = '', third = ''] = await Promise.all(codes);
       expect((await exchange(first, { code_verifier: `${verifier}x` })).status).toBe(400);
@@ -383,7 +383,7 @@ describe('programs with their own tokens', () => {
       expect((await exchange(third)).status).toBe(400);
     });
 
-    it('is redirected only to this machine, and only with PKCE', async () => {
+    it('must use PKCE and a redirect URI on the local machine', async () => {
       const elsewhere = await form(question({ redirect_uri: 'https://app.example/back' }), { token: TOKEN });
       expect([elsewhere.status, elsewhere.headers.get('location')]).toEqual([400, null]);
       const plain = await form(question({ code_challenge_method: 'plain' }), { token: TOKEN });

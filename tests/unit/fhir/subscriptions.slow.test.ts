@@ -74,7 +74,7 @@ function notifying(...args: Parameters<typeof createTestRouter>): FhirRouter {
   return router;
 }
 
-it("notifies a subscriber once of other people's writes, even after its downtime and a restart", async () => {
+it('notifies a subscriber once of each write by others, even after subscriber downtime and a server restart', async () => {
   if (fixture === undefined) throw new Error('no fixture');
   const { alice, maria, patient } = fixture;
   let saved = '[]';
@@ -119,7 +119,7 @@ it("notifies a subscriber once of other people's writes, even after its downtime
   expect(heard).toHaveLength(3);
 });
 
-it('calls only this machine and the origins that the hospital allows', async () => {
+it('sends notifications only to the local machine and to origins that the hospital allows', async () => {
   if (fixture === undefined) throw new Error('no fixture');
   // With `fetch` mocked, no request can leave the machine even if the guard fails.
   const send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
@@ -298,7 +298,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(await receiversOfNewResult('ward')).toEqual(['ward']);
   });
 
-  it('stops and reports the subscriptions of a replaced token, of apps and of a forbidden origin at a restart', async () => {
+  it('at a restart, stops and reports subscriptions that belong to a replaced token or an app, or target a forbidden origin', async () => {
     await subscribe(TOKEN, 'owner');
     await subscribe(await appToken('app'), 'app');
     await subscribe(await systemToken('vendor'), 'vendor');
@@ -315,7 +315,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect((await listed(`${TOKEN}-2`)).map(({ status }) => status)).toEqual(['off', 'off', 'active']);
   });
 
-  it("ends an app's subscription when its approval ends, and any other after a year", async () => {
+  it("ends an app's subscription when its approval ends, and every other subscription after a year", async () => {
     const nowMs = Date.now();
     vi.useFakeTimers({ toFake: ['Date'], now: nowMs });
     const ends = [await subscribe(await appToken('app'), 'app'), await subscribe(TOKEN, 'owner')];
@@ -327,7 +327,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(reasons).toEqual(['ended', 'ended']);
   });
 
-  it('loads the subscriptions of release 0.2.0, and continues those with full rights without their token', async () => {
+  it('loads subscriptions saved by release 0.2.0, and continues the unrestricted ones without their token', async () => {
     await stop?.();
     const sinceMs = (await fixture!.alice.head()).time;
     const old = (id: string, scopes: string) => ({

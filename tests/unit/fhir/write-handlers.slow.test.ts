@@ -166,7 +166,7 @@ describe('writing through the FHIR server', () => {
     expect(letter).toMatchObject({ content: [{ attachment: { url: `Binary/${kept?.id}` } }] });
   });
 
-  it('lets a write-only system write, and reveals nothing to it', async () => {
+  it('lets a write-only client write, and reveals no stored data to it', async () => {
     const scopes = 'system/Observation.c system/Patient.c system/Organization.c';
     const post = (address: string, body: unknown, headers = {}): Promise<FhirTestResponse> =>
       fixture.call('POST', address, { body, headers, scopes });
@@ -194,7 +194,7 @@ describe('writing through the FHIR server', () => {
     ]);
   });
 
-  it('stores an update as a new version, if the caller knows the previous one', async () => {
+  it('stores an update as a new version if the caller names the current version', async () => {
     const { body } = await post('Observation', glucose(8.1));
     const changed = { ...glucose(8.2), id: body.id, status: 'corrected' };
     const put = (headers = {}): Promise<FhirTestResponse> =>

@@ -23,7 +23,7 @@ const sent = async (gateway: Gateway): Promise<void> =>
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 
 describe('a gateway that writes infrequently', () => {
-  it('sends pending readings when somebody is watching, and abnormal ones at once', async () => {
+  it('flushes pending readings when somebody is viewing the record, and abnormal readings immediately', async () => {
     fixture = await GatewayFixture.open();
     const { network, maria } = fixture;
     const patient = maria.keys.id;

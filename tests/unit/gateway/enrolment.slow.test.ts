@@ -44,7 +44,7 @@ describe('the enrolment code', () => {
       expect(() => readEnrolmentCode(wrong)).toThrow('input-invalid');
   });
 
-  it('accepts only a timely answer that was made with the same code', () => {
+  it('accepts a response only if it is on time and was made with the same code', () => {
     const code = invitation();
     const answer = encodeDeviceAnswer(backend, code, device);
     expect(readDeviceAnswer(backend, { code, answer, nowMs: GATEWAY_NOW_MS })).toMatchObject({

@@ -18,7 +18,7 @@ const MESSAGE = (n: number, count = 1): Uint8Array =>
   new TextEncoder().encode(JSON.stringify({ readings: pulseReadings(count, n) }));
 
 describe('the queue of senders', () => {
-  it('gives a busy sender one turn for every turn of the quiet ones', async () => {
+  it('alternates between a busy sender and the quiet senders', async () => {
     const left = new Map([
       ['noisy', 6],
       ...Array.from({ length: 8 }, (_, i): [string, number] => [`quiet-${i}`, 1]),
@@ -38,7 +38,7 @@ describe('the queue of senders', () => {
     await line.stop();
   });
 
-  it('continues past a sender whose turn never ends', async () => {
+  it("keeps serving other senders when one sender's task hangs", async () => {
     const turns: string[] = [];
     const never = Promise.withResolvers<boolean>();
     const line = new RoundRobin<string>((one) => {
@@ -53,7 +53,7 @@ describe('the queue of senders', () => {
 });
 
 describe("a source's rate limit", () => {
-  it('stops at its allowance, refills over time, and affects no other source', async () => {
+  it('limits a source to its allowance, refills over time, and does not affect other sources', async () => {
     let nowMs = 0;
     const limits = new SourceRateLimiter(() => nowMs);
     const work = (): Promise<string> => Promise.resolve('taken');
@@ -79,7 +79,7 @@ describe("a source's rate limit", () => {
   });
 });
 
-describe('the disk', () => {
+describe('disk quotas', () => {
   let directory: string;
   let file: QueueDatabase;
   const queueOf = (name: string, key: number): EnrolmentQueue =>
@@ -97,7 +97,7 @@ describe('the disk', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('can be filled by one device only up to its quota, while other devices continue', async () => {
+  it('a device cannot exceed its disk quota, and other devices continue when it is reached', async () => {
     const intake = new Intake({ file, now: () => GATEWAY_NOW_MS, bytesMax: 2 * 1024 * 1024 });
     const [a, b] = [
       { patient: 'a', queue: queueOf('a', 1) },
@@ -117,7 +117,7 @@ describe('the disk', () => {
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
   });
 
-  it('discards only the data of a lane whose keys are gone', () => {
+  it('the gateway discards only the data of a lane whose keys are gone', () => {
     const [a, b] = [queueOf('a', 1), queueOf('b', 2)];
     const readings = [
       { n: 7, timeMs: GATEWAY_NOW_MS, code: '8867-4', values: [70], claimedMs: null, flags: [] },

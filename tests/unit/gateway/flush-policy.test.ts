@@ -34,23 +34,23 @@ function segments(
   return cut;
 }
 
-describe('readings are sealed', () => {
-  it('every few hours while nobody is watching and nothing is abnormal', () => {
+describe('the flush policy', () => {
+  it('seals readings every few hours while nobody is watching and no value is abnormal', () => {
     expect(segments(24, () => 70)).toEqual([361, 722, 1083]);
   });
 
-  it('at once when somebody starts watching, and then every two minutes while they watch', () => {
+  it('seals readings immediately when somebody starts watching, and then every two minutes', () => {
     const looks = (minute: number): boolean => minute >= 100 && minute < 106;
     expect(segments(3, () => 70, looks)).toEqual([100, 102, 104]);
   });
 
-  it('every two minutes while it is unknown whether somebody is watching', () => {
+  it('seals readings every two minutes while it is unknown whether somebody is watching', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.addReadings([reading(70)], 0);
     expect(flushPolicy.isDue(0)).toBe(true);
   });
 
-  it('at once when a value is abnormal, again when it worsens, and hourly while it persists', () => {
+  it('seals readings immediately when a value is abnormal or worsens, and hourly while it persists', () => {
     const rising = (minute: number): number => (minute < 60 ? 70 : Math.min(104, minute + 41));
     expect(segments(3, rising)).toEqual([60, 62, 64, 123]);
     expect(segments(9, (minute) => (minute < 60 ? 70 : 46))).toEqual([
@@ -58,7 +58,7 @@ describe('readings are sealed', () => {
     ]);
   });
 
-  it('no earlier than usual for an impossible value', () => {
+  it('does not seal readings early for an impossible value', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.isWatched = false;
     flushPolicy.addReadings([reading(600, ['implausible'])], 0);
@@ -67,7 +67,7 @@ describe('readings are sealed', () => {
     expect(flushPolicy.isDue(MINUTE)).toBe(true);
   });
 
-  it('again soon after a disk failure, but not every second', () => {
+  it('retries soon after a disk failure, but not every second', () => {
     const flushPolicy = new FlushPolicy({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
     flushPolicy.addReadings([reading(180)], 0);
     const full = (): void => {

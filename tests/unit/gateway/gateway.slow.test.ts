@@ -50,7 +50,7 @@ describe('from a wearable to the doctor', () => {
     expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
-  it('the gateway continues in a new key generation, and holds readings until the patient provides a kit', async () => {
+  it('after a key renewal, the gateway holds readings until the patient provides a new kit, and then continues', async () => {
     fixture = await GatewayFixture.open(['2026-11']);
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(5));
@@ -158,7 +158,7 @@ describe('a search for a range of values', () => {
 });
 
 describe('a device that has written for years', () => {
-  it('continues its keyword sequences with a new client, and each record can be found', async () => {
+  it('continues its keyword counters with a new client, so that every record stays searchable', async () => {
     fixture = await GatewayFixture.open();
     const { network, maria, enrolment } = fixture;
     const patient = maria.keys.id;
@@ -227,7 +227,7 @@ describe('the keys of a gateway', () => {
     for (const hit of hits) expect(await failureCode(client.records.open(hit))).toBe('no-access');
   });
 
-  it('leave no reading, source name or key unencrypted on disk', async () => {
+  it('the gateway stores no reading, source name or key unencrypted on disk', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const marked = [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '8867-4', value: 123.456789 }];
@@ -253,7 +253,7 @@ describe('the keys of a gateway', () => {
     search();
   });
 
-  it('stop writing when the patient revokes the device, without discarding accepted readings', async () => {
+  it('the gateway stops writing when the patient revokes the device, and keeps the readings that it accepted', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.maria.care.revokeDevice(fixture.enrolment.keys.id);
@@ -264,8 +264,8 @@ describe('the keys of a gateway', () => {
   });
 });
 
-describe('each reading is stored exactly once', () => {
-  it('when the node is down, when responses are lost, and across a restart', async () => {
+describe('exactly-once storage', () => {
+  it('stores each reading once despite node downtime, lost responses and a restart', async () => {
     fixture = await GatewayFixture.open();
     const first = await fixture.gateway();
     // The node accepts the anchor, but the response never arrives.
@@ -299,7 +299,7 @@ describe('each reading is stored exactly once', () => {
     });
   });
 
-  it('even if someone saw the ids in transit and anchored other content under them', async () => {
+  it('stores each reading once even if an attacker saw the ids in transit and anchored other content under them', async () => {
     fixture = await GatewayFixture.open();
     const mallory = await registerAndApprove(fixture.network, 'mallory', 'patient', 2);
     const seen = frontRunAnchors(fixture.network, mallory, 2);
@@ -317,7 +317,7 @@ describe('each reading is stored exactly once', () => {
     expect(objects).toHaveLength(2);
   });
 
-  it('because a second gateway on the same directory does not start', async () => {
+  it('refuses to start a second gateway on the same directory', async () => {
     fixture = await GatewayFixture.open();
     await fixture.gateway();
     await expect(fixture.gateway()).rejects.toMatchObject({ code: 'already-running' });

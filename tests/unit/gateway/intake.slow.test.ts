@@ -112,7 +112,7 @@ describe('over HTTP', () => {
   });
   afterEach(() => fixture.close());
 
-  it('refuses a message from a stranger or another source', async () => {
+  it("refuses a message from an unknown sender or with another source's credentials", async () => {
     const foreign = fixture.secrets.secretOf('watch-2');
     expect(await fixture.post(url, 'watch-1', pulseReadings(1), foreign)).toMatchObject({
       status: 401,
@@ -133,7 +133,7 @@ describe('over HTTP', () => {
     expect(gateway.status()).toMatchObject({ messages: 0, refusals: { forged: 4 } });
   });
 
-  it('refuses a message that was already accepted, and says where to continue', async () => {
+  it('refuses a replayed message, and returns the counter to continue from', async () => {
     const readings = pulseReadings(10);
     expect((await fixture.post(url, 'watch-1', readings)).body).toEqual({
       accepted: 10,
@@ -149,7 +149,7 @@ describe('over HTTP', () => {
     expect((await readBack(fixture.maria, fixture.maria.keys.id)).readings).toHaveLength(20);
   });
 
-  it('flags impossible values and times, and keeps both', async () => {
+  it('flags impossible values and times, but still stores the readings', async () => {
     const readings = [
       { n: 1, timeMs: GATEWAY_NOW_MS - 1000, code: '8867-4', value: 999 },
       { n: 2, timeMs: GATEWAY_NOW_MS + YEAR_MS, code: '8867-4', value: 70 },

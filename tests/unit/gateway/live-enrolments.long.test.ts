@@ -159,7 +159,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     return running;
   };
 
-  it('accepts nothing more, sends its backlog when the node is back, and only then loses its keys', async () => {
+  it('refuses new readings, sends its backlog when the node is back, and only then deletes its keys', async () => {
     const { gateway, url } = await stuck();
     expect(withdrawEnrolment(fixture.directory, 'bed-2')).toEqual({ kind: 'running' });
     expect((await post(url, 'bed-2', pulseReadings(1, 8))).body.error?.code).toBe('source-unknown');
@@ -235,7 +235,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(listEnrolments(fixture.directory)).toEqual([]);
   });
 
-  it('reports its unreadable readings at the next start if its folder was deleted', async () => {
+  it("the gateway reports unreadable readings at the next start if the enrolment's folder was deleted", async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     rmSync(dirname(enrolmentFile('bed-2')), { recursive: true });
@@ -244,7 +244,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(fixture.events).toEqual([{ kind: 'ended', enrolment: 'bed-2', givenUp: 7 }]);
   });
 
-  it('also ends if it is damaged, as soon as it has no pending data or is discarded', async () => {
+  it('a damaged enrolment also ends once it has no pending data or is discarded', async () => {
     const first = await stuck();
     await fixture.stop(first.gateway);
     writeFileSync(enrolmentFile('bed-2'), '{}');

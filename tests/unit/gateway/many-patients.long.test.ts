@@ -82,7 +82,7 @@ describe('a gateway of several patients', () => {
     expect((await post(second.url, 'bed-3', pulseReadings(1, 5))).body.error?.code).toBe('replayed');
   });
 
-  it('lets a device write only to its own patient, even if it uses its secret for another patient or names one', async () => {
+  it("lets a device write only to its own patient's record, even if the request targets another patient", async () => {
     const { gateway, url } = await fixture.gateway();
     const secret = secretIn('bed-2');
     for (const address of [`bed-3/${device}`, device, `default/${device}`])

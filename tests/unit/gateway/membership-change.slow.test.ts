@@ -5,7 +5,7 @@ import { until } from '../../until.ts';
 import { admitFifthNode, fifthNode } from '../sdk/support/membership-changes.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture, pulseReadings } from './gateway-fixture.ts';
 
-it('a gateway needs the fingerprint of changed members only once, and remembers them across a restart', async () => {
+it('a gateway asks for the fingerprint only once after a membership change, and remembers the members across a restart', async () => {
   const fixture = await GatewayFixture.open();
   onTestFinished(async () => {
     vi.useRealTimers();

@@ -61,7 +61,7 @@ it('uses a client id that the strictest broker accepts', async () => {
   expect(await named).toMatch(/^[0-9a-zA-Z]{1,23}$/);
 });
 
-it('accepts dropped messages once when they arrive later, and tells the device what is missing, even after a restart', async () => {
+it('accepts dropped messages once when they are redelivered, and tells the device which are missing, even after a restart', async () => {
   const first = await fixture.gateway();
   const all = pulseReadings(30);
   const part = (from: number, to: number) => all.slice(from - 1, to);

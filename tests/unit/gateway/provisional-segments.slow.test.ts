@@ -58,7 +58,7 @@ describe('a day that was sent in live segments', () => {
     (await client.records.search({ patient: fixture.maria.keys.id, ...all })).hits;
   const get = (key: Uint8Array): Uint8Array | undefined => fixture.network.state.get(key);
 
-  it('ends up as one record for earlier readers, later readers and readers who query a node', async () => {
+  it('appears as one record to existing readers, new readers and readers who search through a node', async () => {
     const { maria, alice, network, enrolment } = fixture;
     const patient = maria.keys.id;
     await alice.care.fetchKeys(patient);
@@ -98,7 +98,7 @@ describe('a day that was sent in live segments', () => {
     expect(await failureCode(alice.records.open(segments[0]!))).toBe('not-found');
   });
 
-  it('is stored by nodes only as its daily record', async () => {
+  it('nodes keep only the daily record, not the segments', async () => {
     const { network, maria } = fixture;
     const register = new RecordNumbering({
       store: new MemoryRows(network.chain),
@@ -163,7 +163,7 @@ describe('a day that was sent in live segments', () => {
     expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
   });
 
-  it('does not affect readings from the next day, from other devices or that arrive late', async () => {
+  it('compacting a day does not affect late readings, or readings from the next day or other devices', async () => {
     const { maria } = fixture;
     const patient = maria.keys.id;
     const lines = [...(await segment()), ...(await segment('cuff'))];

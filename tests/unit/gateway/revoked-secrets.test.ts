@@ -21,7 +21,7 @@ describe('the secret of a lost wearable', () => {
   const withSecret = async (source: string, n: number, secret: string) =>
     (await fixture.post(url, source, pulseReadings(1, n), secret)).status;
 
-  it('is refused from the next message on, while its replacement and all other secrets are accepted', async () => {
+  it('is refused immediately after revocation, while its replacement and all other secrets are accepted', async () => {
     const [old, others] = [secrets.secretOf('watch-1'), secrets.secretOf('watch-2')];
     expect(await withSecret('watch-1', 1, old)).toBe(200);
     epochs.withdraw('watch-1');
@@ -40,7 +40,7 @@ describe('the secret of a lost wearable', () => {
     expect(await withSecret('watch-1', 3, old)).toBe(401);
   });
 
-  it('is not revived by an older, modified or missing file, which makes the gateway refuse everything', async () => {
+  it('stays revoked if the revocation file is rolled back, modified or deleted, and the gateway then refuses all secrets', async () => {
     const file = join(fixture.directory, 'sources.json');
     const sound = readFileSync(file, 'utf8');
     const none = new SourceSecrets(fixture.enrolment.keys.root).secretOf('watch-1');

@@ -142,7 +142,7 @@ describe('the queue', () => {
       expect(open).toThrow('disk-damaged');
   });
 
-  it('holds either the messages or their segments, never both or neither, whatever fails in between', () => {
+  it('holds either the messages or their segments, never both or neither, if any step of sealing fails', () => {
     const directory = mkdtempSync(join(tmpdir(), 'phr-queue-'));
     const file = new QueueDatabase(join(directory, 'queue.sqlite'));
     const seal = new DiskCipher(new Uint8Array(32).fill(1));

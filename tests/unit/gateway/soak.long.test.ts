@@ -125,7 +125,7 @@ describe('two weeks of a gateway', () => {
     },
   );
 
-  it('control: the runs included every kind of fault', () => {
+  it('control: the runs injected every kind of fault', () => {
     expect(totals.size).toBe(6);
     for (const [what, count] of totals) expect(count, what).toBeGreaterThan(0);
   });

@@ -70,7 +70,7 @@ it('raises an alert for a blood pressure with only one plausible value', async (
   expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'low']]);
 });
 
-it("applies the institution's limits, as does a reader that does not have them", async () => {
+it("applies the institution's limits, and a reader without those limits sees the same alert", async () => {
   await fixture.stopAll();
   const limits = [{ loinc: '8867-4', unit: '/min', high: 110 }];
   ({ gateway, url } = await fixture.gateway({

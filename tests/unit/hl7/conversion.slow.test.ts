@@ -92,7 +92,7 @@ describe('a result', () => {
     ]);
   });
 
-  it('ends up as the newest version, whatever the order of arrival', () => {
+  it('the newest version wins, whatever the order of arrival', () => {
     const life = [
       potassium(9, 'P', '4'),
       potassium(10, 'F', '5'),
@@ -118,7 +118,7 @@ describe('a result', () => {
     expect(results(potassium(8, 'P', '4'), message(msh(), pid(), obr({ 25: 'X' })))).toEqual(['cancelled 4']);
   });
 
-  it('keeps the results of a reused order number, of a series and of an earlier partial report', () => {
+  it('keeps separate results when an order number is reused, in a series, and from an earlier partial report', () => {
     expect(results(potassium(9, 'F', '4'), potassium(40, 'F', '5', { 7: hour(32) }))).toEqual([
       'final 4',
       'final 5',
@@ -154,7 +154,7 @@ describe('ADT', () => {
     ['A01 A02 A03 A08', 'finished'],
     ['A01 A03 A13', 'in-progress'],
     ['A01 A11', 'cancelled'],
-  ])('leaves one visit after %s, in any order', (events, status) => {
+  ])('produces one visit after %s, in any order', (events, status) => {
     inAnyOrder(
       events.split(' ').map((event, i) => adt(i, event)),
       (all) => {
@@ -177,7 +177,7 @@ describe('ADT', () => {
     });
   });
 
-  it('records a death, and does not undo it implicitly', () => {
+  it('records a death, and a later message without the field does not clear it', () => {
     const death = adt(1, 'A08', pid('Ann', { 29: '20260203', 30: 'Y' }));
     expect(stored('Patient', death)).toMatchObject([{ deceasedDateTime: '2026-02-03' }]);
     expect(() => stored('Patient', death, adt(2, 'A08', pid('Ann', { 30: 'N' })))).toThrow('death');
@@ -194,7 +194,7 @@ describe('a message', () => {
     expect(part?.patient).toMatchObject({ name: [{ given: [name] }] });
   });
 
-  it('gives each patient only her own segments, filed with the results', () => {
+  it("a message about several patients files each patient's segments only with that patient's results", () => {
     const originals = parse(oru(obx(), pid('Ben'), obr())).map(({ original }) =>
       Buffer.from(original).toString().trim(),
     );
@@ -215,7 +215,7 @@ describe('a message', () => {
     expect(() => parse(sent)).toThrow(text);
   });
 
-  it('counts as a document for summaries only if some of it was not converted', () => {
+  it('counts as a document in summaries only if part of it could not be converted', () => {
     const originals = stored('DocumentReference', oru(obx()), adt(1, 'A01', pid(), 'AL1|1'));
     const keywords = originals.map((one) => keywordsOf(one, { category: 'other', month: 'all' }));
     expect(keywords.map((all) => all.includes('type:documentreference'))).toEqual([false, true]);

@@ -199,7 +199,7 @@ it('lets staff link a number once, and then files the other messages with that n
   expect(events).toContainEqual({ event: 'hl7-filed', id: 1, by: 'operator' });
 });
 
-it('replaces a final result with a doubtful one only when staff override it', async () => {
+it('replaces a final result with a doubtful update only after staff confirm the update', async () => {
   expect(
     await deliver(potassium(9, 'F', '4', { 3: 'E' }), potassium(10, 'P', '5', { 3: 'E', 22: '' })),
   ).toEqual(['order-unclear']);
@@ -208,7 +208,7 @@ it('replaces a final result with a doubtful one only when staff override it', as
   expect(await results('Ann', 'E')).toEqual(['preliminary 5 v2']);
 });
 
-it('shows the queue as text and only after sign-in, and accepts a discarded message again', async () => {
+it('shows the queue as plain text and only after sign-in, and accepts a discarded message if it is sent again', async () => {
   const sent = adt(1, 'A01', pid('<i>Zed', { 3: 'Ann^^^EAST' }));
   await deliver(sent);
   for (const page of [`${url}/staff/hl7`, `${url}/staff/hl7/1`]) {
@@ -233,7 +233,7 @@ it('stores an allergy, and reactivates a withdrawn one only for a new reaction',
   expect([await send(2, 'Rash'), await send(3, 'Shock')]).toEqual([0, 1]);
 });
 
-it('raises the alarm for each held urgent result, and repeats it until they are resolved', async () => {
+it('pages staff for each held urgent result, and repeats the page until the results are resolved', async () => {
   const pager = await startMockSource();
   pager.files.set('/page', '');
   pager.faults.set('/page', [(response) => response.writeHead(503).end()]);

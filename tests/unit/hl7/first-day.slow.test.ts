@@ -108,7 +108,7 @@ const arrivals = async (team = hospital.ward, reader = desk): Promise<string[]> 
 const alertsOf = async (patient: Uint8Array): Promise<number> =>
   (await hospital.consultant.alerts.list({ patient })).alerts.flatMap(({ hits }) => hits).length;
 
-it("lists an arrival for the desk, opens no record, and files the patient's messages once she is enrolled", async () => {
+it('lists an arriving patient for reception without opening a record, and files the messages once the patient is enrolled', async () => {
   const { network, ward, consultant } = hospital;
   await deliver();
   const [height, posts] = [network.height, vi.spyOn(network.arrivals, 'post')];
@@ -152,7 +152,7 @@ it('shows the arrivals list only to the team, and accepts no list from a recepti
   await expect(desk.arrivals.post(hospital.ward, [])).rejects.toMatchObject({ api: { code: 'forbidden' } });
 });
 
-it("records an arrival's number when the desk scans her card, unless the card is someone else’s", async () => {
+it("records an arriving patient's number when reception scans the card, unless the card belongs to someone else", async () => {
   const { ward } = hospital;
   const [cai, twin] = [await enrolAtPractice('Cai'), await enrolAtPractice('Twin')];
   await deliver(movement('A01', pid('Cai'), place('W4')));
@@ -171,7 +171,7 @@ it("records an arrival's number when the desk scans her card, unless the card is
   expect(init.inbox.counts()).toMatchObject({ held: 0, parked: 0 });
 });
 
-it('holds an urgent result of a patient admitted without her number, even if the result arrived first', async () => {
+it('holds an urgent result for a patient who was admitted without a patient number, even if the result arrived first', async () => {
   expect(await deliver(result(pid('Dov')))).toEqual([]);
   await desk.carePeriods.admit({ card: (await enrolAtPractice('Dov')).card, team: hospital.ward });
   expect(await deliver()).toEqual(['unknown-patient!']);
@@ -211,7 +211,7 @@ it('applies transfers, merges and discharges to the arrivals list, in any order'
   expect([await alertsOf(patient), init.inbox.counts().parked]).toEqual([1, 2]);
 });
 
-it('files a late result under a merged number only if the details agree', async () => {
+it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
   expect(
@@ -267,7 +267,7 @@ it('files the sample messages of a patient whose number the desk entered, and li
   expect(init.inbox.counts()).toMatchObject({ queued: 0, held: 0, parked: 0 });
 });
 
-it('logs nothing from the PID segment of a message whose header is not separated from it', () => {
+it('logs nothing from the PID segment when the separator between it and the header is missing', () => {
   for (let fields = 4; fields < 10; fields += 1)
     receive(header().split('|', fields).join('|') + pid('Uma', { 1: '1' }));
   expect(events).toHaveLength(6);
@@ -334,7 +334,7 @@ it('opens an inbox of release 0.3.0, and keeps holding the messages that staff w
   expect(init.inbox.counts().parked).toBe(1);
 });
 
-it('reports a silent sender across a restart, refusals and the backlog, with every metric that the alert rules use', async () => {
+it('reports a silent sender across a restart, reports refusals and the backlog, and exports every metric that the alert rules use', async () => {
   await deliver(result(pid('Ray'), '7.8', place('W4')));
   start({ wards: new Map([['W4', 'Ward 5']]) }, { messagesMax: 2 });
   await deliver('not HL7', 'no room for this one');

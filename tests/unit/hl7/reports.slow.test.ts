@@ -94,7 +94,7 @@ describe('a narrative report', () => {
     ]);
   });
 
-  it('holds a partial change until someone confirms it', () => {
+  it('a partial change to a report is held until someone confirms it', () => {
     const sections = scan(
       9,
       text('There is no mass.', { 3: 'F^Findings' }),
@@ -134,7 +134,7 @@ describe('a narrative report', () => {
     expect(filed(noted, scan(12, 'NTE|||No embolus.')).timeline).toEqual(['CT head: No embolus.']);
   });
 
-  it('is not confused with a series of notes', () => {
+  it('a series of notes is not treated as one report', () => {
     const note = (time: number, value: string) =>
       report(time, {}, text(value, { 3: 'N^Note', 14: hour(time) }));
     expect(filed(note(9, 'She is wide awake.'), note(12, 'She is now drowsy.')).timeline).toEqual([
@@ -240,7 +240,7 @@ describe('a susceptibility', () => {
     expect(chart.timeline).toHaveLength(1);
   });
 
-  it('waits for its culture, and follows a correction of the organism', () => {
+  it('is held until its culture arrives, and is updated when the organism is corrected', () => {
     const tested = report(12, { 4: 'MIC^Panel', 26: 'ORG^2' }, drug('Mero', 'R'));
     expect(() => filed(tested)).toThrow('which organism');
     const chart = filed(
@@ -336,7 +336,7 @@ describe('a cancellation', () => {
     expect([chart.alerts, chart.ofType('DiagnosticReport')]).toMatchObject([0, [{ status: 'cancelled' }]]);
   });
 
-  it('keeps a result on the timeline if it repeats that result as final', () => {
+  it('keeps a result on the timeline if the cancellation repeats that result as final', () => {
     const chart = filed(critical, report(12, { 25: 'X' }, obx({ 5: '7.4', 8: 'HH' })));
     expect([chart.alerts, chart.timeline[0]]).toEqual([1, 'Potassium: 7.4 mmol/L (critical, high)']);
   });
@@ -349,7 +349,7 @@ describe('a record filed by release 0.3.0', () => {
     'cancelled-with-reason',
     'prelim-no-growth',
     'child-withdrawn',
-  ])('ends up identical to a new record after %s', (name) => {
+  ])('matches a record filed by the current release after %s', (name) => {
     const [first = '', ...later] = messagesOf(name);
     const [old, fresh] = [FiledChart.legacy(name).file(later), filed(first, ...later)];
     const standing = ({ timeline }: FiledChart) =>

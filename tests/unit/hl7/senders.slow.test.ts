@@ -45,7 +45,7 @@ describe('a critical result', () => {
       Buffer.from(message(msh({ 18: 'UNICODE UTF-8' }), pid('Zoë'), obr(), CRITICAL), 'latin1'),
       ['MSH-18'],
     ],
-    ['an admission around it', adt(9, 'A01', pid(), CRITICAL), []],
+    ['a surrounding admission message', adt(9, 'A01', pid(), CRITICAL), []],
   ])('raises its alert despite %s', (_, sent, problems) => {
     const chart = filed(sent);
     expect([chart.alerts, chart.problems]).toEqual([1, problems.map((one) => expect.stringContaining(one))]);
@@ -99,7 +99,7 @@ describe('an observation value', () => {
     ]);
   });
 
-  it('is not merged into one number when it repeats, and shows its date when it is from another day', () => {
+  it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
     );
@@ -136,7 +136,7 @@ describe('an observation value', () => {
     ['CT1^CT head without contrast', 'imaging'],
     ['CTNG^CT NG PCR', 'laboratory'],
     ['ECG^12-lead ECG', 'procedure'],
-  ])('in the order %s is filed under %s when OBR-24 is missing', (test, category) => {
+  ])('a result in the order %s is filed under %s when OBR-24 is missing', (test, category) => {
     const chart = filed(
       message(msh(), pid(), obr({ 4: test }), obx({ 2: 'TX', 3: 'R', 5: 'Normal', 6: '' })),
     );
@@ -144,7 +144,7 @@ describe('an observation value', () => {
   });
 });
 
-describe('a file', () => {
+describe('an embedded file', () => {
   const pdf = '%PDF-1.4\n1 0 obj<</Type/Catalog>>endobj\ntrailer<</Root 1 0 R>>\n%%EOF\n';
   const data = btoa(pdf);
   const file = (value: string, fields: Fields = {}): string =>
@@ -252,7 +252,7 @@ describe('an allergy update', () => {
 });
 
 describe('a routine event', () => {
-  it('changes at most the class of its visit, and is grouped under the visit on the timeline', () => {
+  it("changes nothing but the visit's class, and is grouped under that visit on the timeline", () => {
     const arrival = adt(1, 'A04').replace('PV1||I', 'PV1||E');
     const chart = filed(
       arrival,
@@ -303,7 +303,7 @@ describe('a document', () => {
     }
   });
 
-  it('shows that it has no text or file if it was only announced', () => {
+  it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
     ]);
@@ -337,7 +337,7 @@ describe('a sender’s quirks', () => {
     expect(facts(other)).toEqual(['laboratory', '2026-02-03T09:00:00Z', 0, 1]);
   });
 
-  it('are checked when the file is read', () => {
+  it('are validated when the configuration file is read', () => {
     expect(() => codes({ facility: 'EAST', zone: 'Mars' })).toThrow('senders[0].zone');
     expect(() => codes({ facility: 'EAST' }, { facility: 'EAST' })).toThrow('listed twice');
   });

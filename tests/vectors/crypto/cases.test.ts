@@ -35,7 +35,7 @@ describe('the frozen cases', () => {
     expect(await buildCases(area)).toEqual(frozen.get(`${area}.json`));
   });
 
-  it("are numerous, uniquely named, and have either a result or a refusal", () => {
+  it("there are many cases, and each has a unique name and either a result or an error", () => {
     expect(all.length).toBeGreaterThan(1050);
     expect(new Set(all.map(({ id }) => id)).size).toBe(all.length);
     for (const { out, error } of all) expect((out === undefined) !== (error === undefined)).toBe(true);

@@ -32,7 +32,7 @@ const CASES = smallOrderEncodings().flatMap((A) =>
 );
 
 describe('ZIP 215: the edge cases of Ed25519', () => {
-  it("positive control: all 196 cases, from 14 encodings of which 6 are non-canonical, are valid under its rules", () => {
+  it("positive control: ZIP 215 accepts all 196 cases, built from 14 encodings of which 6 are non-canonical", () => {
     const encodings = smallOrderEncodings();
     const canonical = new Set(ED25519_TORSION_SUBGROUP);
     expect(encodings).toHaveLength(14);

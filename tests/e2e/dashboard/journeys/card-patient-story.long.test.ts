@@ -109,7 +109,7 @@ it("the GP connects the patient's wearable, shares her vital signs and signs out
   await gp.signOut();
 });
 
-it('the colleague finds the urgent value that arrives afterwards, and acknowledges it', async () => {
+it('a colleague sees and acknowledges an urgent value that arrives after the GP has signed out', async () => {
   await sendPulse(192);
   const away = await signIn('noor', 'east');
   const urgent = panelOf(away, 'urgent.title');
@@ -181,7 +181,7 @@ it('the GP returns to one worklist with a result, a request, a message and an ap
   await page.context().close();
 });
 
-it('the nurse’s locked page signals updates without a name, and marks them urgent only when the node knows they are', async () => {
+it('the nurse’s lock screen shows updates without patient names, and marks them urgent only if the node knows that they are', async () => {
   page = await fixture.window('north');
   const issued = page.waitForResponse(/updates\/token/);
   await signInToHome(page, 'nils', 'doctor');

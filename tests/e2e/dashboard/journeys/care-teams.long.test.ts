@@ -110,7 +110,7 @@ it('lets the receptionist enrol the patient in one form, and print the card afte
   await page.close();
 });
 
-it("lets the patient's doctor record an allergy and consent to alerts, and refer her with a letter", async () => {
+it("lets the patient's doctor record an allergy and the patient's consent to alerts, and send a referral letter", async () => {
   gpPage = await signIn('greta', 'north');
   await see(gpPage, uiText('urgent.none'));
   await see(gpPage, 'VOGEL, Erna');
@@ -157,7 +157,7 @@ it('shows the night nurse the allergy and the letter, but nothing that is for do
   await see(nursePage, uiText('entry.unavailable'));
 });
 
-it('lets the nurse accept the referral, which the referrer sees, and lists the latest observations', async () => {
+it('lets the nurse accept the referral, shows the acceptance to the referrer, and lists the latest observations', async () => {
   await navigateAndWait(nursePage, '/doctor');
   await click(nursePage, uiText('team.referral.accept'));
   await see(nursePage, uiText('team.referral.done'));
@@ -194,7 +194,7 @@ it('lets the nurse acknowledge an urgent result', async () => {
   expect((await consultant.alerts.notices(patient)).open).toEqual([]);
 });
 
-it('closes the chart to the ward at discharge', async () => {
+it("ends the ward's access to the chart at discharge", async () => {
   await openCareTeams(nursePage);
   await inspect(nursePage, 'care');
   await confirm(nursePage, uiText('team.discharge'));
@@ -257,7 +257,7 @@ it("lets the patient's doctor retire and hand over to a colleague", async () => 
   await page.close();
 });
 
-it('shows the patient her whole record, and who had her keys, when she claims her account a year later', async () => {
+it('shows the patient her whole record and its past key holders when she claims her account a year later', async () => {
   const [first, second] = await Promise.all([
     fixture.administrator('north', 0),
     fixture.administrator('north', 1),

@@ -48,8 +48,8 @@ async function ask(page: Page): Promise<void> {
   await page.getByRole('heading', { name: uiText('ties.moving.waiting', { name: 'south' }) }).waitFor();
 }
 
-describe('a patient who moves', () => {
-  it('requests a move, cancels it and requests it again', async () => {
+describe("a patient's move to another institution", () => {
+  it('the patient can request a move, cancel it and request it again', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'pia', 'patient');
     await navigateAndWait(page, '/account');
@@ -65,7 +65,7 @@ describe('a patient who moves', () => {
     await page.context().close();
   });
 
-  it('is listed at both institutions, and cannot be accepted before the three days are over', async () => {
+  it('both institutions list the move, and it cannot be accepted during the three-day waiting period', async () => {
     const page = await time.window('south');
     await signInToHome(page, official, 'administrator');
     await navigateAndWait(page, '/administrator/moves');
@@ -87,7 +87,7 @@ describe('a patient who moves', () => {
     await former.context().close();
   });
 
-  it('is accepted after a duplicate check, and belongs to the new institution from that block on', async () => {
+  it("the new institution accepts the move after a duplicate check, and becomes the patient's home immediately", async () => {
     time.nodes.pass(3 * DAY_MS + 60_000);
     const page = await time.window('south');
     await signInToHome(page, official, 'administrator');

@@ -135,7 +135,7 @@ const absentAtNorth = (cids: readonly CID[]): CID[] =>
   cids.filter((cid) => !holdsBytes(northStore(), blocks.get(cid)!));
 
 describe('before the partition', () => {
-  it('north holds all records of its own patient, and of another patient once a north doctor is assigned', async () => {
+  it('node north stores all records of its own patient, and those of another patient once a north doctor is assigned', async () => {
     await writeElsewhere(maria);
     await writeElsewhere(maria);
     const hers = [...blocks.keys()];
@@ -297,7 +297,7 @@ describe('after the partition', () => {
     expect(await count(omar, 'DocumentReference')).toBe(0);
   });
 
-  it('a note whose page closed during sending is stored once, even though its draft is sent again', async () => {
+  it('a note is stored once if the page closes while sending it and its draft is then sent again', async () => {
     await ward.context().route('**/api/v1/receipts', () => undefined);
     await Promise.all([ward.waitForRequest('**/api/v1/receipts'), writeNote(ward, maria, 'Slept well.')]);
     await ward.goto('about:blank');

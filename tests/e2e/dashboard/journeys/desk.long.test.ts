@@ -65,7 +65,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('warns of a duplicate, and copies its entries once two people have closed it', async () => {
+it('warns about a duplicate record, and copies its entries after two people have closed the duplicate', async () => {
   await navigateAndWait(desk, '/doctor/enrol');
   const enrol = async (warning: 'desk.unchecked' | 'desk.match'): Promise<string> => {
     await fillIdentity(desk);
@@ -113,7 +113,7 @@ it('warns of a duplicate, and copies its entries once two people have closed it'
   await inspect(doctor, 'survivor');
 });
 
-it('cancels a lost card, ends the care that it opened, and replaces it', async () => {
+it('cancels a lost card, ends the admission made with it, and issues a replacement', async () => {
   await nurse.carePeriods.admit({ card, team: ward });
   await navigateAndWait(desk, '/doctor/lost-card');
   await click(desk, uiText('doctor.find.open'));
@@ -169,7 +169,7 @@ it('closes the record after a death, and reopens it if that was a mistake', asyn
   await doctor.close();
 });
 
-it('lets the patient claim her account without a card, through another institution and her doctor', async () => {
+it('lets a patient without a card claim her account with approval from another institution and her doctor', async () => {
   await navigateAndWait(office, `/administrator/people/${toHex(patient)}`);
   await office.getByText(uiText('administrator.lost.title')).click();
   const link = await office.getByText('/recover/clinic#').innerText();

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it("shows a patient who read her record through a hospital's server, with which program and why", async () => {
+it("shows a patient who accessed her record through a hospital's server, which program they used, and why", async () => {
   const server = await fixture.admit('records', {
     role: 'staff',
     given: 'North',

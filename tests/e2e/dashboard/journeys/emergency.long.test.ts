@@ -55,7 +55,7 @@ describe('an emergency at night, with one node down', () => {
     await page.close();
   });
 
-  it('starts from a refused record, whose page links to emergency access', async () => {
+  it('the page that denies access to a record links to emergency access', async () => {
     bob = await time.window('east');
     await signInToHome(bob, 'bob', 'doctor');
     await navigateAndWait(bob, `/doctor/patients/${clientIdHex(maria)}`);
@@ -65,7 +65,7 @@ describe('an emergency at night, with one node down', () => {
     expect(await bob.getByLabel(uiText('doctor.request.patient')).inputValue()).toBe(clientIdHex(maria));
   });
 
-  it('requires a reason, a description and reauthentication, and then waits for a second person', async () => {
+  it('a request requires a reason, a description and reauthentication, and then waits for a countersignature', async () => {
     const page = of(bob);
     await press(page, uiText('design.continue'));
     await page.locator('.error-summary').getByText(uiText('doctor.emergency.reason.missing')).waitFor();
@@ -89,7 +89,7 @@ describe('an emergency at night, with one node down', () => {
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
-  it("is countersigned by an administrator of the same institution, and the doctor's page updates automatically", async () => {
+  it("an administrator of the same institution countersigns the request, and the doctor's page updates automatically", async () => {
     const name = await time.administrator('east', 0);
     vouching = await time.window('east');
     await signInToHome(vouching, name, 'administrator');
@@ -106,7 +106,7 @@ describe('an emergency at night, with one node down', () => {
       .waitFor();
   });
 
-  it('opens the summary through three institutions, and reports which one was unavailable', async () => {
+  it('the doctor opens the summary through three institutions, and sees which institution was unavailable', async () => {
     const page = of(bob);
     await press(page, uiText('doctor.emergency.open'));
     await page.getByText('Latex, severe').first().waitFor();
@@ -119,7 +119,7 @@ describe('an emergency at night, with one node down', () => {
     );
   });
 
-  it('is the first thing that the patient sees, with its reason, doctor and end', async () => {
+  it("the patient's home page shows the emergency access first, with its reason, doctor and end time", async () => {
     const page = await time.window('north');
     await signInToHome(page, 'maria', 'patient');
     await page.getByText(uiText('patient.home.emergency', { count: 1 })).waitFor();
@@ -139,7 +139,7 @@ describe('an emergency at night, with one node down', () => {
     await page.context().close();
   });
 
-  it('expires automatically, so nothing opens after the idle window is unlocked', async () => {
+  it('the access expires automatically, and the doctor can open nothing after unlocking the idle window', async () => {
     time.nodes.pass(4 * HOUR_MS + 60_000);
     const page = of(bob);
     await page.clock.fastForward('04:01:00');
@@ -153,7 +153,7 @@ describe('an emergency at night, with one node down', () => {
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
   });
 
-  it('is reviewed by somebody who was not involved, and the patient sees the verdict', async () => {
+  it('an uninvolved person reviews the emergency, and the patient sees the verdict', async () => {
     const name = await time.administrator('north', 0);
     const page = await time.window('north');
     await signInToHome(page, name, 'administrator');

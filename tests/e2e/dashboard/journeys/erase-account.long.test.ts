@@ -32,7 +32,7 @@ it('erases a patient’s own account after she reauthenticates', async () => {
   await page.context().close();
 });
 
-it("reports that a duplicate's erasure must wait, and erases the account without it on request", async () => {
+it('reports that a duplicate record cannot be erased yet, and erases only the main account if the patient asks', async () => {
   const admit = (name: string, role: 'patient' | 'doctor') =>
     time.admit(name, { role, family: 'Keller', given: name, at: 'north' });
   const [pia, pina, gwen] = [

@@ -119,7 +119,7 @@ describe('a guardian', () => {
     await second.context().close();
   });
 
-  it('opens nothing before the patient has accepted her', async () => {
+  it('cannot open the record until the patient has accepted the guardianship', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'pia', 'patient');
     await activate(page.getByRole('link', { name: uiText('shell.alerts.open') }));
@@ -176,7 +176,7 @@ describe('a guardian', () => {
     expect(time.complaints).toEqual([]);
   });
 
-  it('can be rejected by a patient who was suspended to stop her from objecting', async () => {
+  it("a patient can reject a guardian even if an administrator has suspended the patient's account", async () => {
     const [first, second] = time.nodes.administrators('north');
     const [patient, guardian] = [fromHex(ward), time.nodes.person('gwen').id];
     await first.guardians.propose({ patient, guardian, untilMs: time.nodes.clock.now() + 30 * 86_400_000 });

@@ -187,13 +187,17 @@ it(
   },
 );
 
-it('parks an admission and its results until the ward scans the card', { timeout: FILING_MS }, async () => {
-  await sendAll([adt(1, 'A01', pid('Eve'))]);
-  await settled(0, MESSAGES / NAMES.length + 1);
-  expect(await nurse.carePeriods.patients(ward)).toHaveLength(NAMES.length - 1);
-  await admit('Eve');
-  await settled(0);
-});
+it(
+  "parks an admission message and its results until the ward scans the patient's card",
+  { timeout: FILING_MS },
+  async () => {
+    await sendAll([adt(1, 'A01', pid('Eve'))]);
+    await settled(0, MESSAGES / NAMES.length + 1);
+    expect(await nurse.carePeriods.patients(ward)).toHaveLength(NAMES.length - 1);
+    await admit('Eve');
+    await settled(0);
+  },
+);
 
 it(
   'stores each result once, for the right patient, with its report and original',
@@ -253,41 +257,45 @@ it('lets staff file a message with a mistyped date of birth on the queue page', 
   await inspect(page, 'parked');
 });
 
-it('lets a receptionist enrol one arrival and scan the card of another', { timeout: FILING_MS }, async () => {
-  const arrival = (given: string): string =>
-    message(
-      msh({ 7: NOW, 9: 'ADT^A01', 10: given }),
-      pid(given),
-      segment('PV1', { 2: 'I', 3: 'W4^7^A', 19: given }),
-    );
-  await sendAll([
-    arrival('Fay'),
-    arrival('Gus'),
-    message(msh(), pid('Gus'), obr({ 7: NOW }), obx({ 5: '7.3' })),
-  ]);
-  await settled(1, 3);
-  const page = await fixture.window('east');
-  await signInToHome(page, 'rosa', 'doctor');
-  await navigateAndWait(page, '/doctor/arrivals');
-  await see(page, 'Lind, Gus');
-  await inspect(page, 'arrivals');
+it(
+  'lets a receptionist enrol one arriving patient and scan the card of a second patient',
+  { timeout: FILING_MS },
+  async () => {
+    const arrival = (given: string): string =>
+      message(
+        msh({ 7: NOW, 9: 'ADT^A01', 10: given }),
+        pid(given),
+        segment('PV1', { 2: 'I', 3: 'W4^7^A', 19: given }),
+      );
+    await sendAll([
+      arrival('Fay'),
+      arrival('Gus'),
+      message(msh(), pid('Gus'), obr({ 7: NOW }), obx({ 5: '7.3' })),
+    ]);
+    await settled(1, 3);
+    const page = await fixture.window('east');
+    await signInToHome(page, 'rosa', 'doctor');
+    await navigateAndWait(page, '/doctor/arrivals');
+    await see(page, 'Lind, Gus');
+    await inspect(page, 'arrivals');
 
-  await click(page, `${uiText('desk.arrivals.enrol')}: Lind, Fay`);
-  await page.getByRole('radio', { name: uiText('desk.emergency.yes') }).check();
-  await inspect(page, 'arrival-enrol');
-  await click(page, uiText('desk.enrol.action'));
-  await click(page, uiText('desk.enrol.handed'));
+    await click(page, `${uiText('desk.arrivals.enrol')}: Lind, Fay`);
+    await page.getByRole('radio', { name: uiText('desk.emergency.yes') }).check();
+    await inspect(page, 'arrival-enrol');
+    await click(page, uiText('desk.enrol.action'));
+    await click(page, uiText('desk.enrol.handed'));
 
-  await click(page, `${uiText('desk.arrivals.scan')}: Lind, Gus`);
-  await inspect(page, 'arrival-scan');
-  await scan(page, patients.get('Gus')?.card ?? '');
-  await see(page, uiText('desk.arrivals.recorded.text'));
-  await see(page, uiText('desk.arrivals.none'));
-  await inspect(page, 'arrival-admitted');
-  await settled(0, 1);
-  expect((await nurse.alerts.list({ patient: patients.get('Gus')!.patient })).alerts).toHaveLength(1);
-  await page.close();
-});
+    await click(page, `${uiText('desk.arrivals.scan')}: Lind, Gus`);
+    await inspect(page, 'arrival-scan');
+    await scan(page, patients.get('Gus')?.card ?? '');
+    await see(page, uiText('desk.arrivals.recorded.text'));
+    await see(page, uiText('desk.arrivals.none'));
+    await inspect(page, 'arrival-admitted');
+    await settled(0, 1);
+    expect((await nurse.alerts.list({ patient: patients.get('Gus')!.patient })).alerts).toHaveLength(1);
+    await page.close();
+  },
+);
 
 it('imports a file once, and only for the patient it is about', async () => {
   writeFileSync(file('cai.hl7'), message(msh(), pid('Cai'), obr(), obx()));

@@ -91,7 +91,7 @@ it('pairs a gateway for the patient, and its urgent reading reaches the worklist
   await inspect(page, 'chart-devices');
 });
 
-it('answers a request that was sent to the patient, and lists the share', async () => {
+it('lets the doctor answer an access request that was sent to the patient, and lists the resulting share', async () => {
   await surgeon.sharing.requestAccess({ patient, to: patient, message: 'Before her hip operation' });
   await navigateAndWait(page, '/doctor/requests');
   await see(page, 'Before her hip operation');

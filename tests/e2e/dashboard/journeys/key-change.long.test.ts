@@ -35,7 +35,7 @@ async function recover({ backend, chainId, keys: { id: person } }, name) {
   return client;
 }
 
-it('prompts a recovered doctor for her old code, and tells a patient to share again', async () => {
+it('prompts a doctor for her old recovery code after account recovery, and tells a patient to share again', async () => {
   const [administrator] = fixture.nodes.administrators('north');
   const [greta, tom, ute] = [
     await admit('Greta', 'doctor'),
@@ -80,7 +80,7 @@ it('prompts a recovered doctor for her old code, and tells a patient to share ag
   expect(fixture.complaints).toEqual([]);
 });
 
-it("refers a recovered inpatient to the ward's doctor, who unlocks her record", async () => {
+it("directs an inpatient whose account was recovered to the ward's doctor, who unlocks the record", async () => {
   const [sami, nils, vera] = [
     await admit('Sami', 'doctor'),
     await admit('Nils', 'staff'),

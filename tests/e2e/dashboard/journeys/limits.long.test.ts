@@ -41,7 +41,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('asks the administrators to finish a check that was not made at the desk', async () => {
+it('asks the administrators to complete an identity check that reception skipped', async () => {
   const office = await signIn(await fixture.administrator('north', 0), 'administrator', 'north');
   await see(office, uiText('administrator.untagged.open'));
   await inspect(office, 'limits-home');
@@ -52,7 +52,7 @@ it('asks the administrators to finish a check that was not made at the desk', as
   await office.close();
 });
 
-it('reports the search limit, and still finds the patient in an emergency, which auditors can see', async () => {
+it('reports that the search limit is reached, but allows an emergency search and shows it to auditors', async () => {
   for (let i = 0; i < IDENTITY_SEARCHES_PER_DAY; i++)
     await rescuer.identities.find({ familyName: 'Holm', givenNames: 'Nils', birthDate: '1950-01-02' });
   const page = await signIn('noor', 'doctor', 'east');

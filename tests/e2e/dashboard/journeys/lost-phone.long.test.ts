@@ -135,7 +135,7 @@ describe('a lost phone', () => {
     await of(first).getByText(uiText('administrator.recovery.none')).waitFor();
   });
 
-  it('after everything is lost, two administrators give the account new keys, but only after seven days', async () => {
+  it('if all credentials are lost, two administrators can give the account new keys after a seven-day wait', async () => {
     const request = await askForNewKeys();
     newCode = request.code;
     await startAt(of(first), request);

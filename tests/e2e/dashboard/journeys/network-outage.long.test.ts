@@ -77,7 +77,7 @@ const openedIds = async (): Promise<string[]> => {
 };
 
 describe('a network outage while a form is being filled in', () => {
-  it('is explained on the page, which keeps everything that was typed', async () => {
+  it("the page explains the outage and keeps the user's input", async () => {
     reading = await openWindow(fixture, 'north');
     await signInToHome(reading, 'alice', 'doctor');
     await navigateAndWait(alice, `/doctor/patients/${patient}?form=note`);
@@ -89,13 +89,13 @@ describe('a network outage while a form is being filled in', () => {
     expect(await axeViolations(alice)).toEqual([]);
   });
 
-  it('says what is safe and what to do after submitting, and keeps the entry in the outbox', async () => {
+  it('submitting the form saves the entry in the outbox and tells the user what to do', async () => {
     await press(alice, uiText('doctor.note.action'));
     await alice.getByText(uiText('outbox.pending.text')).waitFor();
     expect(await alice.getByText(uiText('doctor.note.done')).count()).toBe(0);
   });
 
-  it('lets a doctor in charge keep reading, and says that her audit entry is pending', async () => {
+  it('the doctor in charge can keep reading, and is told that her audit entry is pending', async () => {
     await navigateAndWait(reading, `/doctor/patients/${patient}`);
     await activate(reading.getByRole('tab', { name: uiText('record.timeline') }));
     await activate(reading.getByRole('link', { name: 'Spirometry' }));
@@ -111,7 +111,7 @@ describe('a network outage while a form is being filled in', () => {
     expect(await openedIds()).not.toContain(spirometry);
   });
 
-  it('accepts the submission and the pending audit entry when the network is back', async () => {
+  it('the form and the pending audit entry are submitted when the network is back', async () => {
     await fixture.restart('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(PENDING).waitFor({ state: 'detached' });
@@ -124,7 +124,7 @@ describe('a network outage while a form is being filled in', () => {
 });
 
 describe('a doctor who is suspended', () => {
-  it('has her tab blurred and inert within a block, and can sign in again only to object', async () => {
+  it("the doctor's tab locks within one block, and she can sign in again only to raise an objection", async () => {
     const { height } = await (await administrator()).people.suspend(fromHex(doctor), 'Checking a report.');
     const lock = alice.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();

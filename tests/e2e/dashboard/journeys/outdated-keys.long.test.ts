@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(async () => fixture?.close());
 
-it('lets a reinstated lead remove a member, and tells her who can renew the key', async () => {
+it('lets a reinstated team lead remove a member, and shows who can renew the team key', async () => {
   const administrators = fixture.nodes.administrators('north');
   const doctors = [];
   for (const name of ['Greta', 'Sami', 'Nils', 'Ida']) doctors.push(await admit(name, 'doctor'));
@@ -119,7 +119,7 @@ it('warns a lead before she removes the only member who has an earlier key', asy
   await page.close();
 });
 
-it('starts a new record from an older code only after a warning', async () => {
+it('warns before creating a new record from an outdated recovery code', async () => {
   const { nodes } = fixture;
   const [first, second] = nodes.administrators('north');
   const tom = await admit('Tom', 'patient');

@@ -55,7 +55,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('asks the lead to choose a job, and to add the names that reception lacks', async () => {
+it("prompts the team lead to choose a member's job, and to add patient names missing from reception's list", async () => {
   const page = await signIn('greta');
   await page.getByRole('link', { name: /need a job chosen/ }).click();
   await see(page, uiText('team.job.due'));

@@ -123,7 +123,7 @@ it('links the account on first use, and prompts for a passkey', async () => {
   await press(ward, uiText('shell.sign-out'));
 });
 
-it("refuses the doctor's credentials without her provider sign-in, here and at another member’s node", async () => {
+it('refuses a doctor who has not signed in at the identity provider, at her own node and at another member’s', async () => {
   await click(ward, uiText('public.sign-in.passkey'));
   await see(ward, 'provider-required');
   await signInAtProvider('blind');
@@ -134,7 +134,7 @@ it("refuses the doctor's credentials without her provider sign-in, here and at a
   await expect(atEast.account.sessions()).rejects.toMatchObject({ api: { code: 'provider-elsewhere' } });
 });
 
-it('opens nothing with the provider sign-in alone, and opens the requested page with the passkey', async () => {
+it('requires a passkey after the provider sign-in, and then opens the requested page', async () => {
   await ward.goto('/?next=/account');
   await signInAtProvider();
   await see(ward, uiText('openid.admitted.text'));
@@ -172,7 +172,7 @@ it('shows the administrators who is locked out', async () => {
   await inspect(office, 'administrator');
 });
 
-it('lets a recent user in with her passkey while the provider is down, even after a crash', async () => {
+it('lets a recently active user sign in with a passkey while the provider is down, even after a node crash', async () => {
   provider.enable('aberg');
   await ward.goto('/');
   await signInAtProvider();
@@ -187,7 +187,7 @@ it('lets a recent user in with her passkey while the provider is down, even afte
   await arriveAt('/doctor');
 });
 
-it('releases the account from the provider when an administrator unlinks it', async () => {
+it('stops requiring the provider sign-in after an administrator unlinks the account', async () => {
   office = await openAdministratorPage(fixture, 'north', 1);
   await navigateAndWait(office, '/administrator/sign-in');
   await click(office, /^Unlink: /);

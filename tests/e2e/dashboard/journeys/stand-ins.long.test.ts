@@ -80,7 +80,7 @@ it('the doctor in charge publishes her phone number', async () => {
   await expectShown(/Saved securely/);
 });
 
-it('a colleague who cannot open the value is told why and whom to call, on the emergency page too', async () => {
+it('a colleague who cannot open an urgent value sees the reason and whom to call, including on the emergency page', async () => {
   await signIn('cora', 'doctor');
   await page.getByText(uiText('urgent.hidden', WARD)).waitFor();
   await expectShown(PHONE);
@@ -103,7 +103,7 @@ it('a colleague who cannot open the value is told why and whom to call, on the e
   await expectShown('ext. 12');
 });
 
-it('the guardian sees the value, answers a request and finds her answer in the access history', async () => {
+it('the guardian sees the urgent value, answers an access request and finds the answer in the access history', async () => {
   await signIn('gwen', 'patient');
   await page.getByText(uiText('ward.tasks', WARD)).waitFor();
   await expectShown(uiText('ward.urgent.patient.unwell'));

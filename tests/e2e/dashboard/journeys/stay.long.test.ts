@@ -111,7 +111,7 @@ it("lets a practice open the patient's record with the new card, and become her 
   expect(await gp.cards.stay(patient)).toBeUndefined();
 });
 
-it('notifies the practice of admissions and emergencies, and another member’s auditor of an unusual count', async () => {
+it('notifies the practice of admissions and emergencies, and alerts another member’s auditor to unusually many emergencies', async () => {
   await nurse.carePeriods.admit({ card, team: ward });
   const [countersigner] = fixture.nodes.administrators('east');
   for (let i = 0; i < 5; i += 1) {

@@ -145,7 +145,7 @@ describe('an institution', () => {
     await colleague.close();
   });
 
-  it('has a doctor approve an administrator’s card, which is then on hold, and an administrator approve a death', async () => {
+  it('a card issued by an administrator needs a doctor’s approval and is then on hold, and a death needs an administrator’s approval', async () => {
     const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
     const { patient } = await gp.cards.enrol({ profile, team: practice, emergency: false });
     const issued = await fixture.nodes.administrators('north')[1].cards.issue(patient);
@@ -163,7 +163,7 @@ describe('an institution', () => {
   });
 });
 
-describe('the patient’s side', () => {
+describe('patient pages', () => {
   beforeAll(async () => {
     practice = await foundTeam('Elm Street', fixture.nodes.administrators('north'), [gp, partner], {});
   });
@@ -236,7 +236,7 @@ describe('the patient’s side', () => {
     await gpPage.close();
   });
 
-  it("shows the patient's guardian the card’s uses, and lets him manage her teams and card", async () => {
+  it("shows the guardian when the patient's card was used, and lets him manage the patient's teams and card", async () => {
     const [patient, guardian] = [maria.keys.id, (await admit('Olof', 'patient', 'north')).keys.id];
     const [first, second] = fixture.nodes.administrators('north');
     await first.guardians.propose({ patient, guardian, untilMs: Date.now() + 30 * 86_400_000 });
@@ -256,7 +256,7 @@ describe('the patient’s side', () => {
     await page.close();
   });
 
-  it("lists the patient's team and card after she replaces her keys, and lets her end both from that page", async () => {
+  it("lists the patient's team and card after she replaces her keys, and lets her revoke both from that page", async () => {
     const ida = await admit('Ida', 'patient', 'north');
     const patient = ida.keys.id;
     await ida.carePeriods.open({ patient, team: ward });

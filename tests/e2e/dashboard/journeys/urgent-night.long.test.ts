@@ -89,8 +89,8 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe('a pulse of 192 at night', () => {
-  it('is emailed to both doctors without a name or a value, once the patient has consented', async () => {
+describe('an urgent pulse reading at night', () => {
+  it("both doctors get an email without the patient's name or the value, once the patient has consented", async () => {
     patientPage = await time.window('north');
     await signInToHome(patientPage, 'maria', 'patient');
     await press(patientPage, uiText('urgent.emails.turn-on'));
@@ -104,7 +104,7 @@ describe('a pulse of 192 at night', () => {
     for (const { text } of smtp.inbox) expect(text).not.toMatch(/maria|keller|\b192\b|pulse|heart/i);
   });
 
-  it('tells the patient what to do, and who was emailed', async () => {
+  it('the patient is told what to do and who was emailed', async () => {
     const advice = patientPage.getByRole('region', { name: uiText('urgent.patient.title') });
     await advice.getByText(/Email sent to .*Bob Whitfield/).waitFor();
     expect(await advice.innerText()).toMatch(/192/);
@@ -112,7 +112,7 @@ describe('a pulse of 192 at night', () => {
     expect(await axeViolations(patientPage)).toEqual([]);
   });
 
-  it('is opened and acknowledged by the colleague, and the patient sees the acknowledgement', async () => {
+  it('a colleague opens and acknowledges the reading, and the patient sees the acknowledgement', async () => {
     coverPage = await time.window('east');
     await signInToHome(coverPage, 'bob', 'doctor');
     const line = urgentOn(coverPage).getByRole('link', { name: /192/ });
@@ -128,14 +128,14 @@ describe('a pulse of 192 at night', () => {
     await patientPage.getByText(/Seen by .*Bob Whitfield/).waitFor();
   });
 
-  it('is followed by the next urgent value on a page that stays open', async () => {
+  it('an open page shows the next urgent value without a reload', async () => {
     await navigateAndWait(coverPage, '/doctor');
     await coverPage.getByText(uiText('urgent.none')).waitFor();
     await send('2708-6', 78);
     await urgentOn(coverPage).getByRole('link', { name: /78/ }).waitFor();
   });
 
-  it("lets the doctor in charge set a tighter limit, which then applies to the patient's own readings", async () => {
+  it("the doctor in charge can set a tighter limit, which then applies to the patient's own readings", async () => {
     const page = await time.window('north');
     await signInToHome(page, 'alice', 'doctor');
     await urgentOn(page).getByRole('link', { name: /78/ }).waitFor();
@@ -160,7 +160,7 @@ describe('a pulse of 192 at night', () => {
     await page.context().close();
   });
 
-  it('lists a wearable that has been silent for half a day, until a doctor acknowledges it', async () => {
+  it('a wearable that has sent nothing for half a day is listed until a doctor acknowledges it', async () => {
     await Promise.all([patientPage.context().close(), coverPage.context().close()]);
     const silenceMs = DAY_MS / 2 + 60_000;
     time.nodes.pass(silenceMs);

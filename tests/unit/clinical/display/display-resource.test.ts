@@ -21,7 +21,7 @@ function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } =
 }
 
 describe('a displayed resource', () => {
-  it('adds nothing to a plain finding', () => {
+  it('displays a plain finding without extra labels', () => {
     expect(listOf([sampleCondition('Asthma')])).toEqual(['Asthma']);
   });
 
@@ -42,7 +42,7 @@ describe('a displayed resource', () => {
     ]);
   });
 
-  it('treats two names as one person in a record from several hospitals, and as two within one file', () => {
+  it('assumes that differing patient references mean one person in a merged record, but two people within one file', () => {
     const record = [
       samplePatient(),
       sampleCondition('Gout'),
@@ -64,7 +64,7 @@ describe('a displayed resource', () => {
     expect(listOf([composition])).toEqual(['Patient summary: Allergies: Penicillin, 01-Dec-2026']);
   });
 
-  it('shows a message as a message, with its text and sender', () => {
+  it("shows a message's text and sender", () => {
     const message = {
       resourceType: 'Communication',
       status: 'completed',
@@ -116,7 +116,7 @@ describe('a displayed resource', () => {
     );
   });
 
-  it("keeps the record's text separate, so that a translation needs only our messages", () => {
+  it('keeps record content separate from UI strings, so that only the UI strings need translating', () => {
     const words: DisplayMessages = {
       ...ENGLISH_DISPLAY_MESSAGES,
       language: 'de',

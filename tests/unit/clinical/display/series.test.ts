@@ -77,7 +77,7 @@ describe('series of readings', () => {
     expect(seriesOf([records[0]!, record('03', row([60, 61, 62]))])[0]!.readings).toHaveLength(4);
   });
 
-  it("does not let one writer's daily record hide another writer's readings", () => {
+  it("does not let one writer's daily record hide readings from another writer", () => {
     const records = [record('01', row([60])), record('02', row([61], covering('01')), { writer: mallory })];
     expect(
       seriesOf(records)[0]!
@@ -163,7 +163,7 @@ describe('laboratory results', () => {
     ]);
   });
 
-  it('are separated by unconvertible units, and by name if they have no code, even within a panel', () => {
+  it('are split into separate trends by unconvertible unit, and by name if they have no code, even within a panel', () => {
     const named = (text: string, unit: string) => ({ code: { text }, valueQuantity: { value: 1, unit } });
     const panel = { code: { text: 'Blood count' }, component: [named('Platelets', 'G/L')] };
     const found = of(
@@ -179,7 +179,7 @@ describe('laboratory results', () => {
     ]);
   });
 
-  it('leave vital signs to their own plots, unless a laboratory measured them', () => {
+  it('exclude vital signs, unless a laboratory measured them', () => {
     const glucose = { code: { coding: [{ system: 'http://loinc.org', code: '15074-8' }] } };
     expect(of(measureLike('/min'), lab('2026-01-01', 5, { ...glucose, category: [] }))).toEqual([]);
     expect(of(lab('2026-01-01', 5, glucose))).toHaveLength(1);

@@ -141,7 +141,7 @@ const countedIn = (text: string): number =>
     .reduce((sum, count) => sum + Number(/\d+/.exec(count)?.[0]), 0);
 
 describe('the summaries of any record', () => {
-  it('show the same entries and banner when the history is omitted, even after unrelated later entries', () => {
+  it('show the same entries and banner whether or not historical entries are loaded, even after unrelated entries are added', () => {
     const shown = (context: RecordContext): Set<Resource> =>
       new Set(
         buildKeyInformation(context).flatMap(({ items }) =>
@@ -173,7 +173,7 @@ describe('the summaries of any record', () => {
     expect(spared).toBeGreaterThan(30);
   });
 
-  it('show or count every entry', () => {
+  it('account for every entry, either by showing it or by counting it', () => {
     fc.assert(
       fc.property(anyRecord, (resources) => {
         const context = contextOf([CHILD, ...resources]);
@@ -195,7 +195,7 @@ describe('the summaries of any record', () => {
     );
   });
 
-  it('name every current allergy in the banner, and then never say "none known"', () => {
+  it('name every current allergy in the banner, and never say "none known" when there is one', () => {
     fc.assert(
       fc.property(anyRecord, (resources) => {
         const text = banner(contextOf([CHILD, ...resources])).toLowerCase();
@@ -302,7 +302,7 @@ describe('a CDA document', () => {
       section('29762-2', 'Social history', 'Smoker'),
     );
 
-  it('is quoted according to its section codes, regardless of the section titles', async () => {
+  it('sections are quoted according to their codes, regardless of their titles', async () => {
     const context = contextOf(await letter());
     const allergies = 'Discharge letter, 13-Mar-2026, Cave: “Penicillin | Hives & wheeze”';
     expect(banner(context)).toContain(`Allergies: ${allergies}`);
@@ -335,7 +335,7 @@ describe('a CDA document', () => {
     }
   });
 
-  it('shows its last allergen in the banner, with no warning about its other sections', async () => {
+  it("the banner includes the document's last allergen, with no warning about its other sections", async () => {
     const rows = [...Array.from({ length: 200 }, (_, i) => `Pollen ${i}`), 'Penicillin'];
     const table = `<table>${rows.map((name) => `<tr><td>${name}</td><td>entered by a nurse</td></tr>`).join('')}</table>`;
     const resources = await imported(
@@ -366,7 +366,7 @@ describe('a CDA document', () => {
     expect(text).not.toContain('Peanut');
   });
 
-  it('dates its "no known allergies" statement, and a patient summary keeps that date', async () => {
+  it('a "no known allergies" statement is shown with its date, which the patient summary keeps', async () => {
     const resources = await imported(section('48765-2', 'Allergies', 'No known allergies'));
     for (const context of [contextOf(resources), throughIps(resources)])
       expect(banner(context)).toContain('Allergies: none known (as of 13-Mar-2026)');

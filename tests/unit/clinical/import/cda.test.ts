@@ -72,7 +72,7 @@ describe('a clinical document', () => {
     expect(decoded(String(original?.['data']))).toMatch(/^<\?xml version="1.0" encoding="UTF-8"\?>.*gąbka/s);
   });
 
-  it("identifies its patient, and is marked as another person's in the record of the patient's mother", async () => {
+  it("identifies the document's patient, and flags a child's document that is imported into the mother's record", async () => {
     const items = await itemsOf(sections(sectionOf('Allergies', 'Peanut')));
     const [letter] = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
     const count = new ImportOverviewBuilder('Patient/1');
@@ -93,7 +93,7 @@ describe('a clinical document', () => {
     expect(lineFor(owner('Ana', '1962-03-14'))).toMatch(/^Discharge letter/);
   });
 
-  it('is skipped with its original if only other people were selected', async () => {
+  it('is skipped, together with its original file, if its patient was not selected for import', async () => {
     const init = { name: 'letter.xml', subject: 'Patient/1', people: ['Rui Lima'] };
     const { items } = await openRecords([new TextEncoder().encode(documentOf('<structuredBody/>'))], init);
     const kinds: string[] = [];
@@ -118,7 +118,7 @@ describe('a clinical document', () => {
     expect(await bodyOf(sectionOf('Results', table, entry))).toBe('Results\n\n| Troponin | 0.01 ng/mL |');
   });
 
-  it('notes that a section without text has more content', async () => {
+  it('notes when a section has coded entries but no narrative text', async () => {
     const negated = '<entry><observation negationInd="true"><text>Penicillin</text></observation></entry>';
     expect(await bodyOf(sectionOf('Allergies', '', negated), sectionOf('Medicines', 'None'))).toBe(
       'Allergies\n(This part has no text, but entries: 1. They are in the original.)\n\nMedicines\nNone',

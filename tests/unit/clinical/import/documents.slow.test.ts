@@ -47,7 +47,7 @@ describe('importing a whole archive', () => {
     ]);
   });
 
-  it('packs a whole disc into the same bytes, wherever it was copied to', async () => {
+  it('packs a whole disc into an identical archive, whatever folder it was copied to', async () => {
     const disc = Object.entries(FOLDER).filter(([name]) => name.startsWith('disc/'));
     const packed = async (entries: typeof disc) => {
       const [document, ...others] = (await open(Object.fromEntries(entries))).documents;
@@ -100,7 +100,7 @@ describe('importing a whole archive', () => {
     });
   });
 
-  it('stores nothing when a document in it is damaged', async () => {
+  it('imports nothing from an archive that contains a damaged document', async () => {
     const zip = Buffer.from(
       zipSync({ ...FOLDER, 'z.pdf': pdfFile([fillerText(8000), 'dose 5 mg']) }, { level: 0 }),
     );
@@ -130,7 +130,7 @@ describe('the text of a PDF', () => {
     expect(text.words.length).toBeLessThanOrEqual(5000);
   });
 
-  it('has no date where the metadata has an impossible one', async () => {
+  it('ignores an impossible date in the PDF metadata', async () => {
     for (const date of ['D:20250231', 'D:20251301', 'D:19700101000000', 'D:20990101', 'yesterday'])
       expect((await read(pdfFile(['x'], `/CreationDate (${date})`)))?.day).toBeUndefined();
   });

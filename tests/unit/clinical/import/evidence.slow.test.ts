@@ -55,7 +55,7 @@ describe('a table', () => {
     expect(line).not.toContain('critical');
   });
 
-  it('does not guess a code next to unrecognised words, but still screens the result', async () => {
+  it('assigns no code to a test whose row has unrecognised words, but still screens its result', async () => {
     const table =
       'Date,Test,Result,Unit,Method\n2026-07-14,Potassium,7.4,mmol/L,ISE\n2026-07-15,Potassium,4,mmol/L,';
     const [unread, plain] = await recordsOf('table.csv', table);
@@ -65,7 +65,7 @@ describe('a table', () => {
     expect((await linesOf(table))[0]).toContain('critical');
   });
 
-  it('keeps the other cells of a row with its vital signs', async () => {
+  it("keeps a row's other cells attached to the vital signs from that row", async () => {
     const lines = await linesOf(
       'Date,SYS,DIA,Pulse,Irregular heartbeat,Note',
       '2026-07-14 07:10,142,91,88,Detected,dizzy',

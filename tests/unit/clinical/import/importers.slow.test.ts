@@ -237,7 +237,7 @@ describe('importCsv', () => {
     ]);
   });
 
-  it('reads serial dates when only one of the two epochs keeps them out of the future', async () => {
+  it('parses spreadsheet serial dates only if exactly one of the two epochs gives dates in the past', async () => {
     const days = (year: number) =>
       importCsv([utf8('Date,Pulse\n46094,62\n')], { subject, nowMs: Date.UTC(year, 4) });
     const [item] = records(await all(days(2026)));

@@ -55,7 +55,7 @@ function claiming(size: number): Buffer {
   return zip;
 }
 
-describe('a file past a limit is refused, and the limit is named', () => {
+describe('import size limits', () => {
   it.each([
     ['wide.xlsx', fixture('wide.xlsx'), '16,384 columns'],
     ['long.xlsx', workbook('<row r="1000000000"><c><v>1</v></c></row>'), '1,048,576 rows'],

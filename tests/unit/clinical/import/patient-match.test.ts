@@ -26,9 +26,9 @@ const named = (id: string, given: string, birthDate?: string) => ({
 
 it.each([
   ['herself, without accents', [named('a', 'Jose')], ['a']],
-  ['herself, in another script', [named('a', 'ماريا', '1971-03-14')], ['a']],
+  ['the patient, with her name in another script', [named('a', 'ماريا', '1971-03-14')], ['a']],
   ['her twin', [named('a', 'Ana', '1971-03-14')], []],
-  ['her mother, who has her name', [named('a', 'María', '1943-01-02')], []],
+  ["the patient's mother, who has the same name", [named('a', 'María', '1943-01-02')], []],
   ['a husband without a birth date', [named('a', 'Peter')], []],
   ['somebody without a name', [{ id: 'a' }], ['a']],
   ['herself among others', [named('a', 'Nils', '2020-01-01'), named('b', 'María'), { id: 'c' }], ['b']],

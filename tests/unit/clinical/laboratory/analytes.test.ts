@@ -75,7 +75,7 @@ describe('the table of analytes', () => {
     ['Neutrophils', '%', '10*9/L'],
     ['An unknown test', 'G/L', 'g/dL'],
     ['Phosphate', 'mEq/L', 'mmol/L'],
-  ])('does not guess %s in "%s"', (name, from, to) => {
+  ])('does not guess a conversion for %s in the unit "%s"', (name, from, to) => {
     expect(convertLabValue(1, from, to, analyteByName(name))).toBeUndefined();
   });
 

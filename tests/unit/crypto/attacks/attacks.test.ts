@@ -194,7 +194,7 @@ describe("a junk record that reuses another record's capsule", () => {
   );
 
   it.each(['add', 'multiply'] as const)(
-    'would open the target if a proxy converted it (%s): the proof is needed',
+    'would decrypt the target record if a proxy converted it (%s), which is why the proof is required',
     async (transform) => {
       const { target, capsule } = await junkOn(transform);
       const grant = grantTo([laboratory]);
@@ -228,7 +228,7 @@ describe("a junk record that reuses another record's capsule", () => {
     },
   );
 
-  it('cannot borrow one proven slot to carry an unproven one', async () => {
+  it('is refused if it combines a slot that has a valid proof with a slot that does not', async () => {
     const { capsule, statement } = await junkOn('add');
     const own = decodeRecordHeader((await sealFor([laboratory], utf8('junk'), { writer: eve })).header);
     const slots = [
@@ -279,7 +279,7 @@ describe.each(backends)('invalid elements and scalars on $name', ({ group }) => 
 });
 
 describe('a proxy that picks its answer after the challenge', () => {
-  it('is caught, since the challenge covers the answer itself', async () => {
+  it('is detected, because the challenge hash covers the answer', async () => {
     const grant = grantTo([laboratory]);
     const j = grant.rekeyOf[0]!;
     const header = headerOf(await sealFor([laboratory], plaintext));

@@ -88,15 +88,15 @@ async function accepted(
   return positions;
 }
 
-describe('a flipped bit is never accepted', () => {
-  it('in a header, which fails verification and opens nothing else if it decodes', async () => {
+describe('bit flips', () => {
+  it('a header with a flipped bit fails verification, and never decrypts to different content', async () => {
     const { header } = await sealFor([laboratory, emergency], utf8('a record'));
     const takes = (bytes: Uint8Array) =>
       verifyRecordHeader(nativeBackend, decodeRecordHeader(bytes), watch.sign.publicKey);
     expect(await accepted(header, takes)).toEqual([]);
   });
 
-  it('in a body block, at its link and at the cipher', async () => {
+  it('a flipped bit in a body block fails both the link check and decryption', async () => {
     const sealed = await sealFor([laboratory], utf8('a record'));
     const [block] = sealed.blocks;
     const header = headerOf(sealed);
@@ -120,7 +120,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(chunk, atCipher)).toEqual([]);
   });
 
-  it('in a sealed box', async () => {
+  it('a flipped bit in a sealed box is rejected', async () => {
     const context = utf8('context');
     const box = sealBox(nativeBackend, {
       sender: { id: alice.id, secretKey: alice.sign.secretKey },
@@ -134,7 +134,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(box, takes)).toEqual([]);
   });
 
-  it('in the shares and the terms of a grant', async () => {
+  it("a flipped bit in a grant's shares or terms is rejected", async () => {
     const grant = grantTo([laboratory]);
     const { grantId, rekeys } = grant;
     const shares = (box: Uint8Array) =>
@@ -144,7 +144,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(grant.terms, terms, { stride: 29, after: 16 })).toEqual([]);
   });
 
-  it('in a commitment or X of a rekey that a node checks its shares against', async () => {
+  it("a flipped bit in a rekey's commitment or X fails the node's share check", async () => {
     const grant = grantTo([laboratory]);
     const { X, commitments } = grant.rekeys[0]!;
     const takes = (bytes: Uint8Array) => {
@@ -156,7 +156,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(concatBytes(X, ...commitments), takes)).toEqual([]);
   });
 
-  it('in a conversion', async () => {
+  it('a flipped bit in a conversion is rejected', async () => {
     const grant = grantTo([laboratory]);
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const j = grant.rekeyOf[0]!;
@@ -169,7 +169,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(concatBytes(made.point, made.proof), takes)).toEqual([]);
   });
 
-  it('in the public keys of a person', async () => {
+  it("a flipped bit in a person's public keys is rejected", async () => {
     const { sign, seal, delegate, possession } = alice.publicKeys;
     const takes = (bytes: Uint8Array) =>
       verifyPublicKeys(nativeBackend, {
@@ -181,7 +181,7 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(concatBytes(sign, seal, delegate, possession), takes)).toEqual([]);
   });
 
-  it('in the parts and releases of emergency access', async () => {
+  it('a flipped bit in an emergency part or release is rejected', async () => {
     const sharing = createSharing(nativeBackend, {
       issuer: maria,
       patient: maria.id,
@@ -265,14 +265,14 @@ describe('a flipped bit is never accepted', () => {
     expect(await accepted(fresh!, (bytes) => judged(commitments, lists(bytes)))).toEqual([]);
   });
 
-  it('in a wrapped root', async () => {
+  it('a flipped bit in a wrapped root is rejected', async () => {
     const wrapped = await wrapRoot({ root: bytesOf('root'), passphrase: 'passphrase' });
     const takes = (bytes: Uint8Array) => unwrapRoot({ wrapped: bytes, passphrase: 'passphrase' });
     // Every attempt stretches the passphrase again, so even the long run flips only one bit per byte here.
     expect(await accepted(wrapped, takes, { stride: 11, after: 12, everyBit: false })).toEqual([]);
   });
 
-  it('in a recovery code, for any other character at any position', () => {
+  it('a recovery code with any one character changed is rejected', () => {
     const code = recoveryCodeOf(bytesOf('root'));
     for (let at = 0; at < code.length; at++) {
       if (code[at] === '-') continue;
@@ -284,8 +284,8 @@ describe('a flipped bit is never accepted', () => {
   });
 });
 
-describe('a truncated artefact is never accepted', () => {
-  it('at any length of a header, and at sampled lengths of a box', async () => {
+describe('truncation', () => {
+  it('a header truncated at any length, or a box truncated at sampled lengths, is rejected', async () => {
     const sealed = await sealFor([laboratory], utf8('a record'));
     for (let length = 0; length < sealed.header.length; length++) {
       expect(() => decodeRecordHeader(sealed.header.subarray(0, length))).toThrow(
@@ -302,8 +302,8 @@ describe('a truncated artefact is never accepted', () => {
   });
 });
 
-describe('a downgrade', () => {
-  it('to another suite is refused wherever a suite or version is encoded, even if everything else is valid', async () => {
+describe('downgrade attacks', () => {
+  it('a different suite or version is rejected wherever one is encoded, even if everything else is valid', async () => {
     const sealed = await sealFor([laboratory], utf8('a record'));
     const text = (bytes: Uint8Array) => String.fromCharCode(...bytes);
     const at = text(sealed.header).indexOf('phr-mesh/v1') + 'phr-mesh/v'.length;

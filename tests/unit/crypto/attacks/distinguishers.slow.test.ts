@@ -86,7 +86,7 @@ describe('the keyword-guessing attack', () => {
     for (const secret of CODES) expect(guess(ours([lane]), secret)).toBe(secret);
   });
 
-  it('is not helped by tags of the same keyword in other lanes, periods or places', () => {
+  it('gains nothing from tags of the same keyword in other lanes, periods or positions', () => {
     const word = CODES[3]!;
     const keys = [
       laneIndexKey(compartmentOf().ix, alice.id),
@@ -161,7 +161,7 @@ function distinguish(view: View, seeds: readonly Uint8Array[]): 0 | 1 {
 }
 
 describe('the hidden-condition game', () => {
-  it("is won only by chance from a node's view, and always if the seed leaks", async () => {
+  it("an attacker with a node's view does no better than chance, but always wins if the seed leaks", async () => {
     const wins = { public: 0, leaked: 0, lengths: new Set<number>() };
     for (let round = 0; round < ROUNDS; round++) {
       const { view, truth, seed } = await viewOf(round);

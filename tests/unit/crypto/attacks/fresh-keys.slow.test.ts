@@ -53,7 +53,7 @@ afterEach(() => {
 });
 
 describe('keys and nonces', () => {
-  it('never repeat as a pair, and neither do capsules, over many seals', async () => {
+  it('no key and nonce pair, and no capsule, repeats across many seals', async () => {
     const pairs = watchCipher();
     const capsules = new Set<string>();
     const commitments = new Set<string>();
@@ -88,7 +88,7 @@ describe('keys and nonces', () => {
     expect(capsules.size).toBe(50);
   });
 
-  it('differ between boxes: capsule and commitment are fresh every time', () => {
+  it('every box gets a fresh capsule and commitment', () => {
     const capsules = new Set<string>();
     const commitments = new Set<string>();
     for (let i = 0; i < 100; i++) {

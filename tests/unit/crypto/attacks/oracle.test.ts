@@ -93,7 +93,7 @@ describe('a proxy used as an oracle', () => {
     for (let at = 0; at < grant.rekeys.length; at++) expect(opens(at)).toBe(at === k);
   });
 
-  it('gives answers that can be added, but no proof for their sum', async () => {
+  it('two answers can be added together, but the sum has no valid proof', async () => {
     const headers = await Promise.all(['a', 'b'].map((text) => sealFor([laboratory], utf8(text))));
     const [E1, E2] = headers.map((sealed) => headerOf(sealed).slots[0]!.E) as [Uint8Array, Uint8Array];
     const E = group.sum([E1, E2].map((point) => ({ coefficient: 1n, point })));
@@ -111,7 +111,7 @@ describe('a proxy used as an oracle', () => {
   });
 });
 
-describe('a proxy whose generator repeats itself', () => {
+describe('a proxy with a repeating random generator', () => {
   const stuck: Backend = { ...nativeBackend, random: (length) => new Uint8Array(length).fill(7) };
   const E = group.multiplyBase(bytesOf('r').map((byte, i) => (i === 31 ? byte & 15 : byte)));
   const share = grant.shares[0]![j]!;
@@ -129,7 +129,7 @@ describe('a proxy whose generator repeats itself', () => {
     expect(slope(proofs)).not.toEqual(share);
   });
 
-  it('would leak it if the nonce were only random (positive control)', () => {
+  it('would leak its share if the nonce came only from the generator (positive control)', () => {
     const point = group.multiply(share, E);
     const image = group.multiplyBase(share);
     const proofs = asked.map((one) => {

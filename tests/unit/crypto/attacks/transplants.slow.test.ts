@@ -179,7 +179,7 @@ describe('parts of two records of one writer', () => {
     return { first, other, fetch: storeOf(sealed.flatMap(({ blocks }) => blocks)) };
   }
 
-  it('cannot be mixed: no slot, commitment, body or proof of one is accepted in the other', async () => {
+  it('a slot, commitment, body or proof from one record is rejected in the other', async () => {
     const { first, other, fetch } = await twoRecords();
     const key = { kind: 'owner', compartment: laboratory } as const;
     const opens = (header: typeof first) =>
@@ -211,7 +211,7 @@ describe('parts of two records of one writer', () => {
     expect(encodeRecordHeader(first)).not.toEqual(encodeRecordHeader(other));
   });
 
-  it('keep their order: swapping slots or versions gives a different header, which is refused', async () => {
+  it('swapping slots or versions produces a different header, which is rejected', async () => {
     const two = headerOf(await sealFor([laboratory, compartmentOf({ category: 'imaging' })], plaintext));
     expect(verifyRecordHeader(nativeBackend, two, watch.sign.publicKey)).toBe(true);
     const reordered = { ...two, slots: [...two.slots].toReversed() };
@@ -262,7 +262,7 @@ describe("a holder's index", () => {
     return () => openRelease(nativeBackend, { requester: bob, holder, context, sharing, capsules: [], box });
   };
 
-  it('cannot be used by another holder, even one who has the matching part and signs for it', () => {
+  it("a holder cannot release a share under another holder's index, even with that holder's part", () => {
     expect(released(0, 0, 0)().index).toBe(1);
     for (const [by, of] of [
       [0, 1],

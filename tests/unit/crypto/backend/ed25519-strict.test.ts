@@ -118,7 +118,7 @@ describe('strict Ed25519', () => {
     }
   });
 
-  it('differs from verification with the cofactor exactly where it must (positive control)', () => {
+  it('disagrees with cofactored verification on exactly the expected cases (positive control)', () => {
     const mixed = cases().filter(({ what, valid }) => what === 'mixed A' && !valid);
     expect(mixed.length).toBeGreaterThan(0);
     for (const { signature, message, publicKey } of mixed) {
@@ -151,7 +151,7 @@ describe('strict Ed25519', () => {
     for (const point of torsion) expect(isAcceptablePublicKey(point.toBytes())).toBe(false);
   });
 
-  it('first requires S to be below the group order', () => {
+  it('rejects a signature whose S is not below the group order', () => {
     const key = Point.BASE.toBytes();
     const encoded = (S: bigint) => hasStrictEncoding(concatBytes(key, numberToBytesLE(S, 32)), key);
     expect(encoded(L - 1n)).toBe(true);

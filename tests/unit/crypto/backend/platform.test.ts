@@ -19,7 +19,7 @@ async function withoutKeys(run: () => Promise<void>): Promise<void> {
   }
 }
 
-it('a box opens with the platform’s shared secret for its capsule, which is unavailable without X25519', async () => {
+it('opens a box with a shared secret computed by the platform, and computes none if the platform lacks X25519', async () => {
   const context = utf8('context');
   const box = sealBox(nobleBackend, {
     sender: { id: alice.id, secretKey: alice.sign.secretKey },

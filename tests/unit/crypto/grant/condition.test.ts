@@ -28,7 +28,7 @@ function sealContent(content: Uint8Array, length = content.length, paddedBytes =
 }
 
 describe('the condition of a running grant', () => {
-  it('opens as it was sealed, and as the scheme describes it', () => {
+  it('round-trips, and matches the format in SCHEME.md', () => {
     expect(openCondition(key, seal(condition))).toEqual(condition);
     expect(openCondition(key, sealContent(encode(condition)))).toEqual(condition);
   });
@@ -42,7 +42,7 @@ describe('the condition of a running grant', () => {
     expect(() => seal(ofMonths(2100))).toThrow(expect.objectContaining({ code: 'too-large' }));
   });
 
-  it('may fill its padding to the last byte, and no further', () => {
+  it('accepts content that exactly fills the padded size, and rejects anything longer', () => {
     const filling = (length: number): GrantCondition => [
       { categories: ['c'.repeat(length)], months: Array.from({ length: 2040 }, () => '2026-01') },
     ];
@@ -78,7 +78,7 @@ describe('the condition of a running grant', () => {
       expect(openCondition(key, changed)).toBeUndefined();
   });
 
-  it('is refused when a holder of the seed sealed something else', () => {
+  it('is rejected if its decrypted content has the wrong shape', () => {
     const selection = { categories: ['laboratory'], months: ['all'] };
     const others = [
       [],

@@ -25,7 +25,7 @@ describe('a grant', () => {
       box,
     });
 
-  it('carries the largest terms it allows, and refuses larger ones', () => {
+  it('accepts terms of the maximum size, and rejects larger terms', () => {
     const words = Array.from({ length: 16 }, () => 'ä'.repeat(128));
     const largest = opened(
       grantWith({}, { purpose: 'é'.repeat(256), keywords: words, expiresAtMs: 2 ** 53 - 1 }),
@@ -78,7 +78,7 @@ describe('a grant', () => {
     [4, 4],
     [5, 8],
     [9, 16],
-  ])('of %i compartments has %i visible rekeys', (count, shown) => {
+  ])('a grant of %i compartments has %i visible rekeys', (count, shown) => {
     const compartments = Array.from({ length: count }, (_, i) => compartmentOf({ generation: i }));
     const grant = grantWith({ compartments });
     expect(grant.rekeys).toHaveLength(shown);
@@ -106,7 +106,7 @@ describe('a grant', () => {
     }
   });
 
-  it('has no valid rekey without commitments', () => {
+  it('a rekey without commitments is invalid', () => {
     const grant = grantWith();
     const init = { delegate: bob, grantId: grant.grantId, rekeyIndex: 0, A: laboratory.A };
     expect(checkRekey(nativeBackend, { ...init, rekey: { X: grant.rekeys[0]!.X, commitments: [] } })).toBe(

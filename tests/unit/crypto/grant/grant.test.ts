@@ -129,7 +129,7 @@ describe('wrong delegates, rekeys and conversions', () => {
     }
   });
 
-  it('identifies a lying proxy, whatever it falsifies', async () => {
+  it('identifies a dishonest proxy, whichever value it falsifies', async () => {
     const { header, E, context, conversions } = await setting();
     const honest = conversions[1]!;
     const other = convert(nativeBackend, { share: grant.shares[1]![k]!, E, index: 2, context });
@@ -266,7 +266,7 @@ describe('what nodes and delegates receive', () => {
     expect(grant.shares.flat().some((share) => equalBytes(share, laboratory.a))).toBe(false);
   });
 
-  it('refuses a grant for keys without proof of possession, a bad threshold and a compartment twice', () => {
+  it('rejects a grant with keys that lack proof of possession, an invalid threshold or a duplicate compartment', () => {
     const init = {
       issuer: alice,
       patient: maria.id,

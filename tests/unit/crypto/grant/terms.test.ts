@@ -86,7 +86,7 @@ describe('terms that the issuer signed', () => {
     expect(() => opened(content)).toThrow(expect.objectContaining({ code: 'open-failed' }));
   });
 
-  it('do not open if they contain something else', () => {
+  it('do not open if their content has the wrong shape', () => {
     for (const outer of [{ content: 'text' }, { more: 1 }, { content: encode([]) }]) {
       expect(() => opened(honest, outer)).toThrow(expect.objectContaining({ code: 'open-failed' }));
     }

@@ -22,7 +22,7 @@ const place = { chainId: bytes('chain'), nodeId: bytes('node') };
 const account = { root: bytes('root'), person: bytes('person') };
 const refused = expect.objectContaining({ code: 'open-failed' });
 
-it('a saved view has distinct secrets for each root and name, even if another box uses that name', () => {
+it('the secrets of a saved view differ for each root and name, and from those of other boxes with the same name', () => {
   const { root } = account;
   expect(secretsOfView(root, 'ward')).toEqual(secretsOfView(root, 'ward'));
   const values = [
@@ -34,8 +34,8 @@ it('a saved view has distinct secrets for each root and name, even if another bo
   expect(new Set(values).size).toBe(12);
 });
 
-describe('the secrets of a credential', () => {
-  it('accept the name however it is typed, and differ for any other input', async () => {
+describe('credential secrets', () => {
+  it('are the same for any formatting of the account name, and differ when any other input changes', async () => {
     const init = { ...place, name: 'Maria', passphrase: 'correct horse' };
     const { lookup, key } = await secretsFromPassphrase(init);
     expect(await secretsFromPassphrase({ ...init, name: ' maria ' })).toEqual({ lookup, key });
@@ -70,7 +70,7 @@ describe('the secrets of a credential', () => {
 describe('a wrapped account', () => {
   const secrets = secretsFromPasskey(bytes('passkey'));
 
-  it('opens with its secrets, and is different each time', () => {
+  it('opens with its credential secrets, and has a different ciphertext each time', () => {
     const [one, two] = [wrapAccount(secrets, account), wrapAccount(secrets, account)];
     expect(unwrapAccount(secrets, one)).toEqual(account);
     expect(toHex(one)).not.toBe(toHex(two));
@@ -89,11 +89,11 @@ describe('a wrapped account', () => {
     }
   });
 
-  it('cannot be confused with a label, in either direction', () => {
+  it('rejects a sealed label that is passed as a wrapped account', () => {
     expect(() => unwrapAccount(secrets, sealAccountBox(secrets, utf8('my laptop')))).toThrow(refused);
   });
 
-  it('is refused when it is too large, empty or something else', () => {
+  it('is rejected when it is too large, empty or malformed', () => {
     const large = encode({
       version: 1,
       nonce: bytes('n').subarray(0, 24),

@@ -37,7 +37,7 @@ describe('a draft', () => {
     expect(sealDraft(keys, slot, utf8('a'.repeat(1100))).length).toBeGreaterThan(one.length);
   });
 
-  it('has a slot that reveals neither form nor person, and has a size limit', () => {
+  it('is stored under an id that reveals neither the form nor the person, and has a size limit', () => {
     expect(toHex(slot)).not.toBe(toHex(draftSlot(keys, 'reading')));
     expect(toHex(keys.owner)).not.toBe(toHex(draftKeys(root, new Uint8Array(32)).owner));
     expect(() => sealDraft(keys, slot, new Uint8Array(DRAFT_BYTES_MAX + 1))).toThrow(

@@ -3,7 +3,7 @@ import { DOMAIN, kdf, nobleBackend, utf8 } from '#crypto';
 import { blindSecrets, deriveHardeningKeys, hardenedSecrets, maskHardening } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 
-it("a passphrase opens with one institution's part alone, with the same result under any blinding", () => {
+it('a hardened passphrase opens with the response of any one institution, and the result does not depend on the blinding', () => {
   const keys = deriveHardeningKeys(new Uint8Array(32).fill(1));
   const secretsOf = (byte: number, by = keys) => {
     const item = blindSecrets(nobleBackend, { lookup: new Uint8Array(32).fill(byte) });
@@ -17,7 +17,7 @@ it("a passphrase opens with one institution's part alone, with the same result u
   expect(secretsOf(7, deriveHardeningKeys(new Uint8Array(32).fill(2)))).not.toEqual(secrets);
 });
 
-it('a device masks a hardening as the scheme says, and only its passphrase unmasks it', () => {
+it('a device masks a hardening as SCHEME.md specifies, and only the passphrase can unmask it', () => {
   const filled = (byte: number) => new Uint8Array(32).fill(byte);
   const hardening = { publicKey: filled(1), tag: filled(0x5a) };
   const masked = maskHardening({ key: filled(2) }, hardening);

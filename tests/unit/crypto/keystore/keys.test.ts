@@ -83,7 +83,7 @@ describe.each(backends)('keys on $name', (backend) => {
     }
   });
 
-  it('accepts a signature for only one purpose', () => {
+  it('rejects a signature that was made for a different purpose', () => {
     const signature = signTagged(backend, DOMAIN.vote, utf8('m'), alice.sign.secretKey);
     expect(verifyTagged(backend, DOMAIN.vote, utf8('m'), signature, alice.sign.publicKey)).toBe(true);
     expect(verifyTagged(backend, DOMAIN.receipt, utf8('m'), signature, alice.sign.publicKey)).toBe(false);

@@ -12,7 +12,7 @@ describe('keystore', () => {
     expect(await unwrapRoot({ wrapped, passphrase: 'correct horse' })).toEqual(root);
     await expect(unwrapRoot({ wrapped, passphrase: 'wrong horse' })).rejects.toMatchObject(failed);
   });
-  it('refuses a damaged file and another function with the same error', async () => {
+  it('rejects a damaged file and an unknown key derivation function with the same error', async () => {
     const wrapped = await wrapRoot({ root, passphrase: 'p' });
     for (const bit of [3, 90, wrapped.length * 8 - 1, 8 * 40]) {
       await expect(unwrapRoot({ wrapped: flipBit(wrapped, bit), passphrase: 'p' })).rejects.toMatchObject(

@@ -126,7 +126,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
   });
 
   it.each([1, 2 * BLOCK])(
-    'of %i bytes are not sealed if the consumer fails on the last block',
+    'sealing a body of %i bytes fails if the consumer fails on the last block',
     async (length) => {
       const { blocks } = await blocksOf(piecesOf(plaintextOf(length), 1 << 20), bodies, false);
       // When there are several blocks, the list of links comes after the last one.

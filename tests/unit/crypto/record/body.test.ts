@@ -44,7 +44,7 @@ const text = new Uint8Array(CHUNK_BYTES - 3).fill(9);
 const end = padded(CHUNK_BYTES, [...text, 0x80]);
 
 describe('manually constructed bodies', () => {
-  it('open when everything is in place (positive control)', async () => {
+  it('a well-formed body opens (positive control)', async () => {
     const one = await bodyOf([{ bytes: padded(512, [1, 2, 0x80]), index: 0, isLast: true }]);
     expect(await one()).toEqual(Uint8Array.of(1, 2));
     const two = await bodyOf([
@@ -102,7 +102,7 @@ describe('manually constructed bodies', () => {
     }
   });
 
-  it('keep zeros and marks inside the plaintext, across chunks and blocks', async () => {
+  it('preserve zeros and end-marker bytes inside the plaintext, across chunks and blocks', async () => {
     const count = CHUNKS_PER_BLOCK + 17;
     const zeros = new Uint8Array(CHUNK_BYTES);
     const marked = padded(CHUNK_BYTES, [5, 0x80]);

@@ -136,7 +136,7 @@ describe('wrong keys', () => {
     expect(canOpen(nativeBackend, header, { kind: 'converted', compartment, Y: otherY })).toBe(false);
   });
 
-  it('rethrows only what fetch threw', async () => {
+  it('passes a fetch error through unchanged, and reports a wrong block as a crypto error', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const key = { kind: 'owner', compartment: laboratory } as const;
     const header = headerOf(sealed);
@@ -211,7 +211,7 @@ describe('bit flips', () => {
 });
 
 describe('headers', () => {
-  it('refuses an unknown suite, a missing field, an extra field, a capsule twice and too many bytes', async () => {
+  it('rejects a header with an unknown suite, a missing or extra field, a duplicate capsule or too many bytes', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const map = decode(sealed.header, 4096) as Record<string, unknown>;
     const slots = map['slots'] as unknown[];

@@ -167,7 +167,7 @@ describe('commitments of a deposit', () => {
   const line = [point(2n), point(3n)];
   const shares = [scalarToBytes(5n), scalarToBytes(5n)];
 
-  it('are one or two lists of equal length, at least two; a box that matches anything else is refused', () => {
+  it('must be one or two equally long lists of at least two points, even if the box matches them', () => {
     expect(partUnder([line, line], shares).shares).toEqual(shares);
     expect(partUnder([line], shares.slice(1)).shares).toHaveLength(1);
     const wrong: [Uint8Array[][], Uint8Array[]][] = [
@@ -184,7 +184,7 @@ describe('commitments of a deposit', () => {
     for (const [lists, held] of wrong) expect(() => partUnder(lists, held)).toThrow(refused);
   });
 
-  it('apply to a release as well', () => {
+  it('a release is rejected if the commitments are malformed', () => {
     const [, b] = deposit.commitments;
     const box = release(nativeBackend, deposit, 0, []);
     for (const wrong of [[], [[]], [deposit.commitments[0]!, b!.slice(1)], [...deposit.commitments, b!]]) {
@@ -203,7 +203,7 @@ describe('releases', () => {
   const combine = (...all: ReturnType<typeof at>[]) =>
     combineReleases(nativeBackend, all, emergency.name).elements;
 
-  it('combine if they answer one request, and are refused if they are valid for different ones', () => {
+  it('can be combined only if they answer the same request', () => {
     const elements = capsules.map(({ E }) => group.multiply(emergency.a, E));
     expect(combine(at(0), at(2))).toEqual(elements);
     const others = [
@@ -238,7 +238,7 @@ describe('releases', () => {
     expect(() => receive(nativeBackend, recovery, 1, [], box)).toThrow(refused);
   });
 
-  it('of an emergency yield bytes only together with a compartment', () => {
+  it('the releases of an emergency cannot be joined as a recovery, and an empty list is rejected', () => {
     expect(() => joinReleases([at(0, []), at(1, [])])).toThrow('not a recovery');
     expect(() => joinReleases([])).toThrow(refused);
     expect(() => combine()).toThrow(refused);
@@ -261,7 +261,7 @@ describe('releases', () => {
       expect(() => release(nativeBackend, deposit, 0, [], change)).toThrow(code);
   });
 
-  it('open a sealed block of 1 to 1024 bytes, and refuse an empty or longer one from the issuer', () => {
+  it('open a sealed secret of 1 to 1024 bytes, and reject an empty or longer secret', () => {
     const opening = openingOf(recovery.parts.slice(0, 2));
     const of = (length: number) =>
       unseal(recovery.sharingId, opening, sealedOf(recovery.sharingId, opening, new Uint8Array(length)));

@@ -74,7 +74,7 @@ describe("a deposit's data on the ledger", () => {
 });
 
 describe('an attacker who can compute discrete logarithms on the ledger', () => {
-  it("learns a deposit's r and b, but opens nothing without a holder's box", () => {
+  it("learns a deposit's r and b, but cannot decrypt anything without a holder's box", () => {
     const { sharingId, sealed, commitments, lock, parts } = share(nativeBackend, emergencySecret(emergency));
     const scalar = (at: number) =>
       interpolateShares(parts.slice(0, 3).map(({ shares }, i) => ({ index: i + 1, share: shares[at]! })));
@@ -113,7 +113,7 @@ describe('fewer holders than the threshold', () => {
     }
   });
 
-  it('open nothing: neither the sealed block nor a record', async () => {
+  it('can open neither the sealed block nor a record', async () => {
     const { header, capsule } = await recordIn(nativeBackend, 'shut');
     const releases = [0, 1].map((i) =>
       receive(nativeBackend, sharing, i, [capsule], release(nativeBackend, sharing, i, [capsule])),

@@ -65,7 +65,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
       ...changed,
     }).shares;
 
-  it('gives every new holder shares of the same scalars, whichever old ones deal', () => {
+  it('gives every new holder shares of the same scalars, whichever old holders act as dealers', () => {
     for (const dealers of [
       [1, 2, 3],
       [4, 1, 3],
@@ -91,7 +91,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     }
   });
 
-  it('lets anybody detect a dealer that shares a different value, or too few', () => {
+  it('lets anybody detect a dealer that shares the wrong value or too few values', () => {
     const judge = (from: number, commitments: readonly (readonly Uint8Array[])[]) =>
       isSubDealingOf(backend, old, { from, threshold, commitments });
     const { commitments } = deal(1);
@@ -120,7 +120,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     expect(isSubDealingOf(backend, [[], []], { from: 1, threshold, commitments })).toBe(false);
   });
 
-  it('lets a receiver detect a mismatched box, which opens nowhere else', () => {
+  it('rejects a box from a different holder, dealing, grant or epoch', () => {
     const [one, other] = [deal(1), deal(1)];
     expect(open(1, 2, one)).toHaveLength(2);
     const places = {

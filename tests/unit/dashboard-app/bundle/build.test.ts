@@ -54,7 +54,7 @@ describe('the build', () => {
     );
   });
 
-  it('is not repeated while nothing has changed, no matter who requests it', async () => {
+  it('is skipped while its inputs are unchanged, whichever process requests it', async () => {
     await ensureBuilt();
     expect(isBuildFresh()).toBe(true);
     const command = fileURLToPath(new URL('../../../../dashboard/build.ts', import.meta.url));

@@ -134,9 +134,12 @@ describe('a new passphrase', () => {
 });
 
 describe('the redirect after sign-in', () => {
-  it.each(['/patient', '/doctor/patients/ab?x=1', '/account#top'])('%s is a page of this app', (path) => {
-    expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBe(path);
-  });
+  it.each(['/patient', '/doctor/patients/ab?x=1', '/account#top'])(
+    'accepts %s as a page of this app',
+    (path) => {
+      expect(safeNextPath(`?next=${encodeURIComponent(path)}`)).toBe(path);
+    },
+  );
 
   it.each([
     '//evil.example',
@@ -182,7 +185,7 @@ describe('the keys in the worker', () => {
     expect(() => state.signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
   });
 
-  it("are replaced on lock by the user's name and the reason for the lock", () => {
+  it("locking discards the keys, and keeps only the user's name and the reason for the lock", () => {
     const { state, views } = enter();
     state.lock('ended');
     expect(state.view).toEqual({ kind: 'locked', name: 'Maria', reason: 'ended' });

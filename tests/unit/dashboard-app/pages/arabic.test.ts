@@ -37,8 +37,8 @@ function inEnglish(text: () => string): string {
   return english;
 }
 
-describe('Arabic text has no Latin letters', () => {
-  it("in a vital sign's name, or in any spelling of its unit", () => {
+describe('Arabic translations', () => {
+  it('vital sign names and units contain no Latin letters', () => {
     const texts = MEASURED.flatMap(({ code, unit, ucum }) => [
       formatPhrase({ word: `sign.${code}` } as Phrase),
       formatPhrase(quantityText({ value: 5, unit })),
@@ -48,7 +48,7 @@ describe('Arabic text has no Latin letters', () => {
     expect(texts.filter(hasLatin)).toEqual([]);
   });
 
-  it('in a unit that can be typed or that an import asks about, or in a file size', () => {
+  it('input units, import units and file sizes contain no Latin letters', () => {
     const asked = [
       'Cel',
       '[degF]',
@@ -68,7 +68,7 @@ describe('Arabic text has no Latin letters', () => {
     expect([...units, ...[1, 1e3, 1e6, 1e9].map(fileSizeText)].filter(hasLatin)).toEqual([]);
   });
 
-  it("in the clinic's tests and specialities", () => {
+  it("the clinic's tests and specialities contain no Latin letters", () => {
     const tests = Object.values(LABORATORY_TESTS).flatMap(([, display, unit]) => [
       formatPhrase(display),
       formatPhrase(quantityText({ value: 5, unit })),
@@ -78,7 +78,7 @@ describe('Arabic text has no Latin letters', () => {
     expect([...tests, ...specialities].filter(hasLatin)).toEqual([]);
   });
 
-  it('in the name of a time zone', () => {
+  it('time zone names contain no Latin letters', () => {
     const zones = ['UTC', 'Asia/Dubai', 'Europe/Berlin', 'America/New_York'];
     expect(zones.map((zone) => timeText(0, zone)).filter(hasLatin)).toEqual([]);
     expect(timeText(0, 'UTC')).toBe('01-يناير-1970 00:00:00 غرينتش');
@@ -127,7 +127,7 @@ describe('an Arabic line', () => {
     );
   });
 
-  it('runs from right to left piece by piece, with Arabic commas', () => {
+  it('orders its segments from right to left, separated by Arabic commas', () => {
     expect(read(['Dr Berg', ', ', ['Room 2', '; ', 'a, b']])).toBe('«[Dr Berg]، [Room 2]؛ [a, b]]');
     expect(marked(listText(['BERG, Alice', 'north']))).toBe('«[BERG, Alice]، [north]]');
     expect(marked(listText(['a', 'b'], '; '))).toBe('«[a]؛ [b]]');
@@ -135,7 +135,7 @@ describe('an Arabic line', () => {
     expect(inEnglish(() => listText(['BERG, Alice', 'north']))).toBe('BERG, Alice, north');
   });
 
-  it('describes an act with a noun after the name, since a verb would imply a gender', () => {
+  it("describes an action with a noun after the person's name, because a verb would imply a gender", () => {
     const acts = Object.entries(arabic)
       .filter(([key]) => /^patient\.(act\.|accesses\.refused\.line)/.test(key))
       .flatMap(([, message]) => (typeof message === 'string' ? [message] : Object.values(message)));

@@ -30,7 +30,7 @@ describe("the description of a share's scope", () => {
     ]);
   });
 
-  it('shows a colleague the gaps between its months', () => {
+  it('lists non-consecutive months separately, and consecutive months as a range', () => {
     const run = t('sharing.months', { first: 'December 2026', last: 'January 2027' });
     expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`March 2021, ${run}`);
   });
@@ -66,7 +66,7 @@ describe('the page of a result', () => {
     expect(referenceRangeText(null)).toBe('');
   });
 
-  it('is titled without the kind of quantity, which the unit already gives', () => {
+  it('omits the kind of quantity from its title, because the unit already shows it', () => {
     const head = 'Potassium [Moles/volume] in Serum or Plasma';
     const read = { type: 'Observation', head } as ResourceDisplayView;
     expect(resourceTitleText(read)).toBe('Potassium in Serum or Plasma');

@@ -18,12 +18,12 @@ describe('a draft', () => {
     expect(decodeDraft(encodeDraft(values, initial), initial)).toEqual(values);
   });
 
-  it('stores nothing for untouched fields, so that a time stays "now"', () => {
+  it('does not store untouched fields, so a time field still defaults to the current time', () => {
     expect(encodeDraft(initial, initial)).toEqual({});
     expect(decodeDraft(encodeDraft({ ...initial, name: 'x' }, initial), initial)).toEqual({ name: 'x' });
   });
 
-  it('is restored from an earlier release, without fields whose type no longer matches the form', () => {
+  it('restores a draft from an earlier release, dropping fields whose type has changed', () => {
     expect(decodeDraft({ name: 'Warfarin', ' sent': 'id', gone: 'x', isOver: 'no' }, initial)).toEqual({
       name: 'Warfarin',
     });
@@ -81,7 +81,7 @@ describe('every form', () => {
     ).toEqual([]);
   });
 
-  it('is covered by the browser test for drafts if it keeps one', () => {
+  it('every form that keeps a draft is covered by the browser test for drafts', () => {
     const registered = [...sourceOf('entry/chart-forms.ts').matchAll(/import\('([^']+)'\)/g)].map(
       ([, path = '']) => path.replace(/^\.\//, 'entry/').replace(/^\.\.\//, ''),
     );

@@ -50,7 +50,7 @@ describe('the network health text', () => {
     expect(isVoting({ ...member, connected: false })).toBe(false);
   });
 
-  it('does not ask for another member when a quorum votes but no blocks arrive', () => {
+  it('does not report a missing member when a quorum votes but no blocks arrive', () => {
     const { detail } = networkHealth(services.statusWith(4, { voting: 4, condition: 'stopped' }));
     expect(detail).toContain('The network can’t confirm changes');
     expect(detail).not.toMatch(/more institution|lost/);
@@ -65,7 +65,7 @@ describe('the network health text', () => {
     );
   });
 
-  it('shows how much of the ledger a new member has', () => {
+  it("shows a new member's progress in downloading the ledger", () => {
     const detailOf = (part: 'state' | 'blocks'): string =>
       networkHealth(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
         .detail;
@@ -129,7 +129,7 @@ describe('times and numbers', () => {
     expect(relativeTimeText(elapsedMs)).toBe(text);
   });
 
-  it('describe a known phase in words, and an unknown one by its name', () => {
+  it('a known phase is described in words, and an unknown phase is shown by its name', () => {
     expect(phaseText('preparing')).toBe('institutions are checking the proposal');
     expect(phaseText('another')).toBe('another');
     expect(shortHash('0123456789abcdef')).toBe('0123 4567 89ab');

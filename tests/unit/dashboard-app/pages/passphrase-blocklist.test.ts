@@ -43,7 +43,7 @@ describe('a commonly used passphrase', () => {
     expect(long.filter((one) => !isKnownPassphrase(one))).toEqual([]);
   });
 
-  it('is detected in cases that the rules miss without the blocklist', () => {
+  it('the blocklist catches common passphrases that the other rules miss', () => {
     expect(passphraseProblem('manchesterunited', 'maria')).toBeUndefined();
     expect(isKnownPassphrase('manchesterunited')).toBe(true);
   });

@@ -38,7 +38,7 @@ const rows = mergePatients(
 );
 const idsIn = (filter: string): string[] => rows.filter((row) => isInFilter(row, filter)).map(({ id }) => id);
 
-it('each patient has one row, which links to the widest view of her record', () => {
+it('each patient has one row, which links to the fullest view of the record that the user can access', () => {
   expect(rows.map((row) => [row.id, recordPath(row)])).toEqual([
     ['left', undefined],
     ['ward', '/doctor/patients/ward'],
@@ -65,7 +65,7 @@ it('the search matches part of a name or number', () => {
   expect([found('berg'), found('ndvi 204'), found('ndvi 999')]).toEqual([['left', 'ward'], ['own'], []]);
 });
 
-it("the list starts on a ward only when all of the user's patients are on that ward", () => {
+it("the list is filtered to a ward by default only when all of the user's patients are on that ward", () => {
   const practice = { teams: [{ team: 'practice', untilMs: null }] };
   const startOf = (...all: object[]) =>
     onlyWard(

@@ -6,7 +6,7 @@ import { printedRecord } from '../../../../dashboard/app/shell/print-audit.ts';
 const [PATIENT, RECORD] = ['ab'.repeat(32), 'cd'.repeat(32)];
 
 describe('printing a page', () => {
-  it("is reported for the record's patient, on every doctor's or guardian's page that shows a record", () => {
+  it('is audited for the patient on every doctor or guardian page that shows a record', () => {
     const shown = [...doctorRoutes, ...patientRoutes]
       .map(({ path }) => path)
       .filter((path) => /\/(patients|wards)\/:patient/.test(path));
@@ -26,7 +26,7 @@ describe('printing a page', () => {
     ['a longer id', `/doctor/patients/${PATIENT}00`],
     ['one’s own record', `/patient/records/${RECORD}`],
     ['the network', '/network'],
-  ])('is not reported when it shows %s', (_, path) => {
+  ])('is not audited when the page shows %s', (_, path) => {
     expect(printedRecord(path)).toBeUndefined();
   });
 });

@@ -55,7 +55,7 @@ describe('the navigation of a guardian who acts for a patient', () => {
 });
 
 describe('the routes', () => {
-  it('each match their own path, and none shadows another', () => {
+  it('every route matches its own path, and no route shadows another', () => {
     for (const route of ALL_ROUTES) {
       const path = route.path.replaceAll(/:[a-z]+/gi, 'x1');
       expect(matchRoute(path, ALL_ROUTES)?.route.path, route.path).toBe(route.path);

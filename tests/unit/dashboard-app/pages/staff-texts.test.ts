@@ -43,14 +43,14 @@ function staffKeysIn(file: string): string[] {
   );
 }
 
-it('only the staff routes show staff texts', () => {
+it('only staff routes use the staff translations', () => {
   expect(commonFiles().flatMap(staffKeysIn)).toEqual([]);
   // Controls: the search reaches pages that load on demand, and finds the texts of a staff page.
   expect(commonFiles()).toContain(join(APP, 'pages/patient/home-cards.tsx'));
   expect(staffKeysIn(join(APP, 'pages/doctor/home.tsx'))).not.toEqual([]);
 });
 
-it('the staff texts are available once loaded, and include no error text', async () => {
+it('the staff translations are available after loading, and include no error messages', async () => {
   const keys = Object.keys(staffTexts);
   expect(keys.filter((key) => hasTranslation(key) || /^(error|refusal)\./.test(key))).toEqual([]);
   await loadStaffTexts();

@@ -120,7 +120,7 @@ describe('the translations', () => {
     expect(t('patient.home.waiting.requests', { count: 4 })).toContain('\u20684\u2069 طلبات');
   });
 
-  it('never leave a blank: a missing value keeps its placeholder, and an unknown key can be detected', () => {
+  it('keep the placeholder when a value is missing, and make an unknown key detectable', () => {
     expect(t('shell.footer.node')).toContain('{name}');
     expect(hasTranslation('error.no-such-code.message')).toBe(false);
     expect(hasTranslation('error.no-keys.message')).toBe(true);

@@ -53,7 +53,7 @@ it.each([
   expect(contentOf(panel())).not.toContain(t(key));
 });
 
-it('shows one button for values that share a record, and names them all on it', () => {
+it('shows a single button, which names every value, for values from the same record', () => {
   const alerts = [pulseAlert(191, 1), pulseAlert(192, 2), pulseAlert(193, 3), pulseAlert(25, 1, 2)];
   const chart = { ...NO_WORK, patient: '0a', grant: null, person: { name: 'Erna', born: '' }, alerts };
   worklist.value = { charts: [chart], isWhole: true };

@@ -44,7 +44,7 @@ async function pageOf(world: World, name: string) {
 }
 
 describe('ending access', () => {
-  it('stops each kind of key holder from opening a device’s next reading', async () => {
+  it('removing any kind of key holder stops them from opening a device’s next reading', async () => {
     using world = await World.open();
     await world.assign('alice');
     await world.appoint('dad');
@@ -78,7 +78,7 @@ describe('ending access', () => {
     expect(await page.list()).toMatchObject({ doctors: [], covers: [], guardians: [], teams: [] });
   });
 
-  it('is offered exactly where the ledger allows it, and otherwise says who can end it', async () => {
+  it('the page offers to end access only when the ledger allows it, and otherwise says who can end it', async () => {
     using world = await World.open();
     await world.enrol();
     await world.appoint('dad', 'gp');

@@ -49,7 +49,7 @@ beforeAll(async () => {
   [first, second] = administrators.map((one) => contextOf(one)) as [WorkerContext, WorkerContext];
 });
 
-describe("an administrator's calls", () => {
+describe('administrator worker calls', () => {
   it('show pending applicants with their details, and whose vote is missing', async () => {
     const { network } = clinic;
     const applicant = network.client(network.person('dora'));
@@ -102,7 +102,7 @@ describe("an administrator's calls", () => {
     ]);
   });
 
-  it('list the people of their own institution only, and the doctors of all', async () => {
+  it("list people from the administrator's own institution only, but doctors from every institution", async () => {
     const { people } = await administratorCalls['administrator.listPeople'](first, { role: '', limit: 50 });
     const roles = people.map(({ role }) => role).toSorted();
     expect(roles).toEqual(['administrator', 'administrator', 'doctor', 'doctor', 'patient']);
@@ -150,7 +150,7 @@ describe("an administrator's calls", () => {
   });
 });
 
-describe("an auditor's calls", () => {
+describe('auditor worker calls', () => {
   it('find all events, and filter them by kind, person, institution or time', async () => {
     const auditor = contextOf(clinic.alice);
     const page = async (filter: Partial<EventFilter>) =>
@@ -233,7 +233,7 @@ describe("an auditor's calls", () => {
   });
 });
 
-describe("a researcher's calls", () => {
+describe('researcher worker calls', () => {
   it('group grants by the study that their purpose names, export under one pseudonym, and count accesses', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
@@ -288,7 +288,7 @@ describe("a researcher's calls", () => {
     expect(made).toMatchObject({ patients: 1, opened: 8, written: 8 });
   });
 
-  it('put the study at the start of a request, and read the reason for a refusal', async () => {
+  it("prefix a request's message with the study, and return the reason for a refusal", async () => {
     const { maria } = clinic;
     const context = contextOf(rita);
     const asked = { patient: toHex(maria.keys.id), to: '', ...STUDY, message: 'Please share.' };
@@ -307,7 +307,7 @@ describe("a researcher's calls", () => {
 });
 
 describe('the study of a request', () => {
-  it('is shown to the patient, and the resulting share is listed under it for both', async () => {
+  it('the patient sees the study, and both sides list the resulting share under that study', async () => {
     const [researcher, patient] = [contextOf(rita), contextOf(clinic.maria, 'patient')];
     const study = { protocol: 'PHR-2026-015', title: 'Sleep' };
     const asked = {
@@ -344,12 +344,12 @@ describe('the study of a request', () => {
   });
 
   it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
-    'is not found in "%s", which is kept unchanged',
+    'no study is parsed from "%s", and the text is kept unchanged',
     (message) => expect(splitStudyMessage(message)).toEqual({ study: null, message }),
   );
 });
 
-it('a list of cards yields each account once in any format, and reports lines without an account', () => {
+it('parses a list of cards in any format into unique accounts, and reports lines without an account', () => {
   const [a = '', b = '', c = '', d = ''] = ['a1', 'b2', 'c3', 'd4'].map((pair) => pair.repeat(32));
   const lines = [
     `https://north.example/doctor/requests/new?patient=${a}\r`,

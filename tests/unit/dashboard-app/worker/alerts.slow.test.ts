@@ -104,7 +104,7 @@ async function signInAndWait(client: PhrClient, role: string, patient: Uint8Arra
   await renewKeys.mock.results.at(-1)!.value;
 }
 
-it('a guardian gets keys when the patient accepts, not when she signs in', async () => {
+it("a guardian receives keys when the patient accepts the guardianship, not at the patient's sign-in", async () => {
   const scene = await openScene();
   const { network, maria, alice, gwen, her, id, person, guardian } = scene;
   await scene.appoint(gwen);
@@ -130,7 +130,7 @@ it('a guardian gets keys when the patient accepts, not when she signs in', async
   expect([await kinds(her), await kinds(scene.doctor)]).toEqual([[], []]);
 });
 
-it('offers only the actions that earlier rules allow', async () => {
+it('offers to accept a guardian, but not to object, under rules version 3', async () => {
   const scene = await openScene(3);
   await scene.appoint(scene.gwen);
   for (const who of [scene.her, scene.doctor])
@@ -155,7 +155,7 @@ it('alerts the patient, her doctor and her guardian to a recovery, and each can 
   }
 });
 
-it('lets a suspended patient put a recovery on hold, and the new keys get no access until her doctor approves', async () => {
+it('lets a suspended patient put a recovery on hold, which blocks the new keys until her doctor approves', async () => {
   const scene = await openScene();
   const { network, one, two, her, doctor, id, person } = scene;
   await one.people.suspend(id);
@@ -194,7 +194,7 @@ it('lets a suspended patient put a recovery on hold, and the new keys get no acc
   expect(await doctorCalls['doctor.listPatients'](doctor)).toMatchObject([{ isSealedOut: false }]);
 });
 
-it('lets a dismissed doctor see and cancel a requested erasure, and completes an unopposed one', async () => {
+it('lets a dismissed doctor see and cancel an erasure request, and completes an erasure that nobody opposes', async () => {
   const scene = await openScene();
   const { gwen, one, doctor, id, person, guardian } = scene;
   const his = benchWorkerContext(gwen, 'patient');
@@ -235,7 +235,7 @@ it('offers to complete an erasure only after thirty days for a patient without a
   expect(await erasuresAfter(2)).toMatchObject([{ mayComplete: true }]);
 });
 
-it('shows a duplicate’s home doctors that the surviving patient has asked to erase the duplicate', async () => {
+it('notifies a duplicate record’s home doctors when the patient asks to erase the duplicate', async () => {
   using world = await World.open(4);
   await world.write('pat', 'allergy', 'zqlatex');
   await world.assign('gp');

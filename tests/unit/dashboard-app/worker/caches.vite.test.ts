@@ -56,7 +56,7 @@ const browser = (network: FakeNetwork, keys: PersonKeys): PhrClient =>
     keptKeyrings: () => Promise.resolve(browserKeyringCache(keys)),
   });
 
-it("a doctor's second visit reopens no keyring, and only she can open the browser's cache", async () => {
+it("a doctor's second visit decrypts no keyring again, and no other user can decrypt her browser cache", async () => {
   const { network, maria, alice, bob } = await openClinic();
   const patient = maria.keys.id;
   await maria.records.upload({ patient, records: wearableReadings(3, NETWORK_START_MS) });
@@ -143,7 +143,7 @@ async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   return views;
 }
 
-it("a doctor's home shows pending tasks first, and her cached list on the next visit", async () => {
+it("a doctor's home page loads pending tasks first, and shows the cached list on the next visit", async () => {
   rows.clear();
   const { network } = await openClinic();
   const visit = async (): Promise<[patients: number | undefined, isLooking: boolean][]> =>
@@ -168,7 +168,7 @@ it("a doctor's home shows pending tasks first, and her cached list on the next v
   expect((await visit())[0]).toEqual([undefined, true]);
 });
 
-it("a patient's key information appears at once if nothing has changed, and is read again otherwise", async () => {
+it("a patient's key information is served from the cache if nothing has changed, and is reloaded otherwise", async () => {
   rows.clear();
   atNode.clear();
   const { network } = await openClinic();
@@ -212,7 +212,7 @@ it("a patient's key information appears at once if nothing has changed, and is r
   expect(said[0]).toBe('Penicillin');
 });
 
-it("a doctor's home reads only records that have changed or are no longer new", async () => {
+it("a doctor's home page reloads only the records that have changed or no longer count as new", async () => {
   rows.clear();
   const { network, maria } = await openClinic();
   vi.setSystemTime(network.timeMs);

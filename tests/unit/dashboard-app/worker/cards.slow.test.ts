@@ -36,7 +36,7 @@ it("offers a replacement card only to the patient's doctor, whose dashboard acti
   expect(await gp.cards.status(patient)).toMatchObject({ state: 'active' });
 });
 
-it('shows that a guardian lacks consent until another institution has given it', async () => {
+it('shows a guardianship as awaiting consent until another institution has given it', async () => {
   const { network, join, patient } = await openRegion();
   const [office, outside] = [0, 2].map((node) =>
     fakeWorkerContext(administratorsAt(network, node)[0], 'administrator'),
@@ -57,7 +57,7 @@ it('shows that a guardian lacks consent until another institution has given it',
   expect(await rows()).toMatchObject([{ needsConsent: false }]);
 });
 
-it('asks a patient who claims her account for her card, even after her stay has ended', async () => {
+it('asks for the card when a patient claims her account, even after her stay has ended', async () => {
   const { network, dayNurse, ward } = await openRegion();
   const { patient, card } = await dayNurse.cards.enrol({
     profile: ERNA,

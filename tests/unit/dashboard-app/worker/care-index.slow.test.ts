@@ -16,7 +16,7 @@ const urgentPulse = () =>
 const listedPatients = async (page) =>
   (await getWorklist(page)).charts.filter(({ alerts }) => alerts.length > 0).map(({ patient }) => patient);
 
-it("an open page tracks a team’s enrolments and the user's removal, and listing names unlocks no record", async () => {
+it('an open page updates when the team enrols a patient or removes the user, and listing names unlocks no record', async () => {
   const { network, join, consultant, nightNurse, ward } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const page = fakeWorkerContext(network.client(nightNurse.keys), 'staff');
@@ -69,7 +69,7 @@ it.each([4, 5])(
   },
 );
 
-it('the key check covers a few patients at each sign-in, and eventually reaches all of them', async () => {
+it('the key check examines a few patients at each sign-in, and eventually examines every patient', async () => {
   const { network, alice, administrators } = await openClinic();
   vi.setSystemTime(network.timeMs);
   for (let i = 0; i < 7; i += 1) {

@@ -66,7 +66,7 @@ it('a cached page is the same on the next device, including plots and open range
   expect(await loadCachedView(next, 'page')).toStrictEqual(page);
 });
 
-it('a one-megabyte view is stored in pages, which are valid only together and are cleared when the view shrinks', async () => {
+it('a one-megabyte view is cached in pages that are valid only as a set, and surplus pages are cleared when it shrinks', async () => {
   const { maria, next, atNode } = await twoDevices();
   const rows = Array.from({ length: 16_000 }, (_, i) => toHex(sha256(utf8(`${i}`))));
   saveCachedView(maria, 'list', rows);

@@ -134,7 +134,7 @@ it('a doctor writes results, readings, vaccinations, files, imports and notes, a
     await expect(write()).rejects.toMatchObject({ code: 'no-access' });
 });
 
-it('the header shows a self-reported blood group as such, and warns when groups disagree', async () => {
+it('the header labels a self-reported blood group, and warns when recorded blood groups disagree', async () => {
   const { own, doctor, patient } = await openChart();
   await entryCalls['entry.addChartEntry'](own, { patient: '', entry: { kind: 'blood-group', group: 'A-' } });
   await entryCalls['entry.addChartEntry'](doctor, { patient, entry: BLOOD_GROUP });
@@ -148,7 +148,7 @@ it('the header shows a self-reported blood group as such, and warns when groups 
   );
 });
 
-it('next of kin reach the emergency summary, and can be removed', async () => {
+it('next of kin appear in the emergency summary, and can be removed', async () => {
   const { maria, own, section } = await openChart();
   await patientCalls['patient.enableEmergencyAccess'](own, undefined as never);
   const { id } = await entryCalls['entry.addChartEntry'](own, { patient: '', entry: CONTACT });

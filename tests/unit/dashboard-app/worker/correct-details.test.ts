@@ -10,7 +10,7 @@ import { fakeWorkerContext } from './helpers.ts';
 
 const correct = administratorCalls['administrator.correctDetails'];
 
-it('a correction reaches the administrators, the patient and then her doctor, and opens no record', async () => {
+it('corrected details appear for the administrators, the patient and then her doctor, without opening any record', async () => {
   const { network, alice, administrators } = await openClinic();
   const [first, second] = administrators.map((one) => fakeWorkerContext(one, 'administrator'));
   const ove = network.client(network.person('ove'));

@@ -44,7 +44,7 @@ it("cover includes the doctor's own and practice patients and their urgent value
   expect(await listPatients(colleague)).toEqual([]);
 });
 
-it('reports a patient whose keys were not passed on, also on another device, and resuming retries only that patient', async () => {
+it('reports a patient whose keys did not reach the covering doctor, even on another device, and retries only that patient', async () => {
   const { network, page, terms, gp, consultant, patient } = await openPractice();
   const cover = gp.guardians.cover.bind(gp.guardians);
   const spy = vi.spyOn(gp.guardians, 'cover').mockImplementation(async (init, options) => {
@@ -67,7 +67,7 @@ it('reports a patient whose keys were not passed on, also on another device, and
   expect((await consultant.searchResources({ patient, type: 'Patient' })).resources).toHaveLength(1);
 });
 
-it('a partner needs no cover for the practice’s patients, and cannot cover anyone once suspended', async () => {
+it('a practice partner needs no cover to see the practice’s patients, and a suspended partner cannot provide cover', async () => {
   const { network, page, terms, partner, gp, patient } = await openPractice();
   const result = await arrangeCover(page, { ...terms, doctor: toHex(partner.keys.id) });
   expect(result).toMatchObject({ isActive: true, covered: 1, inTeam: 1, leftOut: [] });

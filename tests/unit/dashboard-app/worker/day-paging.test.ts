@@ -22,7 +22,7 @@ it.each([
   ['5 5 4 4', '5 5'],
   ['5 4 4 4w 3', '5 4 4 4w'],
   ['5 4 4 4w 4 4w 3w', '5 4 4w 4w'],
-])("a page of two rows is cut at a day boundary, never within a device's readings: %s", (all, shown) => {
+])("a two-row page ends at a day boundary, and never splits a device's readings: %s", (all, shown) => {
   expect(textOf(takeWholeDays(linesOf(all), 2))).toBe(shown);
 });
 

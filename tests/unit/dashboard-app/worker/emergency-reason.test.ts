@@ -14,14 +14,14 @@ describe("the patient named in an emergency's reason", () => {
     expect(decodeEmergencyReason(encodeEmergencyReason(about, TEXT))).toEqual({ about, text: TEXT });
   });
 
-  it.each(['Stroke (2019): again.', TEXT])('is null if the doctor named nobody: %s', (text) => {
+  it.each(['Stroke (2019): again.', TEXT])('is null if the doctor gave no patient name: %s', (text) => {
     expect(decodeEmergencyReason(encodeEmergencyReason({ name: ' ', born: '' }, text))).toEqual({
       about: null,
       text,
     });
   });
 
-  it('is one line that leaves room for the longest reason', () => {
+  it('is encoded as one line, short enough to fit beside the longest allowed reason', () => {
     const { about } = decodeEmergencyReason(
       encodeEmergencyReason({ name: `A\nB${'c'.repeat(500)}`, born: '1990' }, TEXT),
     );

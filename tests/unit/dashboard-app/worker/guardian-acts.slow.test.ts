@@ -86,7 +86,7 @@ it('a guardian declines a request sent to the patient, and the sender sees the r
   expect(await bob.sharing.refusal((await bob.sharing.sent())[0]!)).toBe('Ask me instead');
 });
 
-it('a request to a guardian is listed under the ward, not under the guardian, and she can grant it', async () => {
+it('a request sent to a guardian is listed under the patient in her care, and the guardian can grant it', async () => {
   const [hers, his] = [contextOf(gwen), contextOf(clinic.bob, 'doctor')];
   const [first] = await doctorCalls['doctor.listRequestRecipients'](his, { patient });
   expect(first).toMatchObject({ kind: 'guardian', id: idOf(gwen) });
@@ -113,7 +113,7 @@ it('a request to a guardian is listed under the ward, not under the guardian, an
   expect(rows.find((row) => row.id === id)).toMatchObject({ status: 'granted', asked: null });
 });
 
-it('a guardian reads and saves the ward’s access history, which attributes only her own actions to her', async () => {
+it("a guardian reads and saves the patient’s access history, in which only the guardian's own actions are attributed to her", async () => {
   const hers = contextOf(gwen);
   const { rows } = await patientCalls['patient.getAuditLog'](hers, { patient, limit: 99 });
   expect(new Set(rows.filter(({ isOwn }) => isOwn).map(({ actor }) => actor))).toEqual(new Set([idOf(gwen)]));
@@ -124,7 +124,7 @@ it('a guardian reads and saves the ward’s access history, which attributes onl
   expect(new TextDecoder().decode(bytes)).toContain(transaction);
 });
 
-it('a guardian accepts a doctor, who can then read, and ends the care', async () => {
+it("a guardian can accept a doctor, which gives the doctor access, and can end the doctor's care", async () => {
   const { bob, maria, administrators } = clinic;
   const input = { patient, doctor: idOf(bob) };
   await administrators[0]!.care.assign(maria.keys.id, bob.keys.id);
@@ -159,7 +159,7 @@ it('a guardian’s message counts as unread for the doctor, and is never shown a
   expect(await messagingCalls['contact.listContacts'](contextOf(gwen))).toEqual([]);
 });
 
-it("a guardian's request to erase one record erases nothing yet", async () => {
+it("a guardian's request to erase a record does not erase it immediately", async () => {
   const { maria } = clinic;
   const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
   const whose = {

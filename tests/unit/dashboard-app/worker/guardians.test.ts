@@ -79,7 +79,7 @@ describe('guardians in the dashboard', () => {
     expect(await failureCode(open())).toBe('no-access');
   });
 
-  it("a guardian opens nothing without keys, and with them opens the record with an entry in the patient's audit list", async () => {
+  it("a guardian needs keys to open the record, and opening it adds an entry to the patient's audit list", async () => {
     await act(second, 'confirm');
     const waiting = {
       state: 'waiting',
@@ -103,7 +103,7 @@ describe('guardians in the dashboard', () => {
     expect(seen.some(({ actor, kind }) => toHex(actor) === guardian && kind === 'access.report')).toBe(true);
   });
 
-  it('a former guardian opens nothing in the dashboard, and nothing written after a key renewal', async () => {
+  it('a former guardian cannot open the record in the dashboard, or decrypt anything written after a key renewal', async () => {
     await patientCalls['patient.resignAsGuardian'](of(gwen), { patient });
     expect(await failureCode(open())).toBe('no-access');
     expect(await failureCode(newest())).toBe('no-access');

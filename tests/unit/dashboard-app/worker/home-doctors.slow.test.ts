@@ -73,7 +73,7 @@ it('a practice’s patient and her doctor exchange messages, which remain after 
   });
 });
 
-it('a home doctor answers a request to a patient who has only a card, and stops the share', async () => {
+it('a home doctor can answer an access request for a card-only patient, and stop the share', async () => {
   using world = await World.open();
   const patient = toHex((await world.enrol()).patient);
   const [bob, gp] = [await pagesOf(world, 'bob'), await pagesOf(world, 'gp')];
@@ -93,7 +93,7 @@ it('a home doctor answers a request to a patient who has only a card, and stops 
   expect(await gp('doctor.listDelegations')).toMatchObject([{ id: grant, state: 'revoked' }]);
 });
 
-it('under rules version 4, a patient who could never answer is not offered as a request recipient', async () => {
+it('under rules version 4, a patient who is unable to answer requests cannot be chosen as a recipient', async () => {
   using world = await World.open(4);
   const patient = toHex((await world.enrol()).patient);
   const asked = await (await pagesOf(world, 'bob'))('doctor.listRequestRecipients', { patient });

@@ -39,7 +39,7 @@ it('completes an identity check later, and refers a possible duplicate to the ad
   expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
 });
 
-it('reports the daily search limit, refunds an enrolment’s check, and keeps an audited allowance for emergencies', async () => {
+it('reports the daily search limit, does not count an enrolment’s check against it, and allows audited emergency searches beyond it', async () => {
   const { gp, network, patient, practice } = region;
   const doctor = contextOf(gp);
   for (let i = 1; i < IDENTITY_SEARCHES_PER_DAY; i++) await gp.identities.find(identityOf(ERNA));
@@ -64,7 +64,7 @@ it('reports the daily search limit, refunds an enrolment’s check, and keeps an
   expect(await failureCode(gp.identities.emergencySearches())).toBe('forbidden');
 });
 
-it('retries a search without `purpose` on an older node, and then receives no new field', async () => {
+it('retries a search without `purpose` on an older node, and gets a response in the older format', async () => {
   const { gp, network, partner } = region;
   const wire = network.fetchOf(0);
   const earlierNode: typeof fetch = async (input, init) =>

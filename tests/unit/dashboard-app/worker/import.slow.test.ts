@@ -62,7 +62,7 @@ it('the page stores the records of a truncated file, reports where it ends, and 
   expect(await struck()).toBe(0);
 });
 
-it('a document that was imported together with its file shows the file', async () => {
+it('a document that was imported together with its attachment displays the attachment', async () => {
   const { maria: client } = await openClinic();
   const context = contextOf(client);
   const binary = { resourceType: 'Binary', id: 'b1', contentType: 'text/plain', data: btoa('Discharged.') };
@@ -207,7 +207,7 @@ it('the page imports a folder despite a pause, indexes the text of its PDFs, and
   expect(await found('gout')).toBe(1);
 });
 
-it('the page fills each anchor transaction, and counts each record once after a pause between two anchors', async () => {
+it('the import fills each anchor transaction, and counts each record once if it is paused between two transactions', async () => {
   const { maria: client, network } = await openClinic();
   const entry = Array.from({ length: 300 }, (_, i) => ({
     resource: { resourceType: 'Condition', id: `c${i}`, code: { text: `Illness ${i}` } },
@@ -247,7 +247,7 @@ function devicesOf({ network, maria }, views = new Map()) {
   };
 }
 
-it('undoes an import on another device after the tab was closed while a block committed', async () => {
+it('an import can be undone from another device if the tab was closed while a block was being committed', async () => {
   const clinic = await openClinic();
   const device = devicesOf(clinic);
   const before = await storedIds(clinic.maria);
@@ -263,7 +263,7 @@ it('undoes an import on another device after the tab was closed while a block co
   expect(await storedIds(clinic.maria)).toEqual(before);
 });
 
-it('undoes the last import of release 0.3.0, and can then import the file again', async () => {
+it('the last import made by release 0.3.0 can be undone, and the file can then be imported again', async () => {
   const clinic = await openClinic();
   const file = new File([pulseTable(3)], 'pulse.csv');
   await clinic.maria.chart().import(file);

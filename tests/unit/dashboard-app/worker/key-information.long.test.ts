@@ -96,7 +96,7 @@ beforeAll(async () => {
 });
 
 describe('allergies in the patient banner', () => {
-  it('are shown as "none" only if someone recorded that, and never if an allergy of any age exists', async () => {
+  it('the banner shows "none" only if that was recorded, and never if any allergy exists, however old', async () => {
     expect(await allergies()).toBe('Allergies: no information in these records');
     await write(clinic.maria, NONE_KNOWN);
     expect(await allergies()).toMatch(/^Allergies: none known \(/);
@@ -146,7 +146,7 @@ describe('an emergency summary', () => {
     expect(hits).toHaveLength(1);
   });
 
-  it("includes a doctor's entries after a new key generation, and warns while an open emergency prevents the update", async () => {
+  it("includes a doctor's entries after a key renewal, and warns while an open emergency blocks the update", async () => {
     const { alice, bob, network } = clinic;
     const patient = clinic.maria.keys.id;
     const vouching = network.client(network.administrators[1]![0], { node: 1 });
@@ -239,7 +239,7 @@ describe('a manual key information entry', () => {
       'allergies'
     ]?.join('; ');
 
-  it('is written by the patient, corrected by her doctor, marked as an error, and inaccessible to others', async () => {
+  it('the patient can write an entry, her doctor can correct it, it can be marked as an error, and others cannot access it', async () => {
     const patient = toHex(clinic.maria.keys.id);
     const alice = fakeWorkerContext(clinic.alice, 'doctor');
     const { id } = await entryCalls['entry.saveEntry'](maria, { patient: '', record: '', entry });
@@ -261,7 +261,7 @@ describe('a manual key information entry', () => {
     });
   });
 
-  it('keeps the codes and further reactions of the entry that it corrects', () => {
+  it('a correction keeps the codes and additional reactions of the original entry', () => {
     const code = { coding: [{ system: 'http://snomed.info/sct', code: '764146007', display: 'Penicillin' }] };
     const reaction = [{ manifestation: [{ text: 'Hives' }] }, { manifestation: [{ text: 'Anaphylaxis' }] }];
     const stored = { resourceType: 'AllergyIntolerance', id: 'a', code, reaction, onsetString: 'as a child' };
@@ -351,7 +351,7 @@ describe('a share that is too large for one grant', () => {
 
 describe("a Synthea patient's whole record", () => {
   it.each(readdirSync(FIXTURES).filter((name) => name.endsWith('.json')))(
-    'is listed and found completely: %s',
+    'every entry is listed and can be found by search: %s',
     async (name) => {
       const { network } = clinic;
       const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
@@ -409,7 +409,7 @@ describe('imported CDA documents', () => {
 });
 
 describe('the records opened for the key information', () => {
-  it('include everything current, in every display test case', () => {
+  it('include every current entry, in every display test case', () => {
     const wanted = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
     const cases = readFileSync(new URL('../../../fixtures/reading/cases.jsonl', import.meta.url), 'utf8');
     const records = cases

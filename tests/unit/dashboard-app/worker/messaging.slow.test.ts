@@ -72,7 +72,7 @@ describe('messages between a patient and her doctor', () => {
     expect(await messagingCalls['contact.listContacts'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
   });
 
-  it('are records of the patient, which only her clinicians can also read and search', async () => {
+  it("are stored in the patient's record, where only the patient and her clinicians can read and search them", async () => {
     const found = await recordCalls['record.buildRecordList'](alice, {
       patient,
       keywords: ['milk'],
@@ -103,7 +103,7 @@ describe('messages between a patient and her doctor', () => {
     await expect(send(maria, doctor, ' \n')).rejects.toMatchObject({ code: 'input-invalid' });
   });
 
-  it('leave no audit entry when they are only counted', async () => {
+  it('counting unread messages adds no audit entry', async () => {
     const searchesAfterCount = async (): Promise<number> => {
       clinic.network.timeMs += DAY_MS;
       await waiting();
@@ -147,7 +147,7 @@ it('upcoming appointments are the same for the patient and her doctor, soonest f
   expect(await messagingCalls['contact.listUpcomingAppointments'](alice, { patient })).toEqual(hers);
 });
 
-it('an appointment is added by the doctor, moved to another month, cancelled by the patient, and inaccessible to others', async () => {
+it('a doctor adds an appointment, it moves to another month, the patient cancels it, and other users cannot access it', async () => {
   const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
   const entry = { what: 'Eye test', start: at(3), minutes: 45, who: 'Dr Berg', place: 'Room 2', note: '' };
   const mine = async () =>

@@ -135,7 +135,7 @@ describe('the list of a long record on a new device', () => {
     expect(all.rows).toEqual(expect.arrayContaining(first));
   });
 
-  it('opens the shared allergies for a delegate before the rest is read, and opens nothing twice', async () => {
+  it('opens the shared allergies for a delegate before the other records, and opens no record twice', async () => {
     const { network, maria, bob } = clinic;
     await addAllergy(clinic, 'Latex');
     const { grant } = await maria.sharing.grant({
@@ -158,7 +158,7 @@ describe('the list of a long record on a new device', () => {
     expect([banner.allergies.length, opened()]).toEqual([2, [1, 1]]);
   });
 
-  it("is not read to find the patient's name once her client has stored her identity", async () => {
+  it("listing patients does not load a whole record for its name once the patient's client has stored her identity", async () => {
     const { network, maria, alice, administrators } = clinic;
     const names = async () => {
       const { context, seen, answers } = newDevice(alice, 'doctor');

@@ -84,7 +84,7 @@ it.each(['maria', 'alice', 'bob'] as const)(
   },
 );
 
-it('warns a colleague whose share does not include the limits', async () => {
+it("warns a colleague whose share does not include the patient's urgent limits", async () => {
   const chart = { patient: '', grant: await shareWithBob([NOVEMBER]) };
   expect(await alertCalls['alerts.areLimitsMissing'](fakeWorkerContext(clinic.bob, 'doctor'), chart)).toBe(
     true,

@@ -79,14 +79,14 @@ it('tells an administrator of a new network why the duplicate registration check
 });
 
 describe("a patient's move in the dashboard", () => {
-  it("starts with the patient's current institution and details, and offers only the other members", async () => {
+  it("the form is prefilled with the patient's current institution and details, and offers only the other members", async () => {
     const view = await viewOf();
     expect(view).toMatchObject({ home: { name: 'institution 0', isMember: true }, pendingMove: null });
     expect(view.profile).toEqual({ ...PROFILE, number: '', message: '' });
     expect(view.others.map(({ name }) => name)).toEqual(['institution 1', 'institution 2', 'institution 3']);
   });
 
-  it('waits three days, is readable only by the new institution, and can be cancelled', async () => {
+  it('a move request has a three-day wait, is readable only by the new institution, and can be cancelled', async () => {
     const { height } = await ask();
     const askedMs = (await pia.chain.block(height)).header.time;
     expect((await viewOf()).pendingMove).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
@@ -135,7 +135,7 @@ describe("a patient's move in the dashboard", () => {
     expect(matches).toEqual([{ id, institution: 'institution 2' }]);
   });
 
-  it('is blocked while the patient is suspended, and nobody is offered the option to accept her', async () => {
+  it("a suspended patient's move is blocked, and no administrator is offered the option to accept it", async () => {
     await ask();
     network.timeMs += MOVE_WINDOW_MS;
     const id = toHex(pia.keys.id);

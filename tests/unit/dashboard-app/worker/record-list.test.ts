@@ -67,7 +67,7 @@ describe('a record in a list', () => {
     expect(said(referral!.by)).toBe('');
   });
 
-  it('is listed on the day of a stop or a change of dose, and a medicine without a start when it was recorded', () => {
+  it('a medicine is listed on the day it was stopped or its dose changed, or on the day it was recorded if it has no start date', () => {
     const medicine = { status: 'active', medicationCodeableConcept: { text: 'Spironolactone' } };
     const prescribed = {
       ...medicine,
@@ -117,7 +117,7 @@ describe('a record in a list', () => {
     expect(partialDateText('2024-03')).toBe('Mar-2024');
   });
 
-  it('ignores malformed members, and is still shown', () => {
+  it('is still shown when some of its fields are malformed', () => {
     const [one] = shown(
       record({ resourceType: 'Condition', code: 7, onsetDateTime: ['yesterday'], name: 7 }),
     );
@@ -132,7 +132,7 @@ describe('a record in a list', () => {
 });
 
 describe('the recent months', () => {
-  it('end with the month that has already begun in some time zone, and include undated records', () => {
+  it('end with the latest month that has begun in any time zone, and include undated records', () => {
     const newYear = Date.UTC(2025, 11, 31, 22);
     expect(recentMonths(2, newYear)).toEqual(['2025-11', '2025-12', '2026-01', 'all']);
     expect(recentMonths(1, Date.UTC(2026, 5, 15))).toEqual(['2026-06', 'all']);
@@ -158,7 +158,7 @@ describe('the displayed content of a record', () => {
     (type) => expect(decodeAttachment(type, btoa('x'), '')).toBeNull(),
   );
 
-  it("includes a file of an allowed type, without the record's type parameters", () => {
+  it("includes a file of an allowed media type, and strips the media type's parameters", () => {
     expect(decodeAttachment('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
       mediaType: 'text/plain',
       title: 'Note',

@@ -69,7 +69,7 @@ it.each(['full', 'summary', 'home'])(
   },
 );
 
-it('a referral task survives an admission by card, and a second referral creates a new task', async () => {
+it('a referral task remains after an admission by card, and a second referral creates a new task', async () => {
   const { network, ids, day, night, send, dayNurse, card, ward, gp, patient } = await openPages();
   await send('full', 'First');
   wait(network, DAY_MS);

@@ -64,7 +64,7 @@ it('a covering doctor finds, opens and acknowledges an urgent value', async () =
 });
 
 it.each(['is ended', 'runs out', 'loses the doctor who named it'])(
-  'cover that %s gives no access',
+  'gives a covering doctor no access if the cover %s',
   async (how) => {
     const { network, alice, bob, administrators, id, cover, patient, record, pages } = await openScene();
     await alice.guardians.cover(cover);

@@ -60,7 +60,7 @@ describe('a search for a word', () => {
     await expect(found('12/11/2026')).rejects.toMatchObject({ facts: { what: 'no keyword' } });
   });
 
-  it('treats a day without a year as its most recent occurrence, and recognises everyday names of measures', () => {
+  it('interprets a date without a year as the most recent such day, and recognises everyday names of measurements', () => {
     const typed = ['20 Dec', '26-Dec', '27 december', '2 tablets', 'may'];
     expect(typed.map((query) => completeQueryYear(query, new Date(2026, 11, 26, 9)))).toEqual([
       '20 Dec 2026',
@@ -75,7 +75,7 @@ describe('a search for a word', () => {
     ]);
   });
 
-  it('discloses when the institution was queried, since it can see which records match', async () => {
+  it("tells the user when the search ran on the institution's node, which can see which records match", async () => {
     const { network } = clinic;
     // Use only one category, since queries go through each of its months.
     const patient = await registerAndApprove(network, 'quinn', 'patient');

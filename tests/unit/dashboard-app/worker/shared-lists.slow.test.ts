@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('a study gets a medicine started years ago, and both sides are warned when the months leave a category empty', async () => {
+it('a study receives a medicine that was started years ago, and both sides are warned if a category has no records in the shared months', async () => {
   const { network, maria } = await openClinic();
   const rita = await registerAndApprove(network, 'rita', 'researcher');
   vi.setSystemTime(network.timeMs);

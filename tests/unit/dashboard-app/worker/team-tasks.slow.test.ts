@@ -34,30 +34,33 @@ const writeCreatinine = async (world: World, value: number) =>
     { patient: world.patient },
   );
 
-it.each(['partner', 'nurse', 'bob'])('%s sees the results to review, and marks only those', async (who) => {
-  using world = await World.open();
-  const patient = toHex((await world.enrol()).patient);
-  await world.admit('nurse', 'ward');
-  const grant = who === 'bob' && toHex(await world.share('gp', 'bob', { categories: ['laboratory'] }));
-  const pages = await pagesOf(world, who);
-  const waiting = async (): Promise<string[]> =>
-    (await pages('alerts.getWorklist')).charts[0]?.review?.records ?? [];
-  const open = (records: string[]) =>
-    pages('doctor.openResultsToReview', { patient, records, ...(grant && { grant }) });
-  const count = who === 'partner' ? RESULTS_SHOWN_MAX + 1 : 1;
-  for (let i = 0; i < count; i++) await writeCreatinine(world, 150);
-  const listed = await waiting();
-  await writeCreatinine(world, 177);
-  const { results, left } = await open(listed);
-  expect(left).toBe(Number(who === 'partner'));
-  expect(results).toHaveLength(count - left);
-  for (const { read } of results)
-    expect([JSON.stringify(read.value), read.flags]).toEqual([expect.stringContaining('150'), ['high']]);
-  await pages('alerts.acknowledge', { patient, records: results.map(({ id }) => id) });
-  const rest = await open(await waiting());
-  expect(rest.results).toHaveLength(left + 1);
-  expect(JSON.stringify(rest.results)).toContain('177');
-});
+it.each(['partner', 'nurse', 'bob'])(
+  '%s sees the results awaiting review, and can mark only those results as reviewed',
+  async (who) => {
+    using world = await World.open();
+    const patient = toHex((await world.enrol()).patient);
+    await world.admit('nurse', 'ward');
+    const grant = who === 'bob' && toHex(await world.share('gp', 'bob', { categories: ['laboratory'] }));
+    const pages = await pagesOf(world, who);
+    const waiting = async (): Promise<string[]> =>
+      (await pages('alerts.getWorklist')).charts[0]?.review?.records ?? [];
+    const open = (records: string[]) =>
+      pages('doctor.openResultsToReview', { patient, records, ...(grant && { grant }) });
+    const count = who === 'partner' ? RESULTS_SHOWN_MAX + 1 : 1;
+    for (let i = 0; i < count; i++) await writeCreatinine(world, 150);
+    const listed = await waiting();
+    await writeCreatinine(world, 177);
+    const { results, left } = await open(listed);
+    expect(left).toBe(Number(who === 'partner'));
+    expect(results).toHaveLength(count - left);
+    for (const { read } of results)
+      expect([JSON.stringify(read.value), read.flags]).toEqual([expect.stringContaining('150'), ['high']]);
+    await pages('alerts.acknowledge', { patient, records: results.map(({ id }) => id) });
+    const rest = await open(await waiting());
+    expect(rest.results).toHaveLength(left + 1);
+    expect(JSON.stringify(rest.results)).toContain('177');
+  },
+);
 
 it('a booking appears for the team on its day until it is cancelled, even after later records and a long absence', async () => {
   using world = await World.open();
@@ -97,7 +100,7 @@ it('a booking appears for the team on its day until it is cancelled, even after 
   );
 });
 
-it('a request to a patient with only a card, and her guardian’s message, reach the doctor of her stay', async () => {
+it("the doctor of a card-only patient's stay receives requests to the patient and messages from her guardian", async () => {
   using world = await World.open();
   const patient = toHex((await world.enrol('pat', { by: 'nurse', team: 'ward', stay: true })).patient);
   await world.appoint('dad', 'chief');
@@ -125,7 +128,7 @@ it('a request to a patient with only a card, and her guardian’s message, reach
   expect(await chief('doctor.listOpenRequests')).toEqual([]);
 });
 
-it('the node notifies locked pages of updates, and of an urgent value only if it would email that user', async () => {
+it('the node notifies locked pages of updates, and flags an update as urgent only for users whom it would email', async () => {
   using world = await World.open();
   const { patient } = await world.enrol();
   await world.admit('nurse', 'ward');

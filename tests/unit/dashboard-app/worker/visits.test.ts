@@ -29,7 +29,7 @@ it('the home page and the list both count each record of a visit once', async ()
   expect(accesses.filter(isOpening).map(({ records }) => records)).toEqual([distinctRecords(visit!)]);
 });
 
-it('groups a team’s automatic checks, but never a read or the key request that led to it', () => {
+it('groups a team’s automatic key checks into one row, but lists each read and its key request separately', () => {
   const check = { kind: 'key.request', action: '', subject: 'ward', team: { name: 'Ward' } };
   const reading = { kind: 'access.report', action: 'open', subject: '', team: null };
   const rows = [

@@ -46,7 +46,7 @@ const reportsSince = (count) =>
     .slice(count)
     .filter(({ kind }) => kind === 'access.report');
 
-it('a ward list shows each chart’s banner allergies, with one request each for keys, logs and audit lines', async () => {
+it('a ward list shows each patient’s allergies, using one request each for keys, logs and audit lines', async () => {
   const [context, before] = [onNewDevice(), committedTransactions(network).length];
   network.requests.length = 0;
   const rows = await rowsOf(context);
@@ -64,14 +64,14 @@ it('a ward list shows each chart’s banner allergies, with one request each for
   expect(await rowsOf()).toEqual(rows);
 });
 
-it('a ward list marks only the damaged record', async () => {
+it('a ward list shows an error only for the patient whose record is damaged', async () => {
   const [{ header, patient }] = written;
   network.tampering = { block: (bytes, cid) => (cid === String(header) ? bytes.toReversed() : bytes) };
   const gaps = (await rowsOf()).filter(({ banner }) => banner.gap !== null);
   expect(gaps).toMatchObject([{ id: toHex(patient), banner: { gap: 'unread' } }]);
 });
 
-it('a ward list shows no content if the node only claims to have committed the audit line', async () => {
+it('a ward list shows no content if the node falsely claims to have committed the audit line', async () => {
   const context = onNewDevice();
   await Promise.all(written.map(({ patient }) => context.signedIn().client.care.fetchKeys(patient)));
   network.tampering = { swallows: true };

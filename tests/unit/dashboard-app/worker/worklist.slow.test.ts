@@ -88,7 +88,7 @@ it('marks a patient as not checked if the doctor lacks her keys, and does not un
   expect(keyHolders(network, summarised.id)).toEqual([]);
 });
 
-it('keeps a value whose notice was evicted from the ledger’s full list', async () => {
+it('keeps an urgent value on the worklist after its notice is evicted from the ledger’s list', async () => {
   const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   const fast = [];
@@ -98,7 +98,7 @@ it('keeps a value whose notice was evicted from the ledger’s full list', async
   await patient.expectListed(slow);
 });
 
-it('unlocks a team’s patient with nothing to show only after a new record arrives', async () => {
+it('does not request the keys of a team’s patient with no pending items until a new record arrives', async () => {
   const patient = await newPatient(atHomeTeam);
   await patient.setConsent(true);
   await patient.expectListed();
@@ -115,7 +115,7 @@ function pass(days) {
   vi.setSystemTime(network.timeMs);
 }
 
-it('finds a weeks-old value without a saved list, until the team has acknowledged it', async () => {
+it('finds a weeks-old urgent value without a cached list, and shows it until the team acknowledges it', async () => {
   const doctors = [await join('rural doctor', 'doctor', 0), await join('her partner', 'doctor', 0)];
   const team = await createTeam(network, 'Rural practice', 0, doctors);
   const teamCheckMs = () => STATE.teamCheck.read((key) => network.state.get(key), team)?.throughMs;
@@ -145,7 +145,7 @@ it('finds a weeks-old value without a saved list, until the team has acknowledge
   expect(keyHolders(network, patient.id)).toHaveLength(unlocked);
 });
 
-it('a doctor’s page makes one small state request after a block about someone else', async () => {
+it('a doctor’s page makes only one small state request after a block that concerns another person', async () => {
   await newPatient(atHomeTeam);
   const page = newDevice(gp);
   const calls = [

@@ -70,7 +70,7 @@ describe('a change of credentials', () => {
     expect(await lookups()).toEqual(before);
   });
 
-  it('makes a program of an earlier release sign in again', async () => {
+  it('a client from an earlier release must sign in again before it changes credentials', async () => {
     const init = { baseUrl: served.origin, genesis: network.genesisBytes, nodeId: toHex(nodeId), backend };
     const { api, session } = new Connection({ ...init, keys: carol });
     await session.signIn();
@@ -81,7 +81,7 @@ describe('a change of credentials', () => {
     expect(await lookups()).toContain(unsigned.lookup);
   });
 
-  it('is signed for one request and one use', async () => {
+  it('the signature for a credential change is bound to one request and cannot be replayed', async () => {
     const token = await served.signIn(signer);
     const [kept] = await lookups();
     const statuses: number[] = [];
@@ -170,7 +170,7 @@ describe('an account at its node', () => {
     }
   });
 
-  it('forgets the old passphrase when it is changed', async () => {
+  it('rejects the old passphrase after a passphrase change', async () => {
     const { account } = clientOf(bob);
     await account.addPassphrase({ name: 'bob', passphrase: 'the first one' });
     await account.changePassphrase({ name: 'robert', passphrase: 'the second one' });
@@ -268,7 +268,7 @@ describe('the sessions of an account', () => {
     for (const each of [view, bystander, late]) each.close();
   });
 
-  it('hand their event streams over to a new session of the same person only', async () => {
+  it('transfer their event streams to a new session only if it belongs to the same person', async () => {
     const personOf = ({ id, sign }: PersonKeys) => ({ id, ...sign });
     const first = await served.signIn(personOf(maria));
     const view = await openView(first);
@@ -284,7 +284,7 @@ describe('the sessions of an account', () => {
     view.close();
   });
 
-  it('end in the block that suspends the account', async () => {
+  it("end as soon as the account's suspension is committed", async () => {
     const person = { id: bob.id, publicKey: bob.sign.publicKey, secretKey: bob.sign.secretKey };
     const view = await openView(await served.signIn(person));
     const state = served.services.accounts.get(toHex(bob.id))!;

@@ -185,7 +185,7 @@ describe('a passphrase hardened by other institutions', () => {
     expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
   });
 
-  it("is not revealed to a node that claims another member's id to pose as a second institution", async () => {
+  it("is not revealed to a node that poses as a second institution by claiming another member's id", async () => {
     const unlock = { kind: 'passphrase', ...MINE } as const;
     const signIn = () =>
       connect({ node: served.origin, genesis: network.genesisBytes, backend, fetch: wire, unlock });
@@ -215,7 +215,7 @@ describe('a passphrase hardened by other institutions', () => {
     }
   });
 
-  it('from the first release opens the account without revealing its lookup id, and is then replaced', async () => {
+  it('a passphrase from the first release opens the account without revealing its lookup id, and is then upgraded', async () => {
     const old = { kind: 'passphrase', name: 'maria', passphrase: 'nine geese under the bridge' } as const;
     const { lookup, box } = await storeFormer(old.passphrase);
     const keys = await unlockAccount(place(), old);
@@ -230,7 +230,7 @@ describe('a passphrase hardened by other institutions', () => {
     expect(isSent(lookup)).toBe(false);
   });
 
-  it('from the first release is neither reported as wrong nor revealed before the node has upgraded it', async () => {
+  it('a first-release passphrase that the node has not upgraded yet is neither revealed nor reported as wrong', async () => {
     const passphrase = 'five herons in the reeds';
     const { lookup } = await storeFormer(passphrase);
     const honest = services.hardenings.bind(services);

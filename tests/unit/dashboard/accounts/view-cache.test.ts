@@ -34,7 +34,7 @@ it('keeps the newest version of each page for its reader only, across a restart 
   expect([again.find(maria, home), again.find(pia, holds)]).toEqual([undefined, utf8('new')]);
 });
 
-it("evicts only that person's oldest pages when she has too many", () => {
+it("evicts a person's own oldest pages when that person exceeds the limit", () => {
   const store = openedIn(folder());
   store.keep(pia, home, utf8('hers'), 0);
   const box = new Uint8Array(250_000).fill(7);

@@ -117,7 +117,7 @@ describe('the store of wrapped roots', () => {
   });
 });
 
-it('restores a backup page with as many hardened wraps as a request may have', () => {
+it('restores a backup page with the maximum number of hardened wraps per request', () => {
   const [store, restored] = [open(), open()];
   const box = Uint8Array.of(1);
   const wrap = { lookup: idOf('passphrase'), kind: 'passphrase', box, label: box } as const;
@@ -160,7 +160,7 @@ describe('the limits of the store', () => {
     expect(store.listLegacy(1)).toEqual([{ lookup: elsewhere.lookup, box: elsewhere.box }]);
   });
 
-  it('counts a new wrap that reuses a hardened id of another wrap of the same person', () => {
+  it('counts a wrap towards the per-person limit even if it reuses the hardened id of another wrap', () => {
     const store = open();
     const hardened = [{ lookup: idOf('shared'), box: utf8('box') }];
     const outcomes = Array.from({ length: WRAPS_PER_PERSON_MAX + 1 }, (_, i) =>

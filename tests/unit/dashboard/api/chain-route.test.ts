@@ -51,11 +51,11 @@ describe('a range of blocks', () => {
     expect(await heightsFrom(1, [third, third, third, third])).toEqual([1, 2]);
   });
 
-  it('has one block at a time if a single one exceeds the limit', async () => {
+  it('contains a single block if that block alone exceeds the byte limit', async () => {
     expect(await heightsFrom(1, [CHAIN_BYTES_MAX + 1, 10])).toEqual([1]);
   });
 
-  it('is not found above the head', async () => {
+  it('is not found if it starts above the chain head', async () => {
     expect(await heightsFrom(4, [10, 10, 10])).toBe(404);
   });
 });

@@ -50,7 +50,7 @@ describe('the OpenAPI document', () => {
     expect([...held].filter((name) => !references.has(name))).toEqual(['blockEventSchema']);
   });
 
-  it('is strict wherever request validation is strict', () => {
+  it('declares a schema as strict wherever request validation is strict', () => {
     for (const [name, schema] of Object.entries(document.components.schemas)) {
       expect(schema.type, name).toBe('object');
       expect(schema.additionalProperties, name).toBe(false);

@@ -96,7 +96,7 @@ describe.each(ROUTES.map((route) => ({ route, title: titleOf(route) })))('$title
     ['a cross-site fetch', { 'sec-fetch-site': 'cross-site' }],
     ['a same-site fetch', { 'sec-fetch-site': 'same-site' }],
     [
-      'a good origin in a cross-site fetch',
+      'an allowed origin in a cross-site fetch',
       { origin: 'http://127.0.0.1:PORT', 'sec-fetch-site': 'cross-site' },
     ],
   ])('refuses %s', async (_, given) => {
@@ -160,7 +160,7 @@ describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), acce
       else expectAccess(reply, expected);
     }
 
-    it('gives the expected status to a stranger', async () => {
+    it('returns the expected status to an unauthenticated caller', async () => {
       expectAnswer(await served.ask(sampleOf(route)), MATRIX[access].stranger);
     });
 
@@ -289,7 +289,7 @@ describe('transactions', () => {
 describe('errors', () => {
   beforeAll(openSession);
 
-  it('say what happened, what is safe and what to do', async () => {
+  it('explain what happened, what is unaffected and what to do', async () => {
     const reply = await served.ask({ path: '/api/v1/state', method: 'POST', json: { keys: [hexOf('key')] } });
     const { error } = errorSchema.parse(reply.json());
     expect(error).toMatchObject({ ...textOf('unauthorized'), code: 'unauthorized' });
@@ -310,7 +310,7 @@ describe('errors', () => {
     }
   });
 
-  it('keep blocks from being displayed, by sending them as untyped downloads with a fixed name', async () => {
+  it('blocks are sent as untyped downloads with a fixed name, so that browsers do not render them', async () => {
     const route = ROUTES.find(({ path }) => path === '/store/:cid')!;
     const { headers } = await served.ask({ ...sampleOf(route), token });
     expect(headers['content-disposition']).toBe('attachment; filename="sealed-block.bin"');

@@ -25,7 +25,7 @@ afterEach(() => served.dashboard.stop());
 const ask = async (): Promise<unknown> =>
   (await served.ask({ method: 'POST', path: '/api/v1/updates', json: { token, sinceMs: 0 } })).json();
 
-it('a locked page’s token gets an update count without a session, excluding events from before the sign-in', async () => {
+it('a locked page’s token returns an update count without a session, excluding events from before the sign-in', async () => {
   expect(await ask()).toEqual({ updates: { patients: 2, hasUrgent: false } });
   expect(services.updatesSinceMs).toBe(served.clock.now() - 60_000);
 });
@@ -35,7 +35,7 @@ it.each<[string, () => void]>([
   ['a suspension', () => services.addAccount(nurse, 'suspended')],
   ['a change of keys', () => services.addAccount(nurse, 'active', { signPublicKey: new Uint8Array(32) })],
   ['being cut short', () => (token = token.slice(0, 40))],
-])('the token gets nothing after %s', async (_, change) => {
+])('the token stops working after %s', async (_, change) => {
   change();
   expect(await ask()).toEqual({ updates: null });
 });

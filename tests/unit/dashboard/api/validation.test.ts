@@ -24,7 +24,7 @@ function counted(item, length) {
 }
 
 describe('a request', () => {
-  it('has no schema that accepts unknown keys or an unbounded list', () => {
+  it('no request schema accepts unknown keys or an unbounded list', () => {
     const types = new Set();
     const visit = (jsonSchema) => {
       if (typeof jsonSchema !== 'object') return;

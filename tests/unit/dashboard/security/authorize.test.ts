@@ -38,7 +38,7 @@ describe('authorize', () => {
     }
   });
 
-  it('gives refused and revoked accounts no more access than strangers', () => {
+  it('gives refused and revoked accounts no more access than unauthenticated callers', () => {
     const transactions = [undefined, { sender: idOf('maria'), kind: 'record.anchor' }];
     for (const state of ['refused', 'revoked'] as const) {
       for (const access of ACCESSES) {

@@ -64,7 +64,7 @@ describe('an allowed origin', () => {
     expect(await statusOf('/session/wrapping-key', fromApp, token)).toBe(403);
   });
 
-  it('must sign a change of credentials, unlike a program that has just signed in', async () => {
+  it('must sign a credential change, although a non-browser client that has just signed in need not', async () => {
     const removal = async (headers) => {
       const { token } = (await signInFrom(headers)).json();
       const json = { lookup: hexOf('a credential') };

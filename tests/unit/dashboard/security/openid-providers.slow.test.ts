@@ -158,7 +158,7 @@ describe('UserInfo', () => {
   });
 
   it.each([{}, { 'www-authenticate': 'Bearer error="invalid_token"' }])(
-    'as the only source of groups, counts as an outage when it fails, and yields no groups when it refuses with %j',
+    'when UserInfo is the only source of groups, a failure counts as an outage, and the refusal %j yields no groups',
     async (challenge) => {
       const { state, signIn } = await imitate({}, { neededClaim: 'groups' });
       const session = await signIn();
@@ -173,7 +173,7 @@ describe('UserInfo', () => {
 });
 
 describe('Entra ID', () => {
-  it('is not polled for a user in a loop, and throttling does not count as a disabled user', async () => {
+  it('the node does not poll Entra ID in a loop, and does not treat throttling as a disabled user', async () => {
     const { state, signIn } = await imitate(ENTRA_ID);
     const [first, second] = [await signIn(), await signIn()];
     for (let i = 0; i < 5; i++) await first.recheck();
@@ -184,7 +184,7 @@ describe('Entra ID', () => {
     await expect(second.recheck()).rejects.toMatchObject({ code: 'refused' });
   });
 
-  it('is detected when it omits the groups of a user who has too many', () => {
+  it('the node detects that Entra ID omitted the groups of a user who has too many', () => {
     const tooMany = (claims) => hasTooManyGroups({ groups_claim: 'groups' }, claims);
     const all = [
       { _claim_names: { groups: 'src1' } },

@@ -152,7 +152,7 @@ describe('a linked account', () => {
     expect(outcomeOf(await trySignIn(node.ask, services, alice))).toBe('provider-required');
   });
 
-  it('keeps only the session that linked it', async () => {
+  it('linking an account ends all of its other sessions', async () => {
     const earlier = new Browser();
     await earlier.signIn();
     expect(await earlier.session()).toBe('ok');
@@ -182,7 +182,7 @@ describe('a linked account', () => {
 });
 
 describe('a disabled user', () => {
-  it('loses her open session at the next check, and must sign in again once enabled', async () => {
+  it('loses the open session at the next check, and must sign in again after being re-enabled', async () => {
     const browser = await linked();
     provider.disable('alice');
     node.clock.advance(RECHECK_MS);
@@ -195,7 +195,7 @@ describe('a disabled user', () => {
     expect(JSON.stringify(node.logger.lines)).not.toMatch(/alice|Berg|test secret/);
   });
 
-  it('is detected without a session, and stays locked out through a restart and an outage', async () => {
+  it('is detected even without an open session, and stays locked out across a restart and a provider outage', async () => {
     await (await linked()).ask({ method: 'DELETE', path: '/api/v1/session' });
     provider.disable('alice');
     node.clock.advance(IDLE_RECHECK_MS);
@@ -230,7 +230,7 @@ describe('a provider outage', () => {
     ['no answer', undefined],
     ['an error page', async () => new Response('Bad gateway', { status: 502 })],
     ['an expired client secret', async () => Response.json({ error: 'invalid_client' }, { status: 401 })],
-  ])('keeps sessions, and lets recent users sign in: %s', async (_, answer) => {
+  ])('existing sessions continue and recent users can sign in: %s', async (_, answer) => {
     const browser = await linked();
     cutProvider(answer);
     node.clock.advance(RECHECK_MS);
@@ -240,7 +240,7 @@ describe('a provider outage', () => {
     expect((await browser.status()).provider?.isDown).toBe(true);
   });
 
-  it('lets nobody sign in after outageHours, even across a restart', async () => {
+  it('nobody can sign in after outageHours, even across a restart', async () => {
     await linked();
     cutProvider();
     await start();
@@ -250,7 +250,7 @@ describe('a provider outage', () => {
     expect(await new Browser().signIn()).toBe('provider-unavailable');
   });
 
-  it('ends with a recheck of the sessions that were opened during it', async () => {
+  it('sessions opened during an outage are rechecked when the provider is back', async () => {
     await linked();
     cutProvider();
     const browser = new Browser();

@@ -65,7 +65,7 @@ describe('the passphrase sign-in budget', () => {
     expect([shift([HOSPITAL], false), shift([], true), shift([], false)]).toEqual([700, 700, 60]);
   });
 
-  it('for known browsers cannot be exhausted by one account, or from a trusted network', () => {
+  it('one account cannot exhaust the budget for known browsers, even from a trusted network', () => {
     const { clock, admits } = open([HOSPITAL]);
     flood(clock, () => admits(HOSPITAL, 'mallory'));
     expect([admits(HOSPITAL, 'mallory'), admits(HOSPITAL, 'maria')]).toEqual([false, true]);
@@ -94,7 +94,7 @@ describe('the cookie of a known browser', () => {
     expect(tagIn(cookie)).toBeUndefined();
   });
 
-  it('is issued only to approved accounts, and exempts them from the limit of a stranger at the same address', async () => {
+  it('is issued only to approved accounts, and exempts them from a limit that others at the same address have reached', async () => {
     const served = await startTestDashboard({ options: { behindProxy: true, trustedNetworks: [HOSPITAL] } });
     onTestFinished(() => served.dashboard.stop());
     const cookieOf = async (name: string, state: 'active' | 'pending'): Promise<string | undefined> => {

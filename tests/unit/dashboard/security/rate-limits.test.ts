@@ -65,7 +65,7 @@ describe('the rate limit key of an address', () => {
 describe('a dashboard under load', () => {
   const maria = personOf('maria');
 
-  it('limits strangers without affecting signed-in users', async () => {
+  it('limits unauthenticated callers without affecting signed-in users', async () => {
     const served = await startTestDashboard({ limits: { addressRate: { perSecond: 1, burst: 5 } } });
     try {
       served.services.addAccount(maria);

@@ -151,7 +151,7 @@ describe('the pseudonyms of a log', () => {
     expect(pseudonymsOf('another key', ['maria'])).not.toContain(one);
   });
 
-  it('stay on one line of JSON, whatever a fact contains', () => {
+  it('each log entry stays on one line of JSON, whatever its values contain', () => {
     const written: string[] = [];
     const logger = createLogger(
       { level: 'info', name: 'north' },

@@ -165,7 +165,7 @@ describe('challenges', () => {
     expect(challenges.isOpen(maria.id, challenge)).toBe(true);
   });
 
-  it('are remembered only once used, in a bounded table from which they expire', () => {
+  it('are stored only after use, in a bounded table whose entries expire', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock, 2);
     const redeem = (): string => challenges.redeem(maria.id, challenges.issue(maria.id).challenge);
@@ -174,7 +174,7 @@ describe('challenges', () => {
     expect(redeem()).toBe('redeemed');
   });
 
-  it('leave room for approved accounts when unapproved accounts use many', () => {
+  it('unapproved accounts cannot use up the challenges available to approved accounts', () => {
     const challenges = new Challenges(backend, new ManualClock(), 2);
     const redeem = (isApproved: boolean): string =>
       challenges.redeem(maria.id, challenges.issue(maria.id).challenge, isApproved);
@@ -295,7 +295,7 @@ describe('signing in', () => {
     expect((await answer(challenge, signatureOver(served.services, maria, challenge))).status).toBe(401);
   });
 
-  it('refuses a signature by another person, for another chain or node, or over nothing', async () => {
+  it('refuses a signature by another person, for another chain or node, or over an empty message', async () => {
     const challenge = await challengeFor();
     const { services } = served;
     const elsewhere = Object.assign(new FakeServices(), { nodeId: idOf('another node') });
@@ -382,7 +382,7 @@ describe('signing in', () => {
     },
   );
 
-  it('leaves the sessions of others alone', async () => {
+  it("does not end other people's sessions", async () => {
     served.services.addAccount(bob);
     const [ofMaria, ofBob] = [await served.signIn(maria), await served.signIn(bob)];
     served.services.addAccount(maria, 'revoked');

@@ -5,7 +5,7 @@ import { UNWATCHED_MS } from '../../../../dashboard/security/wrapping-key.ts';
 import { backend, idOf } from '../fake-services.ts';
 import { ManualClock } from '../harness.ts';
 
-it('keeps a key while a page is open and for half a minute after, and then issues a new one', () => {
+it('keeps a wrapping key while a page is open and for 30 seconds afterwards, and then issues a new key', () => {
   const clock = new ManualClock();
   const sessions = new Sessions(backend, clock, { sessionsPerAccountMax: 3, sessionsMax: 6 });
   const { id, token } = sessions.open(idOf('maria'), idOf('key of maria'), false)!;

@@ -32,7 +32,7 @@ const allowedBy = (text: string): string[] =>
   );
 
 describe('granting scopes', () => {
-  it('grants nothing beyond the request or the limit, and every read that is in both', () => {
+  it('grants only scopes that are both requested and allowed, including every such read scope', () => {
     fc.assert(
       fc.property(scopes, scopes, (asked, most) => {
         const granted = allowedBy(grantedScopes(asked, ['user'], most).join(' '));

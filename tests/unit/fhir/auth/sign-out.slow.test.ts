@@ -51,45 +51,42 @@ async function sharedComputer(prompt?: string) {
   };
 }
 
-describe.each(SILENT_EDITS)(
-  'the next user of the browser, who replaces the credentials prompt with "%s",',
-  (edit) => {
-    it('is refused after a sign-out, while the password still works', async () => {
-      const { smart, browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
-      await signIn();
-      await signOut();
-      await browser.fetch(await skipCredentials(atProvider, await begin(), edit));
-      expect(await isSignedIn()).toBe(false);
-      expect(smart.events.at(-1)).toEqual({
-        event: 'sign-in-refused',
-        reason: edit === '' ? 'no_auth_time' : 'old_auth_time',
-      });
-      await signIn();
-      expect(await isSignedIn()).toBe(true);
+describe.each(SILENT_EDITS)('a later user of the browser who replaces the login prompt with "%s"', (edit) => {
+  it('is refused after a sign-out, while the password still works', async () => {
+    const { smart, browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
+    await signIn();
+    await signOut();
+    await browser.fetch(await skipCredentials(atProvider, await begin(), edit));
+    expect(await isSignedIn()).toBe(false);
+    expect(smart.events.at(-1)).toEqual({
+      event: 'sign-in-refused',
+      reason: edit === '' ? 'no_auth_time' : 'old_auth_time',
     });
+    await signIn();
+    expect(await isSignedIn()).toBe(true);
+  });
 
-    it('is refused in a tab that was opened before the sign-out', async () => {
-      const { browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
-      const earlier = await begin();
-      await signIn();
-      await signOut();
-      const answer = await browser.fetch(await skipCredentials(atProvider, earlier, edit));
-      expect(await isSignedIn()).toBe(false);
-      await browser.fetch(await skipCredentials(atProvider, locationOf(answer), edit));
-      expect(await isSignedIn()).toBe(false);
-    });
+  it('is refused in a tab that was opened before the sign-out', async () => {
+    const { browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
+    const earlier = await begin();
+    await signIn();
+    await signOut();
+    const answer = await browser.fetch(await skipCredentials(atProvider, earlier, edit));
+    expect(await isSignedIn()).toBe(false);
+    await browser.fetch(await skipCredentials(atProvider, locationOf(answer), edit));
+    expect(await isSignedIn()).toBe(false);
+  });
 
-    it('is refused without a sign-out if the operator set prompt to login', async () => {
-      const { atProvider, begin, signIn, isSignedIn } = await sharedComputer('login');
-      await signIn();
-      const next = new CookieJar();
-      await next.fetch(await skipCredentials(atProvider, await begin(next), edit));
-      expect([await isSignedIn(), await isSignedIn(next)]).toEqual([true, false]);
-    });
-  },
-);
+  it('is refused without a sign-out if the operator set prompt to login', async () => {
+    const { atProvider, begin, signIn, isSignedIn } = await sharedComputer('login');
+    await signIn();
+    const next = new CookieJar();
+    await next.fetch(await skipCredentials(atProvider, await begin(next), edit));
+    expect([await isSignedIn(), await isSignedIn(next)]).toEqual([true, false]);
+  });
+});
 
-it("suspends single sign-on from a sign-out until the next password, even without the server's cookies", async () => {
+it("disables single sign-on after a sign-out until a password is entered again, even without the server's cookies", async () => {
   const { signIn, signOut, visit } = await sharedComputer();
   await signIn();
   expect(await visit(new CookieJar())).toBe('Apps and tools');

@@ -66,7 +66,7 @@ afterAll(async () => {
 });
 
 describe('staff sign-in', () => {
-  it('gives each user her own fhirUser, which openid fhirUser alone can read', async () => {
+  it('gives each user a distinct fhirUser resource, which the scopes openid and fhirUser are enough to read', async () => {
     const users = [];
     for (const name of ['ana', 'bo']) {
       const held = await smart.approve(await smart.signIn(name, 'doctors'), 'openid fhirUser');
@@ -235,7 +235,7 @@ describe('EHR launch', () => {
     context = { patient: idOf(ward.a), encounter: idOf(visit) };
   });
 
-  it("gives the app the EHR's patient and encounter, once", async () => {
+  it("passes the EHR's patient and encounter to the app, and each launch works only once", async () => {
     const url = await urlFor({ ...context, user: 'ana', need_patient_banner: 'false' });
     const held = await smart.redeem(await submit(doctor, url, { patient: idOf(ward.b) }));
     expect(await smart.refresh(held)).toMatchObject({ ...context, need_patient_banner: false });
@@ -267,7 +267,7 @@ describe('EHR launch', () => {
 });
 
 describe('tokens', () => {
-  it('can be revoked by their own client: an access token by itself, a refresh token with its approval', async () => {
+  it('a client can revoke its own access token, and revoking a refresh token also revokes the approval', async () => {
     const first = await smart.approve(doctor, OFFLINE);
     const second = await smart.refresh(first);
     expect((await smart.post('revoke', { token: second.refresh_token, client_id: 'other' })).status).toBe(
@@ -342,7 +342,7 @@ describe('tokens', () => {
     expect((await smart.redeem(approved)).error).toBe('invalid_grant');
   });
 
-  it('are issued for a key at the registered URL, and no other URL is fetched', async () => {
+  it('are issued to a client whose key is at its registered URL, and no other URL is fetched', async () => {
     const signIn = async (client: string, header: object = {}): Promise<number> => {
       const assertion = await new SignJWT({
         iss: client,
@@ -383,7 +383,7 @@ describe('a scope with a category', () => {
     for (const code of ['lab', 'social']) await ward.put(observation(code));
   });
 
-  it('hides other categories from every kind of read, and never says "complete"', async () => {
+  it('hides other categories from every kind of read, and never marks a result as complete', async () => {
     const lists = [
       'Observation',
       'Observation/_history',

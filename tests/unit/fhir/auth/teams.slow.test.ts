@@ -31,7 +31,7 @@ beforeAll(async () => {
 afterAll(() => smart.stop());
 
 describe("staff at an institution's server", () => {
-  it('see only the patients of their teams, as do systems', async () => {
+  it('staff and system clients see only the patients of their own teams', async () => {
     for (const [team, status] of Object.entries({ ward: 200, practice: 404 })) {
       expect(await smart.status(await smart.approve(await smart.signIn(team, team), 'user/*.rs'), ann)).toBe(
         status,
@@ -40,7 +40,7 @@ describe("staff at an institution's server", () => {
     }
   });
 
-  it('cannot use their rights on one ward to write on another', async () => {
+  it('staff cannot use their rights on one ward to write records on another ward', async () => {
     const browser = await smart.signIn('both', 'ward', 'practice');
     expect(await smart.status(await smart.approve(browser, 'user/*.rs'), ann)).toBe(200);
     const write = async (token: string) =>
@@ -54,7 +54,7 @@ describe("staff at an institution's server", () => {
     expect(await write(SERVER_TOKEN)).toBe(201);
   });
 
-  it('must search for the patient even without a provider, instead of seeing everybody', async () => {
+  it('the patient picker requires a search instead of listing every patient, even without a provider', async () => {
     const plain = await startSmartServer((await hospital.start()).router, {});
     onTestFinished(plain.stop);
     const send = (fields: object, page = '') =>
@@ -69,7 +69,7 @@ describe("staff at an institution's server", () => {
     expect(await plain.status(await plain.redeem(approved), ann)).toBe(200);
   });
 
-  it('export under their own name, and only until they are locked out', async () => {
+  it('an export is attributed to the staff member who requested it, and stops working when that user is locked out', async () => {
     const held = await smart.approve(await smart.signIn('ana', 'ward'), 'user/*.rs');
     const report = vi.spyOn(server.repository.account, 'report').mockImplementationOnce(async () => {
       smart.provider.disable('ana');

@@ -82,7 +82,7 @@ it("exports only the team's patients, and names the parameters that it ignored",
   expect((await kickOff(`${other}/$export?patient=${ann}`)).status).toBe(400);
 });
 
-it("exports a new patient's earlier records, and reports her erasure once across restarts", async () => {
+it("exports a new patient's earlier records, and reports the patient's erasure once across restarts", async () => {
   const maria = await hospital.join('maria', 'patient', 0);
   const patient = maria.keys.id;
   const { recordId } = await maria.createResource(result(`Patient/${toHex(patient)}`, 'Lithium'));

@@ -51,7 +51,7 @@ describe('Patient/$match', () => {
     expect(await grades(patient)).toEqual(expected);
   });
 
-  it('is never certain of a sibling, whatever numbers they share', () => {
+  it('never grades a sibling as a certain match, whatever identifiers the siblings share', () => {
     const context = { numbers: new PatientNumbers(['urn:mrn']), isUnique: true };
     const twin = (given: string, more = {}) => person(given, { identifier: [mrn('1')], ...more });
     const names = fc.uniqueArray(fc.stringMatching(/^[abc]{2,4}$/), { minLength: 2, maxLength: 2 });
@@ -161,7 +161,7 @@ describe('messages', () => {
     expect(await ward.total(`Observation?patient=${ward.b}`)).toBe(3);
   });
 
-  it('updates the patient and her visit from ADT, and keeps what the sender does not know', async () => {
+  it('updates the patient and the visit from an ADT message, and keeps fields that the message omits', async () => {
     const identifier = [mrn('Ben'), { system: 'urn:national', value: '7' }];
     await ward.put(person('Ben', { identifier, gender: 'male' }), 'Patient?identifier=urn:mrn|Ben');
     for (const [code, status] of [

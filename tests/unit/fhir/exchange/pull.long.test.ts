@@ -130,7 +130,7 @@ it('stores records only for matches graded "certain", and lists everything else'
   expect(ward.letters).toHaveLength(2);
 });
 
-it('follows corrections, deletions and moves, and asks for a full pull for a new patient', async () => {
+it('applies corrections, deletions and moves, and asks for a full pull when a patient is new', async () => {
   const feed = await openFeed();
   feed.publish([
     ANN,
@@ -224,7 +224,7 @@ it('refuses to copy a record into itself', async () => {
   await expect(feed.pull()).rejects.toThrow('same accounts');
 });
 
-it('accounts for every line, whatever it contains', async () => {
+it('counts every input line in its report, whatever the line contains', async () => {
   const feed = await openFeed();
   const odd = fc.sample(
     fc.tuple(fc.constantFrom('subject', 'meta', 'content', 'encounter', 'resourceType'), fc.jsonValue()),
