@@ -3,7 +3,7 @@ import { DashboardError } from './options.ts';
 import type { Context } from 'koa';
 
 export const ASSETS_PREFIX = '/assets/';
-/** The path never changes, because browsers check it for updates. */
+/** The service worker's path. It has no content hash, because browsers check the same URL for updates. */
 export const SERVICE_WORKER_PATH = '/service-worker.js';
 /**
  * The output of `npm run build`. The path goes through the parent folder, so that it is valid in the package
@@ -137,7 +137,8 @@ export function sendAsset(ctx: Context, status: number, asset: Asset): void {
   ctx.status = status;
   const { packed = new Map<string, Uint8Array>() } = asset;
   if (packed.size > 0) ctx.vary('Accept-Encoding');
-  // Use our own order: browsers list gzip first for the sake of old servers, not as a preference.
+  // Prefer encodings in our own order. Browsers list gzip first for compatibility with old servers, not as a
+  // preference.
   const [encoding, bytes] = [...packed].find(([name]) => ctx.acceptsEncodings(name) === name) ?? [];
   if (encoding !== undefined) ctx.set('Content-Encoding', encoding);
   ctx.body = Buffer.from(bytes ?? asset.bytes);

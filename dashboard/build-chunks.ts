@@ -37,7 +37,8 @@ export function recordChunks(root: string, chunks: Chunks): Plugin {
       for (const [name, output] of Object.entries(bundle)) {
         if (output.type !== 'chunk') continue;
         const ids = Object.keys(output.modules);
-        // A style sheet that several scripts share is in none of them, so it is listed with each importer.
+        // A style sheet that several scripts share belongs to none of their chunks, so list it under each
+        // importer.
         const imported = ids.flatMap((id) => this.getModuleInfo(id)?.importedIds ?? []);
         const sheets = imported.filter((id) => id.endsWith('.css'));
         const modules = [...new Set([...ids, ...sheets])].map((id) => nameOf(root, id));

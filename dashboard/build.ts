@@ -37,11 +37,14 @@ const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 const SHELL_SOURCES = [WORKER_SOURCE, 'dashboard/app/pages/public/start.tsx'];
 const LOCK = join(DASHBOARD, 'dist.lock');
 const LOCK_POLL_MS = 100;
-/** Far longer than a build takes. */
+/** How long to wait for the build lock. It is much longer than a build takes. */
 const LOCK_WAIT_MAX_MS = 180_000;
 /** Smaller files gain nothing from compression. */
 const COMPRESS_BYTES_MIN = 512;
-/** The pages explain errors from their own catalogues, so the SDK's English sentences would only slow the first load. */
+/**
+ * Strips the SDK's English error messages from the bundle. The pages use their own catalogues, so these
+ * messages would only slow the first load.
+ */
 const OMIT_ERROR_SENTENCES = {
   name: 'omit-error-sentences',
   load: (id: string) =>
@@ -170,8 +173,9 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     entryFileNames: 'assets/[name].[hash:7].js',
     chunkFileNames: 'assets/[name].[hash:7].js',
     assetFileNames: 'assets/[name].[hash:7][extname]',
-    // Everything that an entry imports statically goes into one script, instead of twenty small ones.
-    // The worker's entry stays out of it: WebKit runs that file again if another script imports it, and the copy has no keys.
+    // Bundle everything that an entry imports statically into one script, instead of twenty small ones.
+    // Exclude the worker's entry file: WebKit runs it a second time if another script imports it, and that
+    // instance has no keys.
     codeSplitting: {
       groups: [
         { name: 'core', tags: ['$initial' as const], test: (id: string) => !id.endsWith(WORKER_SOURCE) },
@@ -194,7 +198,8 @@ async function bundleApp(outDir: string): Promise<Chunks> {
       outDir,
       emptyOutDir: true,
       target: 'es2022',
-      // An inlined picture or style would be a `data:` address or a style element, which the policy forbids.
+      // Disable inlining: an inlined image or style would be a `data:` URL or a style element, which the
+      // content security policy forbids.
       assetsInlineLimit: 0,
       cssCodeSplit: true,
       modulePreload: { polyfill: false },

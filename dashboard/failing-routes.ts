@@ -17,7 +17,10 @@ export class FailingRoutes {
     this.#clock = clock;
   }
 
-  /** A refusal such as `forbidden` does not show whether the route works. */
+  /**
+   * Records a response. Refusals such as `forbidden` are ignored, because they do not show whether the route
+   * works.
+   */
   answered({ route, code }: Pick<ResponseMetric, 'route' | 'code'>): void {
     if (route === '' || (code !== undefined && code !== 'internal')) return;
     const before = this.#failures.get(route);

@@ -7,8 +7,8 @@ import type { DashboardLimits } from './options.ts';
 const HEADER_BYTES_MAX = 16 * 1024;
 const HEADERS_MAX = 64;
 /**
- * Longer than a client needs to encrypt a large batch, so that it does not reuse a connection that was just
- * closed.
+ * The keep-alive timeout. It is longer than a client needs to encrypt a large batch, so that the client does
+ * not reuse a connection that has just been closed.
  */
 const KEEP_ALIVE_MS = 20_000;
 const STOP_GRACE_MS = 1_000;

@@ -226,7 +226,8 @@ function createRegistry(options: MetricsServerOptions): Registry {
   const { services, freeBytes, certificateExpiresAtMs, mailFigures } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-  // Prometheus reserves this suffix for counters. The same gauges remain, by type, without it.
+  // Remove the gauges that end in `_total`, a suffix that Prometheus reserves for counters. Their per-type
+  // equivalents remain.
   for (const kind of ['handles', 'requests', 'resources'])
     registry.removeSingleMetric(`nodejs_active_${kind}_total`);
   for (const [name, help, of] of MEMBER_METRICS)

@@ -33,7 +33,8 @@ export const DEFAULT_LIMITS = {
   ...limitsForStreams(STREAMS_MAX_DEFAULT),
   sessionsPerAccountMax: 16,
   /**
-   * Two streams per session, because a reloaded page opens its stream before the old one is seen to close.
+   * Allows two streams per session, because a reloaded page opens a new stream before the node notices that
+   * the old one has closed.
    */
   streamsPerAccountMax: 32,
   /** The maximum total size of the request bodies being received at any one time. */

@@ -19,8 +19,8 @@ export const RECENT_BLOCKS_MAX = 20;
 /** A viewer with this many unread bytes is disconnected; its browser reconnects automatically. */
 export const STREAM_BACKLOG_BYTES_MAX = 256 * 1024;
 /**
- * Each write to a stream is a system call on the thread that also votes. From this many streams, events are therefore sent
- * in batches, with a pause of one millisecond for each stream, up to a second.
+ * The number of streams at which events start to be batched, because each write is a system call on the
+ * thread that also runs consensus. The pause between batches is one millisecond per stream, up to a second.
  */
 export const BATCHED_STREAMS_MIN = 50;
 const BATCH_PAUSE_MS_MAX = 1_000;
@@ -63,7 +63,10 @@ export class SseHub {
   #cancelPoll: (() => void) | undefined;
   #cancelPause: (() => void) | undefined;
   #unsubscribe: (() => void) | undefined;
-  /** Called with true when a session gets a stream, and with false whenever it is seen without one. */
+  /**
+   * Called with true when a session opens a stream, and with false whenever the session is found to have
+   * none.
+   */
   onWatch: (session: string, isWatched: boolean) => void = () => undefined;
 
   constructor(init: { services: NodeServices; clock: Clock; logger: Logger; limits: StreamLimits }) {

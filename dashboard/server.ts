@@ -55,11 +55,11 @@ import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } f
 import { networkMatcher } from './security/trusted-networks.ts';
 import { openTlsListener } from './tls-listener.ts';
 
-/** How long a rejected body is drained. On a hospital's own network, 100 MB arrive in this time. */
+/** How long a rejected request body is drained. It is enough for 100 MB on a hospital's own network. */
 const READ_ON_MS = 10_000;
 /**
- * Minimum interval between checks of the event streams' sessions. The checks follow blocks, of which there
- * may be dozens a second. Requests check their own session every time.
+ * Minimum interval between checks of the event streams' sessions. New blocks trigger these checks, and there
+ * may be dozens of blocks a second. Ordinary requests always check their own session.
  */
 const END_PAUSE_MS = 250;
 

@@ -51,7 +51,10 @@ export function inTransaction<T>(database: DatabaseSync, work: () => T): T {
   }
 }
 
-/** Empties the write-ahead log, which still holds deleted rows. While a backup is reading, they stay until the next call. */
+/**
+ * Truncates the write-ahead log, which still contains deleted rows. If a backup is reading the database, they
+ * remain until the next call.
+ */
 export function truncateLog(database: DatabaseSync): void {
   database.exec('PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE)');
   database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);

@@ -117,8 +117,8 @@ async function evaluatePassphrase(
   { actor, body, ip, host, browserTag, signal }: HandlerRequest<{ blinded: string; isNew: boolean }>,
 ): Promise<HandlerResponse> {
   const { isNew } = body;
-  // A new passphrase is sent to every institution, which requires a session. On this error, clients sign in
-  // and retry.
+  // A new passphrase is sent to every institution, which requires a session. Clients respond to
+  // `unauthorized` by signing in and retrying.
   if (isNew && actor.kind !== 'account') throw new ServiceError('unauthorized');
   const isApproved = actor.kind === 'account' && actor.account.state === 'active';
   const admission = budget.take({

@@ -19,8 +19,9 @@ interface LegacyWrapMigrationInit {
 }
 
 /**
- * Adds hardened wraps to the passphrases that earlier releases stored without another institution. Current clients sign in only
- * with a hardened wrap. The unprotected wrap itself is replaced when its owner next signs in.
+ * Adds hardened wraps for passphrases that earlier releases stored without hardening by another institution.
+ * Current clients sign in only with a hardened wrap. The unprotected wrap itself is replaced when its owner
+ * next signs in.
  */
 export class LegacyWrapMigration {
   readonly #init: LegacyWrapMigrationInit;

@@ -4,11 +4,11 @@ import type { DatabaseSync } from 'node:sqlite';
 import { DAY_MS } from '#base';
 import { inTransaction, openDisposable } from '../sqlite.ts';
 
-/** The limit per person; the oldest views are evicted first. */
+/** Maximum bytes cached per person; the oldest views are evicted first. */
 const PERSON_BYTES_MAX = 4 * 1024 * 1024;
-/** The limit for all users together. */
+/** Maximum bytes cached for all users together. */
 const ALL_BYTES_MAX = 1024 * 1024 * 1024;
-/** How long views are kept. After a longer absence, the first page loads as slowly as on first use. */
+/** How long a view is kept. Once it has expired, the user's first page loads as slowly as on first use. */
 const KEPT_MS = 30 * DAY_MS;
 
 const SCHEMA = `

@@ -17,8 +17,8 @@ import type { VerifiedSelect } from './verified-select.ts';
 
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
 /**
- * A page of this size is full. The remainder is room for the largest wrap that the API accepts, and for
- * encryption overhead.
+ * The size at which a page counts as full. The margin leaves room for the largest wrap that the API accepts,
+ * and for encryption overhead.
  */
 const PAGE_FULL_BYTES = PAGE_BYTES_MAX - 512 * 1024;
 /**
@@ -42,9 +42,12 @@ export class WrapBackupPages implements PeerBackupSource {
   readonly #database: DatabaseSync;
   readonly #select: VerifiedSelect;
   readonly #now: () => number;
-  /** Prepared once, because all pages are queried in a row. */
+  /** The revision query is prepared once, because it runs for every page in turn. */
   readonly #revision: StatementSync;
-  /** Pages that changed before the other members' copies were known; undefined afterwards. */
+  /**
+   * Pages that changed before this node learned which copies the other members hold. Undefined once `settle`
+   * has run.
+   */
   #early: Set<number> | undefined = new Set();
   #onChange: () => void = () => undefined;
 
@@ -70,7 +73,10 @@ export class WrapBackupPages implements PeerBackupSource {
     this.#onChange();
   }
 
-  /** Whether the page of this wrap may grow. Accounts choose their ids, and a page that is too large cannot be backed up. */
+  /**
+   * Whether the backup page for this wrap has room for more data. Clients choose wrap ids and could fill one
+   * page, and an oversized page cannot be backed up.
+   */
   hasRoomFor(lookup: Uint8Array): boolean {
     const size = this.#database.prepare(
       `SELECT total(length(box) + length(label) + ${WRAP_OVERHEAD_BYTES} + (
@@ -108,7 +114,8 @@ export class WrapBackupPages implements PeerBackupSource {
       }),
     );
     const bytes = encode([...wraps, ...addresses]);
-    // `hasRoomFor` limits only the wraps. They matter more, so drop the addresses if the page is too large.
+    // `hasRoomFor` limits only the wraps, so e-mail addresses can make the page too large. If so, drop the
+    // addresses, which matter less.
     return bytes.length > PAGE_BYTES_MAX - SEALING_BYTES ? encode(wraps) : bytes;
   }
 

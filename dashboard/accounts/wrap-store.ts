@@ -7,9 +7,12 @@ import { blob, inTransaction, openAccounts, truncateLog } from '../sqlite.ts';
 import { createVerifiedSelect, type VerifiedSelect } from './verified-select.ts';
 import { WrapBackupPages } from './wrap-backup-pages.ts';
 
-/** A passphrase, a recovery code, and a passkey for each of a person's devices. */
+/** Maximum wraps per person: enough for a passphrase, a recovery code, and a passkey for each device. */
 export const WRAPS_PER_PERSON_MAX = 16;
-/** Enough for a national network of a million people with one wrap each. Beyond it, new wraps are refused. */
+/**
+ * Maximum wraps in the store: enough for a national network of a million people with one wrap each. New wraps
+ * are refused above this limit.
+ */
 export const WRAPS_MAX = 1_000_000;
 
 /** The field sizes of a real box with 64 encrypted bytes: nonce, commitment, and ciphertext with its tag. */

@@ -72,7 +72,7 @@ export class BodyReader {
       chunks.push(bytes);
     };
     try {
-      // A short body arrives with the request's headers, and is parsed immediately after them.
+      // A short body arrives together with the headers, so yield once to let the HTTP parser buffer it.
       await Promise.resolve();
       if (announced > 0 && request.readableLength === announced) {
         take(request.read() as Buffer);

@@ -18,9 +18,9 @@ export interface Caller {
   request: number;
   actor: Requester;
   client: ClientKind;
-  /** The rate-limit key of the address. */
+  /** The key under which the caller's IP address is rate-limited. */
   address: string;
-  /** The whole IP address. */
+  /** The caller's full IP address. */
   ip: string | undefined;
   /** Whether that address is in `api.trustedNetworks`. */
   isTrusted: boolean;
@@ -146,7 +146,8 @@ async function withDeadline(
   try {
     return await Promise.race([run(controller.signal), aborted]);
   } catch (error) {
-    // If the service failed because we aborted it, report our reason.
+    // If the service failed because the request was aborted, report the abort reason instead of the service's
+    // error.
     throw controller.signal.aborted && !(error instanceof ServiceError) ? controller.signal.reason : error;
   } finally {
     cancel();

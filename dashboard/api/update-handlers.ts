@@ -7,9 +7,9 @@ import { concatBytes, CryptoError, equalBytes, toBase64Url, utf8 } from '#crypto
 import type { Clock, NodeServices } from '#node/services';
 import { accountOf, decodeBase64Field, replyJson, type RouteHandlers } from './handler-types.ts';
 
-/** A session lasts up to 12 hours, and its page may then stay locked for a night. */
+/** The token's lifetime. A session lasts up to 12 hours, and its page may then stay locked overnight. */
 export const UPDATES_TOKEN_LIFETIME_MS = DAY_MS;
-/** Block times come from other members' clocks. */
+/** The tolerance for clock skew, since block timestamps come from other members' clocks. */
 const CLOCK_SKEW_MS = MINUTE_MS;
 const CONTEXT = utf8('updates token');
 /** A token's plaintext is the account's id and signing key, followed by the time of issue in decimal. */

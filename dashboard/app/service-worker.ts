@@ -16,8 +16,9 @@ interface FetchEvent extends Event {
 }
 
 /**
- * Caches the app, so that it opens when the node is unreachable and can say so. It caches only the build's
- * hashed files and the one page that is the same for everybody. API responses are never inspected or cached.
+ * Caches the app, so that it can open and report the outage when the node is unreachable. It caches only the
+ * build's hashed files and the app shell, which is the same for every user. API responses are never inspected
+ * or cached.
  */
 const scope = globalThis as unknown as {
   readonly location: Location;

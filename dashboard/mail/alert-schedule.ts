@@ -97,7 +97,8 @@ export class AlertSchedule {
   }
 
   /**
-   * Mails to doctors that the ledger does not know about yet, and for which it would still accept a report.
+   * The e-mails to doctors that have not been reported to the ledger yet, and for which it would still accept
+   * a report.
    */
   unreported(): { patient: Uint8Array; doctors: Uint8Array[] }[] {
     const select = this.#database.prepare(
@@ -126,7 +127,7 @@ export class AlertSchedule {
     const last = this.#database
       .prepare('SELECT * FROM alert_mails WHERE patient = ? AND person = ?')
       .get(patient, person);
-    // Everything that the last mail was about has been acknowledged.
+    // Everything that the last e-mail covered has been acknowledged.
     if (last === undefined || Number(last['height']) < alert.firstHeight) return true;
     if (isOverdue && last['overdue'] === 0) return true;
     return alert.lastHeight > Number(last['height']) && nowMs - Number(last['sent']) >= ALERT_MAIL_GAP_MS;

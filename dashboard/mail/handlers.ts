@@ -26,7 +26,7 @@ export function mailHandlers(notifier: () => MailNotifier | undefined) {
       try {
         return replyJson({ isConfirmed: await offered().choose(accountOf(actor), body) });
       } catch (cause) {
-        // The cause is only for the operator, who finds it in the log.
+        // Hide the cause from the user. The operator can find it in the log.
         throw cause instanceof MailError ? new ServiceError('unavailable', { what: 'mail' }) : cause;
       }
     },

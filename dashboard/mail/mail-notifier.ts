@@ -78,7 +78,10 @@ export class MailNotifier {
   #cancelSending: (() => void) | undefined;
   #sending: Promise<void> | undefined;
   #isAsked = false;
-  /** The last round ended because the mail server failed; the next one waits for `POLL_INTERVAL_MS`. */
+  /**
+   * Whether the last round ended in a mail server failure. If so, the next round waits for
+   * `POLL_INTERVAL_MS`.
+   */
   #isPaused = false;
   #sent = 0;
   #failed = 0;
@@ -106,7 +109,7 @@ export class MailNotifier {
       if (this.#stopping.signal.aborted) return;
       if (failure !== undefined && !(failure instanceof MailError))
         init.logger.error(describeFailure(failure), 'mailing-failed');
-      // The next round reports this e-mail, and sends anything queued for the same person.
+      // The next round reports this e-mail to the ledger, and sends anything queued for the same person.
       this.#sendAfter(failure === undefined || failure instanceof MailError ? 0 : POLL_INTERVAL_MS);
     });
     this.#newest = services.status().height;
@@ -191,7 +194,7 @@ export class MailNotifier {
   /** Processes the new blocks in batches. */
   #read(): void {
     this.#cancelReading = undefined;
-    // A node that lost its ledger receives old blocks again.
+    // Skip blocks that were already processed, which a node receives again after losing its ledger.
     if (this.#newest <= this.#height) return;
     if (this.#book.isEmpty) this.#height = this.#newest;
     const from = this.#height + 1;
@@ -221,7 +224,7 @@ export class MailNotifier {
     if (told.length + urgent.length > 0 && !this.#isPaused) this.#sendAfter(0);
   }
 
-  /** The note is already on disk, whether or not the mail succeeds. */
+  /** Handles a new consult note. The note is already on disk, whether or not the e-mail is sent. */
   #takeAdvice(reader: Uint8Array): void {
     if (this.#book.find(reader) === undefined) return;
     try {

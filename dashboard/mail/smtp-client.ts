@@ -26,14 +26,15 @@ const CONNECT_MS_MAX = 15_000;
 /** Some servers delay their greeting to deter spam. */
 const GREETING_MS_MAX = 60_000;
 /**
- * RFC 5321, 4.5.3.2.6: a shorter timeout can expire after the server has accepted a message, which is then
- * sent twice.
+ * The idle timeout (RFC 5321, 4.5.3.2.6). A shorter one could expire after the server has accepted a message,
+ * which would then be sent twice.
  */
 const SILENCE_MS_MAX = 10 * MINUTE_MS;
 const SEND_MS_MAX = 12 * MINUTE_MS;
 /**
- * Enhanced status codes that reject the destination address for good (RFC 3463, 3.2; RFC 7505). Servers also answer
- * RCPT TO with 5xx for a missing login, a relay rule or a bad sender (5.1.0, 5.1.7, 5.1.8), which an operator can fix.
+ * Enhanced status codes that permanently reject the destination address (RFC 3463, 3.2; RFC 7505). Other 5xx
+ * responses to RCPT TO can mean a missing login, a relay rule or a bad sender (5.1.0, 5.1.7, 5.1.8), which an
+ * operator can fix.
  */
 const BAD_ADDRESS = /^5\d\d[ -]5\.1\.(?:[1-46]|10)\b/;
 

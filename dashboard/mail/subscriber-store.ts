@@ -168,8 +168,8 @@ export class SubscriberStore {
   }
 
   /**
-   * Records a sent mail, keeping anything that arrived meanwhile. Only a news mail starts the delay until the
-   * next one.
+   * Records a sent e-mail, keeping any notifications that arrived meanwhile. Only a news e-mail starts the
+   * digest delay; an urgent one does not.
    */
   told({ person, urgent, news }: PendingNotifications, nowMs: number): void {
     this.#database

@@ -51,7 +51,8 @@ async function admitUnlinked(
   const user = provider.userOf(browser.openIdCookie());
   if (user !== undefined && (await monitor.check(user.login)) !== 'refused') return { login: user.login };
   if (!options.required || browser.client !== 'page' || account.state !== 'active') return {};
-  // Administrators unlink an account to work around a provider outage, so an unlinked user must be admitted.
+  // Administrators unlink an account to work around a provider outage, so admit an unlinked user while the
+  // provider is down.
   if (!(await monitor.isReachable())) return {};
   throw new HttpError('provider-required');
 }

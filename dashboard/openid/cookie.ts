@@ -25,8 +25,9 @@ type Content =
   | { kind: 'signed-in'; login: string; name: string };
 
 /**
- * A browser's sign-in at the provider, first pending and then complete, in an encrypted cookie. Strangers can start
- * sign-ins, so the node keeps no table of them. Like sessions, the cookies end when the node restarts.
+ * Stores a browser's pending or completed provider sign-in in an encrypted cookie. Anybody can start a
+ * sign-in, so the node keeps no table of them. Like sessions, the cookies become invalid when the node
+ * restarts.
  */
 export class OpenIdCookies {
   readonly #secrets: AccountSecrets;

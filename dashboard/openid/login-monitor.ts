@@ -7,9 +7,12 @@ import type { LoginStore, LoginTimes } from './login-store.ts';
 
 /** The interval between checks of a login that has an open session. */
 export const RECHECK_MS = 60_000;
-/** Logins without a session are checked too, or a later outage would let a disabled user back in. */
+/**
+ * The interval between checks of a login without a session. If these were not checked, a later provider
+ * outage would let a disabled user back in.
+ */
 export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
-/** The requests of one sign-in reuse one response from the provider. */
+/** How long a response from the provider is cached, so that the requests of one sign-in share it. */
 export const ANSWER_REUSE_MS = 5_000;
 const CHECKS_CONCURRENT_MAX = 8;
 /**
@@ -162,7 +165,10 @@ export class LoginMonitor {
     await Promise.all(Array.from({ length: CHECKS_CONCURRENT_MAX }, work));
   }
 
-  /** A full disk must not block sign-ins or lockouts, so both work from memory. */
+  /**
+   * Writes to the store, tolerating failure. A full disk must not block sign-ins or lockouts, so both work
+   * from memory.
+   */
   #write(change: (store: LoginStore) => void): void {
     try {
       change(this.#init.store);

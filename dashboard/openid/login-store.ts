@@ -17,7 +17,10 @@ export interface LoginTimes {
   refusedAtMs: number;
 }
 
-/** Each login's newest refresh token, sealed with the node's key, so that the outage rule survives a restart. */
+/**
+ * Stores each login's newest refresh token, encrypted with the node's key, so that the node still knows after
+ * a restart whom to admit during a provider outage.
+ */
 export class LoginStore {
   readonly #database: DatabaseSync;
   readonly #sealer: NodeServices['selfSealer'];

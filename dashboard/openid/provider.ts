@@ -46,7 +46,7 @@ export class OpenIdProvider {
   async begin(host: string): Promise<{ url: string; cookie: string }> {
     if (!(await this.monitor.isReachable())) throw new HttpError('provider-unavailable');
     const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
-    // On a shared computer, the provider's own session may be the previous user's.
+    // Force a new login, because on a shared computer the provider's own session may be the previous user's.
     const { url, pending } = await this.#party
       .begin(`${scheme}://${host}${PAGES_CALLBACK_PATH}`, { prompts: ['login'] })
       .catch((error: unknown) => this.#fail(error));

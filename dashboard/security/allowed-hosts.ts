@@ -10,8 +10,8 @@ export class AllowedHosts {
   readonly #origins = new Map<string, string>();
 
   /**
-   * @param init.host the listening address. It is safe as a host name, because no foreign page can have that
-   * address as its name.
+   * @param init.host the listening address. It is safe to allow as a host name, because no foreign page can
+   * be served from that address.
    */
   constructor(init: {
     name: string;

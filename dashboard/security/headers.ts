@@ -60,7 +60,7 @@ const POLICIES: Readonly<Record<ResponseKind, string>> = {
   data: `${policy([])}; sandbox`,
 };
 
-/** The name of an asset changes with its content. */
+/** Assets can be cached indefinitely, because an asset's name changes with its content. */
 const IMMUTABLE = 'public, max-age=31536000, immutable';
 
 /**

@@ -21,7 +21,10 @@ export class KnownBrowsers {
     this.#clock = clock;
   }
 
-  /** A pseudonym that all browsers of an account share, so that collecting cookies gains nothing. */
+  /**
+   * A pseudonym shared by all browsers of an account, so that collecting many cookies does not raise the rate
+   * limit.
+   */
   tagOf(account: Uint8Array): string {
     return this.#mac('account', account);
   }

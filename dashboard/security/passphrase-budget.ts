@@ -17,7 +17,10 @@ export const PASSPHRASE_POOLS = {
   upgrades: hourly(1000, 1000),
 } as const;
 
-/** The share of one account in the pool `known`, and of one address or network (see `networkKeys`) in `strangers`. */
+/**
+ * The quota of one account within the `known` pool, and of one address or network (see `networkKeys`) within
+ * the `strangers` pool.
+ */
 export const PASSPHRASE_SHARES = {
   account: hourly(30, 20),
   address: hourly(120, 60),
@@ -43,7 +46,7 @@ export class PassphraseBudget {
   }
 
   /**
-   * Takes one check from the first pool that the caller belongs to and that has one left.
+   * Takes one check from the first of the caller's pools that has quota left.
    * @param caller.account tag of the approved account whose session or browser cookie came with the request
    */
   take({ ip = '', account }: { ip?: string | undefined; account?: string | undefined }): RateLimitResult {

@@ -39,9 +39,10 @@ interface Session {
 }
 
 /**
- * Sessions by the SHA-256 of their token, so that a memory or heap dump reveals no token. The table is in
- * order of last use. An account's seventeenth session ends its least recently used one. A full table evicts
- * the sessions of unapproved accounts first, so that strangers who register cannot push anybody out.
+ * Stores sessions by the SHA-256 of their token, so that a memory or heap dump reveals no token. The table is
+ * ordered by last use. When an account opens a seventeenth session, its least recently used one ends. A full
+ * table evicts the sessions of unapproved accounts first, so that strangers cannot displace real users by
+ * registering.
  */
 export class Sessions {
   readonly #backend: Backend;
@@ -50,7 +51,10 @@ export class Sessions {
   readonly #sessionsMax: number;
   readonly #byHash = new Map<string, Session>();
   readonly #byAccount = new Map<string, Set<string>>();
-  /** The token hashes of recently closed sessions, kept for pages that had no stream when it happened. */
+  /**
+   * The token hashes of recently closed sessions, so that a page that had no event stream at the time can
+   * still be told.
+   */
   readonly #closed = new BoundedSet<string>(CLOSED_REMEMBERED_MAX);
   /**
    * Called with the id of every session that ends, and whether its account or key has lost the right to a
@@ -258,7 +262,9 @@ export class Sessions {
   }
 }
 
-/** Browsers accept a cookie with this prefix only if it is `Secure`, so plain HTTP goes without it. */
+/**
+ * Browsers accept a cookie with this prefix only if it is `Secure`, so the prefix is omitted over plain HTTP.
+ */
 const SECURE_PREFIX = '__Host-';
 
 /**
@@ -290,7 +296,7 @@ export function readCookie(
   const name = isPlain ? secureName.replace(SECURE_PREFIX, '') : secureName;
   const cookies = (header ?? '').split(';').map((part) => part.trim());
   const own = cookies.filter((part) => part.startsWith(`${name}=`));
-  // If there are two cookies with this name, somebody planted one, and we cannot tell which.
+  // Reject duplicate cookies: one of them was injected by somebody else, and we cannot tell which.
   return own.length === 1 ? own[0]?.slice(name.length + 1) : undefined;
 }
 

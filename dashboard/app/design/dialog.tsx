@@ -33,7 +33,7 @@ export function Dialog(props: {
   }, [props.isOpen]);
   // Close the dialog before it is removed, so that the browser restores the focus.
   useLayoutEffect(() => () => box.current?.close(), []);
-  // The close event arrives a frame later, when the next question may already be open.
+  // The close event fires a frame later, by which time the dialog may have been reopened.
   const onClosed = (): void => {
     if (box.current?.open === false) props.onClose();
   };

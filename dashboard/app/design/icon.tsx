@@ -113,7 +113,10 @@ const ICONS = {
 
 export type IconName = keyof typeof ICONS;
 
-/** Takes the size and colour of the text around it. Screen readers skip it, so it always needs words beside it. */
+/**
+ * Renders an icon in the size and colour of the surrounding text. Screen readers skip it, so it always needs
+ * a text label beside it.
+ */
 export function Icon({ name }: { name: IconName }) {
   const Shape = ICONS[name];
   return <Shape class="icon" data-icon={name} aria-hidden="true" />;

@@ -2,7 +2,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { t } from '../i18n/translate.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 
-/** The delay before a text is shown, so that nobody watches a bare spinner for more than a second. */
+/**
+ * The delay before the loading text appears, short enough that the spinner is never unlabelled for a full
+ * second.
+ */
 const WORDS_AFTER_MS = 400;
 
 const STEPS = ['sealed', 'stored', 'anchored', 'searched', 'opened', 'read'] as const;

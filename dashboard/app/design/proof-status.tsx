@@ -73,7 +73,7 @@ export function CommitStatus({
 }: {
   isSaved?: boolean;
   height?: number | undefined;
-  /** Null if the record already existed, so its holders were not counted this time. */
+  /** Null if the record already existed, in which case its replicas were not counted. */
   stored?: number | null | undefined;
   total?: number;
 }) {

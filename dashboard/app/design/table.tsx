@@ -15,7 +15,7 @@ export interface DataTableColumn<R> {
 }
 
 interface Sorting {
-  /** Position of the column. */
+  /** The index of the sorted column. */
   at: number;
   isDown: boolean;
 }

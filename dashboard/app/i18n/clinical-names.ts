@@ -28,5 +28,8 @@ export function purposeName(code: string): string {
   return isKey(key) ? t(key) : code;
 }
 
-/** Height, weight and steps have no normal range, so a band would be misleading. */
+/**
+ * Whether to draw a reference range for a vital sign. Height, weight and steps have none, so a band would be
+ * misleading.
+ */
 export const hasReferenceRange = (code: string): boolean => !['8302-2', '29463-7', '55423-8'].includes(code);

@@ -125,7 +125,7 @@ export function timeText(timeMs: number, timeZone?: string): string {
   return `${dateText(timeMs, timeZone)} ${clock}:${seconds} ${zone}`;
 }
 
-/** `13:05:07`, for a table whose dates are in the tooltip. */
+/** Formats a time as `13:05:07`, for tables that show the date in a tooltip. */
 export function clockText(timeMs: number, timeZone?: string): string {
   const { clock, seconds } = partsOf(timeMs, timeZone);
   return `${clock}:${seconds}`;

@@ -31,7 +31,10 @@ export function t(key: string, facts: TranslationParams = {}): string {
 
 type TitleOf<Key> = Key extends `${infer Title extends TranslationKey}.text` ? Title : never;
 
-/** A title with the paragraph that explains it, whose key is that of the title followed by `.text`. */
+/**
+ * Translates a title and its explanatory paragraph. The paragraph's key is the title's key followed by
+ * `.text`.
+ */
 export function titleAndText(key: TitleOf<TranslationKey>): { title: string; text: string } {
   return { title: t(key), text: t(`${key}.text`) };
 }

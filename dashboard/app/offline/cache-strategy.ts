@@ -22,7 +22,7 @@ const TRIES = 240;
 
 /** The app shell, which is served for every route. */
 const PAGE = '/';
-/** A file name with a content hash, so a cached copy is always the built file. */
+/** Matches file names with a content hash. Such a file never changes, so a cached copy is always valid. */
 const HASHED = /^\/assets\/[\w-]+(\.[\w-]+)*\.[\w-]{7}\.(js|css|svg)$/;
 
 /**

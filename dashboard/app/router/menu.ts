@@ -13,7 +13,7 @@ export interface MenuSection {
   label: TranslationKey;
   icon: IconName;
   pages: readonly [MenuPage, ...MenuPage[]];
-  /** Paths that belong here although they are not below one of the pages. */
+  /** Additional paths that belong to this section although they are not below any of its pages. */
   owns?: readonly string[];
 }
 
@@ -30,7 +30,7 @@ const ACCOUNT: MenuSection = {
   owns: ['/patient/card', '/patient/number', '/patient/profiles'],
 };
 
-/** The same entries serve a patient and a guardian who acts for one. */
+/** The menu sections shared by patients and by guardians acting for a patient. */
 const patientSections = (base: string): MenuSection[] => [
   single(base, 'shell.menu.home', 'home'),
   {

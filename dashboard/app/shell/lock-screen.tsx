@@ -16,8 +16,8 @@ export function LockScreen({ reason }: { reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);
   const previous = useRef(lastPerson.peek()).current;
   const isSwitch = reason === 'switch';
-  // Put the initial focus in the form. On the sign-out button, the first space of a passphrase would trigger
-  // it.
+  // Put the initial focus in the form. If the sign-out button had the focus, typing a space in the passphrase
+  // would press it.
   useLayoutEffect(() => {
     if (box.current?.open === false) box.current.showModal();
     box.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();

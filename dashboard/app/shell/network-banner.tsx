@@ -8,8 +8,8 @@ import { minuteText, timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
- * The only place that reports connection or network trouble. It is always in the page, so that screen readers
- * announce changes.
+ * The only component that reports connection or network problems. It is always mounted, so that screen
+ * readers announce changes.
  */
 export function NetworkBanner() {
   const [headline, ...details] = sentences();

@@ -49,8 +49,8 @@ function onSessionEnded(isClosed: boolean): void {
 function usePersonCount(): number {
   const now = session.value;
   const last = useRef<{ id: string | undefined; count: number }>({ id: undefined, count: 0 });
-  // Signing out already unmounts the user's pages. The next applicant must not lose the recovery code page to
-  // a remount.
+  // Signing out already unmounts the user's pages, so forget the user. Otherwise the next applicant's
+  // registration would cause a remount, losing the page with the recovery code.
   if (now.kind === 'signed-out') last.current.id = undefined;
   if (now.kind === 'signed-in' && now.person.id !== last.current.id) {
     const isFirst = last.current.id === undefined;

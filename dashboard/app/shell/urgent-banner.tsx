@@ -13,7 +13,8 @@ import { Banner } from './banner.tsx';
 export function UrgentBanner() {
   const [all, path] = [urgentAlerts.value, currentPath.value];
   if (all.length === 0 || path === WORKLIST_PATH) return null;
-  // A group is acknowledged on the worklist, which shows all of its values.
+  // Offer the button only for single alerts. A group is acknowledged on the worklist, which shows all of its
+  // values.
   const single = alertGroups.value.filter(({ length }) => length === 1).flat();
   const here = single.find(({ alert }) => path.endsWith(`/records/${alert.id}`));
 

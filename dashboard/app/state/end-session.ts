@@ -11,7 +11,10 @@ import { session } from './session.ts';
  * the node.
  */
 export const WRAPPED_ACCOUNT = 'phr-session';
-/** Set from a lock or a sign-out until the node has confirmed that the session is over. */
+/**
+ * The storage key of a flag that is set on a lock or a sign-out, and cleared once the node confirms that the
+ * session has ended.
+ */
 const PENDING = 'phr-session-ending';
 const REQUEST_MS_MAX = 10_000;
 
@@ -27,8 +30,8 @@ let isTellingNode = false;
 export const unsentDrafts = signal<UnsentDrafts | undefined>(undefined);
 
 /**
- * Locks or signs out in every tab, and ends the session at the node. Nothing waits for the network: the keys are wiped
- * first, and the node is told as soon as any page of this browser reaches it.
+ * Locks or signs out in every tab, and ends the session at the node. The keys are wiped immediately, without
+ * waiting for the network, and the node is notified as soon as any tab can reach it.
  */
 export function endSession(kind: SessionEnd['kind']): void {
   localStorage.removeItem(WRAPPED_ACCOUNT);
@@ -65,7 +68,7 @@ async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | un
   }
   if (kind === 'lock') {
     if (now.kind === 'signed-in') session.value = { kind: 'locked', name: now.person.name, reason: 'idle' };
-    // A worker that fails is terminated, together with its keys.
+    // Ignore errors: a worker that fails is terminated, which destroys its keys too.
     await call('account.lock', undefined).catch(() => undefined);
     return undefined;
   }

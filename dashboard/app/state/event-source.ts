@@ -6,13 +6,19 @@ import type { BlockEvent, NodeStatus } from '#client/sdk';
 
 /** The node sends an event at least every 5 s. After this much silence, the connection counts as lost. */
 const SILENCE_MAX_MS = 12_000;
-/** A proxy that buffers responses never delivers the first event, so polling begins without waiting for the stream to fail. */
+/**
+ * How long to wait for the first event before polling starts. A proxy that buffers responses never delivers
+ * that event, and the stream would not fail for a long time.
+ */
 const FIRST_EVENT_MS = 3_000;
 const RETRY_FIRST_MS = 1_000;
 const RETRY_MAX_MS = 10_000;
 const RETRY_WHILE_POLLING_MAX_MS = 60_000;
 const POLL_MS = 2_000;
-/** Requests without a session count against the address, which a whole hospital may share. */
+/**
+ * The polling interval without a session. It is longer because anonymous requests are rate-limited by IP
+ * address, which a whole hospital may share.
+ */
 const ANONYMOUS_POLL_MS = 10_000;
 
 export type StreamMessage = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
@@ -104,7 +110,10 @@ function poll(url: string, say: (message: StreamMessage) => void, onFailure: () 
   let isStopped = false;
   let timer = 0;
   let height = 0;
-  /** Consecutive responses without the session; undefined until there has been a session. */
+  /**
+   * The number of consecutive responses that reported no live session; undefined if there has never been a
+   * session.
+   */
   let absences: number | undefined;
   const ask = async (): Promise<void> => {
     const latest = await fetchLatest(url, height);
@@ -113,7 +122,7 @@ function poll(url: string, say: (message: StreamMessage) => void, onFailure: () 
     const { status, blocks, session, hasAdvice } = latest;
     say({ kind: 'status', data: JSON.stringify(status) });
     for (const block of blocks) say({ kind: 'block', data: JSON.stringify(block) });
-    // A restart from backups lowers the height.
+    // The height can decrease if the network was restarted from backups.
     height = blocks.at(-1)?.height ?? Math.min(height, status.height);
     if (hasAdvice) say({ kind: 'advice', data: '{}' });
     if (session === 'live') absences = 0;

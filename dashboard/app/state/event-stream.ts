@@ -2,8 +2,8 @@ import type { BlockEvent, NodeStatus } from '#client/sdk';
 import { openEventSource, type StreamMessage } from './event-source.ts';
 
 /**
- * Another tab takes over after this much silence. It is longer than the leader tab needs to report a lost
- * connection.
+ * Another tab takes over the stream after this much silence. The leader tab reports a lost connection well
+ * within this time.
  */
 const LEADER_SILENCE_MAX_MS = 30_000;
 /** The name of both the lock and the channel. */

@@ -11,7 +11,7 @@ export const recentBlocks = signal<readonly BlockEvent[]>([]);
 export const connectionState = signal<'waiting' | 'connected' | 'lost'>('waiting');
 /** When the last event arrived, in Unix milliseconds. */
 export const lastEventAtMs = signal(0);
-/** Increments when a note under a share arrives. */
+/** Increments when a consult note arrives. */
 export const consultRevision = signal(0);
 
 let stream: ReturnType<typeof subscribeToNodeEvents> | undefined;

@@ -7,7 +7,9 @@ import { session } from './session.ts';
 
 /** The storage key for the time of the last activity in any tab, in Unix milliseconds. */
 const TOUCHED = 'phr-touched';
-/** Shorter than the node's idle timeout for sessions (15 minutes). */
+/**
+ * The idle time after which the page locks. It is shorter than the node's session idle timeout of 15 minutes.
+ */
 export const IDLE_MAX_MS = 10 * 60_000;
 /**
  * The timeout for resuming a session, after which the sign-in form is shown. A busy computer can be slow to
@@ -28,7 +30,7 @@ export function lastActivityAcrossTabs(ownMs: number): number {
 async function resumeSession(): Promise<void> {
   const box = localStorage.getItem(WRAPPED_ACCOUNT);
   if (box === null) return;
-  // Apply a lock that became due while no page was open.
+  // Lock now if the idle timeout passed while no page was open.
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
   // A locked page stays behind the lock screen until its keys are restored.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };

@@ -33,5 +33,5 @@ export const NOTIFY_STORAGE_KEY = 'phr-notify';
 /** The page of recoveries, guardianships and erasures to which the user can object. */
 export const ALERTS_PATH = '/account/alerts';
 
-/** The kind of each alert that is counted for that page. */
+/** The kind of each alert that is counted for the alerts page. */
 export const alertKinds = signal<readonly Alert['kind'][]>([]);

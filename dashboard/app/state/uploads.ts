@@ -8,8 +8,10 @@ import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
 /**
- * `stopped`: it failed or the page was locked, and it can be resumed. `left`: it was started in an earlier
- * visit, and resumes when the file is chosen again. `discarded`: its stored parts were erased.
+ * The state of an upload.
+ * - `stopped`: it failed or the page was locked, and it can be resumed.
+ * - `left`: it was started in an earlier visit, and resumes when the file is chosen again.
+ * - `discarded`: its stored parts were erased.
  */
 export type UploadState = 'running' | 'paused' | 'stopped' | 'left' | 'discarding' | 'discarded' | 'done';
 
@@ -167,7 +169,7 @@ export async function discardUpload(id: string): Promise<void> {
   await running.get(id)?.ended;
   let height: number | null = null;
   try {
-    // If the file has not been identified, the upload is a single record or has not started.
+    // Without a file id there are no parts to erase: the upload is a single record or has not started.
     if (step?.file !== undefined && upload.patient === '')
       ({ height } = await call('patient.eraseUnfinishedUpload', { file: step.file, date }));
   } catch (error) {
@@ -194,7 +196,7 @@ effect(() => {
   person = next;
 });
 
-/** Closing the page loses access to the chosen files, so ask first. */
+/** Warn before the page closes, because it would lose access to the chosen files. */
 globalThis.addEventListener('beforeunload', (event) => {
   const open = ['running', 'paused', 'stopped', 'discarding'];
   if (uploads.peek().some(({ state }) => open.includes(state))) event.preventDefault();

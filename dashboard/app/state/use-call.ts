@@ -96,7 +96,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const lastWhole = useRef<Settled<OutputOf<N>>>(undefined);
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
-  // Let a running call finish first. Otherwise its own audit entries would restart it in an endless loop.
+  // Let a running call finish first. Otherwise the audit entries that it writes would restart it endlessly.
   const writes = useRef(0);
   if (!isReloading && LIVE.has(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
@@ -127,7 +127,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       (failed: CallError) => {
         if (controller.signal.aborted) return;
         const isSlow = failed.code === 'timed-out';
-        // A read changes nothing, so report a timeout as an unreachable node.
+        // A read has no side effects, so a timeout can be reported simply as an unreachable node.
         const error = isSlow ? new CallError({ code: 'unreachable', facts: failed.facts }) : failed;
         if (isSlow) timer = window.setTimeout(() => setRound((n) => n + 1), ASK_AGAIN_MS);
         setReloading(false);

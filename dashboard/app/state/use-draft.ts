@@ -65,8 +65,8 @@ export function useDraft<V extends object>(
 
 const SAVE_DELAY_MS = 300;
 /**
- * Draft keys that are stored with the fields while a submission is unconfirmed. The first releases stored the
- * key itself as the id.
+ * Draft keys that are stored alongside the fields while a submission is unconfirmed. Early releases had no
+ * submission ids, and stored the key's own name as the value.
  */
 const SENT_ID = ' sent';
 const SENT_AT = ' sent at';

@@ -5,7 +5,7 @@ import { alertKinds, ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevisio
 import { showNotification } from './notifications.ts';
 import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
-/** Blocks that arrive within this time trigger a single refresh. */
+/** The debounce interval: blocks that arrive within it trigger a single refresh. */
 const CALM_MS = 2_000;
 /**
  * The user whose tasks were last counted. Tasks that were pending at sign-in are already shown on the page.
@@ -62,7 +62,7 @@ function refreshAll(): void {
   void refreshTaskCounts();
 }
 
-/** Do not reset a running timer: on a busy network it would never fire. */
+/** Do not reset a running timer, or it would never fire on a busy network. */
 function soon(): void {
   if (timer === 0) timer = window.setTimeout(refreshAll, CALM_MS);
 }

@@ -69,7 +69,7 @@ async function fetchUpdates(): Promise<void> {
   const updates = (await request<{ updates: CareUpdates | null }>('/updates', asked))?.updates;
   if (asked.token !== token) return;
   if (!updates) {
-    // Anything that has already arrived stays on the screen.
+    // Keep showing any updates that were already announced.
     if (announced.patients === 0) lockedUpdates.value = 'unknown';
     return;
   }

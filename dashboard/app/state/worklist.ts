@@ -15,7 +15,10 @@ export interface ChartAlert {
 
 export type AlertGroup = [ChartAlert, ...ChartAlert[]];
 
-/** Every open alert with its chart, the newest first. Two shares of one patient list an alert once. */
+/**
+ * Every open alert with its chart, newest first. An alert is listed once even if two shares cover the same
+ * patient.
+ */
 export const urgentAlerts = computed((): ChartAlert[] => {
   const all = (worklist.value?.charts ?? []).flatMap((chart) =>
     chart.alerts.map((alert) => ({ chart, alert })),
@@ -31,7 +34,7 @@ export const alertGroups = computed(() => {
   for (const first of remaining) {
     const group: AlertGroup = [first];
     remaining.delete(first);
-    // The loop also visits the alerts that it appends.
+    // This loop also visits the alerts that are appended to `group` while it runs.
     for (const { alert } of group) {
       const records = new Set(alert.records);
       const linked = [...remaining].filter((other) => other.alert.records.some((id) => records.has(id)));

@@ -1,6 +1,6 @@
 import type { PatientIdentityView } from './record/patient-identity.ts';
 
-/** Chosen so that the form's longest text and a name fit into one reason. */
+/** Maximum name length, chosen so that a name and the form's longest text fit into one reason. */
 const NAME_LENGTH_MAX = 120;
 const NOBODY = '?';
 const NAMED = /^([^\n]{1,120}?) \((\d{4}-\d\d-\d\d|\?)\): ([^]*)$/;
@@ -14,7 +14,7 @@ export function encodeEmergencyReason(about: PatientIdentityView | undefined, te
   const name = about?.name.replaceAll(/\s+/g, ' ').trim().slice(0, NAME_LENGTH_MAX) ?? '';
   const born = /^\d{4}-\d\d-\d\d$/.test(about?.born ?? '') ? about?.born : '?';
   if (name !== '') return `${name} (${born}): ${text}`;
-  // Mark text that only looks like a name prefix, so that it is not parsed as one.
+  // If the text merely looks like it has a name prefix, add a placeholder prefix so that it is not misparsed.
   return NAMED.test(text) ? `${NOBODY} (?): ${text}` : text;
 }
 

@@ -19,7 +19,7 @@ export interface LoginRow {
 const activeStaff = (people: readonly Person[]): Person[] =>
   people.filter(({ role, status }) => status === 'active' && LINKABLE_ROLES.some((each) => each === role));
 
-/** Counts the accounts that the provider refuses and that nobody has suspended yet. */
+/** Counts the accounts that the provider rejects but that have not been suspended yet. */
 export async function countRefusedLogins(context: WorkerContext, people: readonly Person[]): Promise<number> {
   const { client, options } = callerOf(context);
   const refusals = await client.logins.refusals(options);

@@ -43,7 +43,8 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     ...shares,
     '/doctor/messages': conversations.reduce((sum, { unread }) => sum + unread, 0),
     '/doctor/requests': requests,
-    // The menu attributes these three counts to Home, whose path is their longest prefix.
+    // The menu shows these three counts under Home, because Home's path is the longest prefix that matches
+    // theirs.
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
     '/doctor/referrals': referrals,
@@ -75,7 +76,8 @@ async function countDoctorRequests(context: WorkerContext): Promise<number> {
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
   const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
-  // The list shows only the shares of current patients, so a reply under any other share could never be read.
+  // Count only shares of current patients. The list shows no others, so a reply under any other share could
+  // never be marked as read.
   const ownPatients = await patientsWith(
     context,
     'share',

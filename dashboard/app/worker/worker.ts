@@ -15,7 +15,10 @@ const scope = globalThis as unknown as {
   addEventListener(type: 'message', listener: (event: MessageEvent<ToWorker>) => void): void;
 };
 const running = new Map<number, AbortController>();
-/** Calls that a lock or a sign-out aborts: those that would restore the keys, and those that use them for minutes. */
+/**
+ * Calls that are aborted by a lock or a sign-out, because they would restore the keys or keep using them for
+ * minutes.
+ */
 const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
   'account.restoreSession',
   'account.refresh',

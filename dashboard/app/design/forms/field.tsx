@@ -93,7 +93,7 @@ export function TextField(props: TextProps) {
           // Do not reuse the previous field's element, which would keep its length limit.
           key={props.name}
           {...useFieldAria(props)}
-          // The typings distinguish inputs by type, but all our types accept these attributes.
+          // TypeScript's JSX types differ by input type, but every type used here accepts these attributes.
           type={(isShown ? 'text' : type) as 'text'}
           class={`input is-${props.width ?? 'full'}`}
           value={props.value}

@@ -34,7 +34,7 @@ export interface WizardStep<V> {
 export function FormWizard<V>(props: {
   steps: readonly WizardStep<V>[];
   initial: V;
-  /** The first question shown: 0 unless answers were restored. */
+  /** The index of the first question shown; 0 unless answers were restored. */
   startAt?: number;
   onChange?: (values: V) => void;
   submitLabel: string;

@@ -1,11 +1,11 @@
 import { DAY_MS } from '#base';
 import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
 
-/** More points than this merge into a solid block. */
+/** Maximum points drawn individually; more would merge into a solid block. */
 const POINTS_MAX = 400;
 /** Spans of up to this many days show every point. */
 const CLOSE_DAYS = 3;
-/** Longer spans are aggregated by week. */
+/** Spans longer than this many days are aggregated by week. */
 const DAYS_MAX = 100;
 
 /** What one point of a plot represents. */

@@ -94,7 +94,7 @@ function usualDistanceMs(timesMs: ArrayLike<number>): number {
   return distances.toSorted((a, b) => a - b)[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
 }
 
-/** A single value is shown on an axis of one day. */
+/** Minimum length of the time axis, so that a single value is shown on an axis of one day. */
 const SPAN_MIN_MS = DAY_MS;
 
 /** The shared time axis of several plots, covering all requested periods and every value. */

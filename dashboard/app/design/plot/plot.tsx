@@ -23,7 +23,7 @@ import { PlotTable, PlotValue } from './plot-table.tsx';
 
 type Canvas = ComponentType<PlotCanvasProps>;
 
-/** Heights in pixels for one, two, and more plots. */
+/** Plot heights in pixels when one or two plots are shown. Three or more use `HEIGHT_MIN`. */
 const HEIGHTS = [240, 150];
 const HEIGHT_MIN = 88;
 

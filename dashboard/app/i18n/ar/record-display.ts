@@ -1,6 +1,9 @@
 import type { DisplayMessages } from '#client/clinical';
 
-/** The Arabic counterpart of `ENGLISH_DISPLAY_MESSAGES`: the texts that surround a record's own values. */
+/**
+ * The Arabic counterpart of `ENGLISH_DISPLAY_MESSAGES`: the labels and phrases displayed around a record's
+ * values.
+ */
 export const recordDisplayAr: DisplayMessages = {
   language: 'ar',
   months: 'يناير فبراير مارس أبريل مايو يونيو يوليو أغسطس سبتمبر أكتوبر نوفمبر ديسمبر',

@@ -1,4 +1,4 @@
-/** Analytes, which start LOINC names. */
+/** Translations of analytes, which form the first part of a LOINC name. */
 const ANALYTES = new Map(
   Object.entries({
     'ABO and Rh group': 'فصيلة الدم والعامل الريسوسي',

@@ -126,7 +126,7 @@ function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) 
   );
 }
 
-/** Asks for the mailed code, which proves that the user owns the address. */
+/** Asks for the code that was sent by e-mail, which proves that the user owns the address. */
 function Code(props: { address: string; onConfirmed: () => void; onBack: () => void }) {
   const [code, setCode] = useState('');
   const [isWrong, setWrong] = useState(false);

@@ -114,7 +114,7 @@ function RequestMove({ view, onDone }: { view: View; onDone: OnCommitted }) {
   );
 }
 
-/** A requested move: what it is waiting for, and how to cancel it. */
+/** Shows what a requested move is waiting for, and how to cancel it. */
 function PendingMove(props: {
   pendingMove: NonNullable<View['pendingMove']>;
   onRefresh: () => void;

@@ -29,7 +29,7 @@ import { PasskeyTrouble } from '../public/passkey-trouble.tsx';
 
 type Wrap = OutputOf<'account.listCredentials'>[number];
 
-/** The account's passkeys. There is one for each device, and each can open the account on its own. */
+/** The account's passkeys. There is one for each device, and any one of them unlocks the account. */
 export function Page() {
   const { wraps, name } = useCredentials();
   const [removing, setRemoving] = useState<Wrap>();
@@ -103,7 +103,7 @@ function PasskeyTable({ passkeys, onRemove }: { passkeys: Wrap[]; onRemove: (wra
   );
 }
 
-/** Adding a passkey needs reauthentication, because a passkey opens the account on its own. */
+/** Adding a passkey requires reauthentication, because a passkey alone is enough to unlock the account. */
 function AddPanel(props: {
   step: 'no' | 'asked' | 'confirmed';
   onStep: (step: 'asked' | 'confirmed') => void;

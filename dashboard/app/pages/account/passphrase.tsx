@@ -89,7 +89,10 @@ function NewPassphrase(props: { name: string; onDone?: () => void }) {
   );
 }
 
-/** Anybody who knew the old passphrase may still be signed in. */
+/**
+ * Offers to end the account's other sessions, because anybody who knew the old passphrase may still be signed
+ * in.
+ */
 function OtherSessions() {
   const sessions = useCall('account.listSessions', undefined);
   const end = useAction('account.endOtherSessions');

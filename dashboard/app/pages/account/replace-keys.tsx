@@ -22,7 +22,10 @@ import { RecoverySheet } from './recovery-sheet.tsx';
 import { KeyChangeTasks } from './key-change-tasks.tsx';
 import { takePendingReplacement, type PendingReplacement } from './pending-replacement.ts';
 
-/** The page can take over the account and has no lock, so it discards the codes when it is left idle. */
+/**
+ * The idle time after which the page discards the codes. They are enough to take over the account, and this
+ * page has no lock screen.
+ */
 const ABANDONED_MS = 15 * 60_000;
 
 type Replaced = OutputOf<'account.replaceKeysAndSignIn'>;

@@ -31,7 +31,8 @@ export function actorLabel({ id, name, role, home = '' }: Somebody): string {
 }
 
 /**
- * A description also shows the start of the account number, so that reviewers can tell two such people apart.
+ * Shows a person's name, or a description followed by the start of the account number, so that reviewers can
+ * tell unnamed people apart.
  */
 export function ActorName({ withHome, ...who }: Somebody & { withHome?: boolean }) {
   if (who.name === '' && isReader(who.id)) return <>{actorLabel(who)}</>;

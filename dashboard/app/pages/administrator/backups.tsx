@@ -17,7 +17,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 type Backup = OutputOf<'administrator.getBackups'>['backups'][number];
 
-/** A backup older than this gets a warning. */
+/** The age after which a backup is shown with a warning. */
 const OLD_MS = 7 * 86_400_000;
 
 /** This node's backups and their verification status, and the declared release of its pages. */

@@ -209,7 +209,10 @@ function RecoveryLink({ id }: { id: string }) {
   );
 }
 
-/** Suspending takes effect within a block; reinstating a doctor takes two votes. */
+/**
+ * The dialog for suspending or reinstating a person. A suspension takes effect in the next block; reinstating
+ * a doctor requires two votes.
+ */
 function SuspensionDialog(props: {
   detail: OutputOf<'administrator.getPerson'>;
   asked: 'suspend' | 'reinstate' | undefined;

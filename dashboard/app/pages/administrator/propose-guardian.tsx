@@ -21,7 +21,7 @@ import type { OnCommitted } from '../../state/use-confirmation.ts';
 type Patients = OutputOf<'administrator.listGuardianships'>['patients'];
 
 const DAY_MS = 24 * 3_600_000;
-/** The ledger's limit. */
+/** Maximum length of a guardianship in days, as enforced by the ledger. */
 export const DAYS_MAX = 730;
 const ELSEWHERE = 'elsewhere';
 export const dayAfter = (days: number): string =>

@@ -112,7 +112,7 @@ interface VoteProps {
   onDecided: (decided: Decided & { choice: Choice }) => void;
 }
 
-/** A patient's application includes the duplicate check. */
+/** The review of one application. For a patient it includes the duplicate check. */
 function Application(props: VoteProps) {
   const { detail } = props;
   const duplicateCheck = useDuplicateCheck(detail);
@@ -136,7 +136,8 @@ async function beforeApproval(
   const found = duplicateCheck.hasFailed ? undefined : (duplicateCheck.found ?? (await duplicateCheck.ask()));
   if (found === undefined) return { warning: t('administrator.decide.unasked') };
   const { matches, identifiers } = found;
-  // An identity is unique within an institution, so a namesake can be approved only without it.
+  // Identities are unique within an institution, so an applicant who matches an existing patient can be
+  // approved only without identifiers.
   if (matches.some(({ institution }) => institution === home))
     return { warning: t('administrator.decide.namesake') };
   return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };

@@ -13,7 +13,7 @@ import { textFor } from '../patient/ward-text.ts';
 interface PatientAlertsProps {
   /** Empty for the reader's own record; a guardian passes the ward's id. */
   patient?: string;
-  /** The ward's name, on a page that is about several people. */
+  /** The ward's name, for pages that show several people. */
   name?: string;
   /** Shows only the alerts that these records raised. */
   records?: readonly string[] | undefined;

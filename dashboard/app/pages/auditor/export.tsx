@@ -18,7 +18,7 @@ export function Page() {
   const [form, setForm] = useState(takeStashedFilterForm);
   // Defaults to the person in the event filter.
   const [patient, setPatient] = useState<string>();
-  // The newest event gives the total count.
+  // Fetch only the newest event, since that response includes the total count.
   const events = useCall('auditor.getEventPage', { filter: toEventFilter(form), shown: 1 });
   const make = useAction('auditor.exportAuditorFile');
   const [made, setMade] = useState<Made>();

@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import { ActorName } from '../administrator/actor-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
-/** A warning for the auditor's first page. */
+/** Warns of unusual emergency accesses on the auditor's home page. */
 export function UnusualEmergenciesNotice() {
   const state = useCall('auditor.listUnusualEmergencies', undefined);
   if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;

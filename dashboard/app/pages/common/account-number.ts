@@ -5,5 +5,5 @@
 export const parseAccountNumber = (text: string): string =>
   /(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/.exec(text.replaceAll(/\s/g, '').toLowerCase())?.[0] ?? '';
 
-/** The maximum length of the URL on a card. */
+/** Maximum length of scanned text, which must fit the URL on a card. */
 export const SCANNED_LENGTH_MAX = 400;

@@ -46,7 +46,7 @@ export function ConfirmDialog<N extends CallName>(props: {
   });
   const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  // The call stopped to warn about losing keys, and proceeds if it is repeated.
+  // The call was refused with a warning about key loss. Repeating it confirms the warning.
   const isLastHolder = act.error?.reason === 'last-key-holder';
   const run = async (): Promise<void> => {
     const missing = reason?.missing;

@@ -5,7 +5,7 @@ import { t } from '../../i18n/translate.ts';
 import { localNow, withLocalOffset } from './parse-input.ts';
 
 const TICK_MS = 5_000;
-/** Allows for a minute that is typed just before it begins. */
+/** How far in the future a time may be, so that the user can type a minute that is about to begin. */
 const AHEAD_MS_MAX = 60_000;
 
 export function NowField(props: {

@@ -6,7 +6,10 @@ import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
-/** Makes a call with a scanned or typed card. The card's text is a key, so the form keeps no draft. */
+/**
+ * A form that makes a call with a scanned or typed card. The card's text is a secret key, so no draft is
+ * saved.
+ */
 export function CardForm<N extends CallName>(props: {
   label?: string;
   hint?: string;

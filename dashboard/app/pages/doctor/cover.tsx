@@ -32,7 +32,10 @@ import { shortId } from '../common/person-name.tsx';
 import { dayAfter } from '../sharing/share-values.ts';
 
 const DEFAULT_DAYS = 14;
-/** The ledger allows 92 days, and the last day ends at local midnight. */
+/**
+ * Maximum days of cover. This is below the ledger's limit of 92, because the last day extends to local
+ * midnight.
+ */
 const DAYS_MAX = 90;
 
 type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;

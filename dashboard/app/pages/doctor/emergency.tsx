@@ -132,8 +132,8 @@ const isOpen = ({ phase }: EmergencyRow): boolean => phase === 'open';
 const isMoving = (row: EmergencyRow): boolean => row.phase === 'waiting' || isOpen(row);
 
 /**
- * Refreshes the list with each block while an access is pending or open, since others may countersign, end or
- * review it.
+ * Reloads the list on every block while an access is pending or open, since other people may countersign, end
+ * or review it.
  */
 function useNewsOf(isFollowed: boolean, reload: () => void): void {
   const newest = recentBlocks.value[0]?.height;
@@ -268,7 +268,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
 
 const TICK_MS = 1_000;
 const MINUTE_MS = 60_000;
-/** Longer times are not shown in minutes. */
+/** Maximum remaining time that is displayed in minutes. */
 const MINUTES_SHOWN_MAX = 120;
 
 /** A persistent notice that this is an emergency access, with the time until it expires. */

@@ -29,7 +29,10 @@ import { MissingKeys } from './missing-keys.tsx';
 import { TaskPanels } from './task-panels.tsx';
 import { isStaff } from '../../state/session.ts';
 
-/** The software writes these automatically, so they are not news to a doctor. */
+/**
+ * Categories of records that the software writes automatically. They are not shown to doctors as new
+ * activity.
+ */
 const UPKEEP_CATEGORIES: ReadonlySet<string> = new Set(['emergency', 'administrative']);
 
 /** The worklist, with the most urgent items first. */

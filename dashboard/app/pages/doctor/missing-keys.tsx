@@ -6,7 +6,7 @@ import type { ActivityRow } from '../../worker/doctor/recent-activity.ts';
 import { patientNameText } from '../common/name-text.ts';
 import { KeyHelperList } from '../record/key-helpers.tsx';
 
-/** Each patient costs a few requests, and the worklist names all of them. */
+/** Maximum patients checked here. Each costs a few requests, and the worklist names all of them anyway. */
 const PATIENTS_SHOWN_MAX = 8;
 
 /** Lists the patients for whom the doctor is missing keys, and who can provide them. */

@@ -2,7 +2,10 @@ import { useEffect } from 'preact/hooks';
 
 const REFRESH_MS = 120_000;
 
-/** Reloads every two minutes while the page is visible. A ward keeps its list open during a whole round. */
+/**
+ * Reloads every two minutes while the page is visible, because ward staff keep the list open throughout a
+ * round.
+ */
 export function useRefresh(reload: () => void): void {
   useEffect(() => {
     const timer = window.setInterval(() => {

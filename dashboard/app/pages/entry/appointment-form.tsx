@@ -19,7 +19,7 @@ const MINUTES_MAX = 24 * 60;
 
 /** The form for a new or existing appointment. */
 export function AppointmentForm(props: ChartFormProps) {
-  // Doctors usually book their own appointments.
+  // Default to the signed-in doctor, since doctors usually book their own appointments.
   const who = lastPerson.value?.role === 'doctor' ? lastPerson.value.name : '';
   return props.record === '' ? (
     <Form {...props} initial={{ what: '', start: '', minutes: '30', who, place: '', note: '' }} />

@@ -2,7 +2,10 @@ import { parseTypedNumber } from '../common/parse-input.ts';
 
 const COMPARATORS = ['<=', '>=', '<', '>'] as const;
 
-/** "250,000" is 250 in some countries and 250 000 in others, so it is refused rather than guessed. */
+/**
+ * Parses a number. "250,000" means 250 in some countries and 250 000 in others, so it is rejected as
+ * ambiguous.
+ */
 const parseNumber = (text: string): number =>
   /^[1-9]\d{0,2},\d{3}$/.test(text.trim()) ? Number.NaN : parseTypedNumber(text);
 

@@ -16,7 +16,9 @@ export function UpcomingAppointments(props: {
   base: string;
   /** False when the reader may be missing records. */
   isComplete: boolean;
-  /** Set if nothing else on the page would explain why the record does not open. */
+  /**
+   * Shows a load failure here. Set it if nothing else on the page would explain why the record does not open.
+   */
   isAlone?: boolean;
 }) {
   const { patient = '', base, isComplete, isAlone = false } = props;

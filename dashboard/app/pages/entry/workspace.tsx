@@ -20,7 +20,7 @@ import {
 
 /** The form selected by the URL. */
 export interface OpenForm {
-  /** Differs for each form and edited record. */
+  /** A key that is unique to the form and the record being edited. */
   key: string;
   form: ChartForm;
   record: string;

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '#client/sdk';
 import { t } from '../../i18n/translate.ts';
 
-/** The colour of the condition. The text never relies on it. */
+/** The colour of the network status. The text never depends on it. */
 export type HealthTone = 'waiting' | 'working' | 'stopped' | 'syncing';
 
 export interface NetworkHealth {
@@ -46,7 +46,8 @@ export function networkHealth(status: NodeStatus): NetworkHealth {
       return {
         tone: 'stopped',
         headline: t('network.stopped', { reachable: voting, total }),
-        // Blocks can stop arriving although a quorum votes; no member is missing then.
+        // Blocks can stop even though a quorum is voting. In that case there are no missing members to
+        // report.
         detail:
           count > 0
             ? t('network.stopped.detail', { count, number: numberWord(count) })

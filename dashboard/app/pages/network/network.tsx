@@ -114,7 +114,7 @@ function NetworkStats({ status: now }: { status: NodeStatus | undefined }) {
   );
 }
 
-/** The only figure that updates on a timer. */
+/** Shows the age of the last block. It is the only figure that updates on a timer. */
 function LastBlock({ status: now }: { status: NodeStatus | undefined }) {
   const [, setSecond] = useState(0);
   useEffect(() => {

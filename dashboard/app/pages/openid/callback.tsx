@@ -5,7 +5,10 @@ import { navigate } from '../../router/location.ts';
 import { finishProviderSignIn } from '../../state/openid.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 
-/** The provider's redirect target. The page forwards the code, because a cross-site redirect carries no strict cookie. */
+/**
+ * The provider's redirect target. This page forwards the code to the node, because browsers do not send
+ * `SameSite=Strict` cookies with a cross-site redirect.
+ */
 export function Page() {
   const [error, setError] = useState<CallError>();
   const [query] = useState(location.search);

@@ -10,7 +10,7 @@ import {
 import type { CallError } from '../../worker/rpc/call-error.ts';
 
 interface ProviderSignInProps {
-  /** The latest failure to unlock, which may mean that the status has changed. */
+  /** The most recent unlock error. It may mean that the provider sign-in status has changed. */
   unlockError: CallError | undefined;
   onPasskey: (() => void) | undefined;
 }

@@ -17,7 +17,7 @@ import { localNow } from '../common/parse-input.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
 
-/** The largest size that a FHIR attachment can state. */
+/** The largest size that a FHIR attachment's `size` field can hold. */
 const BYTES_MAX = 2 ** 31 - 1;
 const FILES_MAX = 32;
 const TITLE_LENGTH_MAX = 120;
@@ -45,9 +45,10 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
   const choose = (chosen: File[]): void => {
     setFiles(chosen);
     setProblems([]);
-    // A typed title is kept only while it belongs to a single file.
+    // Keep a typed title only when one single file replaces another.
     if (chosen.length > 1 || files.length > 1) form.set({ titles: {} });
-    // Use the file's own date, so that choosing it again finds an interrupted upload in the same month.
+    // Use the file's modification date, so that choosing the file again resumes an interrupted upload in the
+    // same month.
     if (chosen[0] !== undefined) setFileDate(dayOf(chosen[0].lastModified));
   };
   const discard = (): void => {

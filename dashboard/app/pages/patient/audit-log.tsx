@@ -85,7 +85,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-/** Unlike the other filters, these two cover the whole history at once. */
+/** Shows one of the two key history lists. Unlike the other filters, they cover the whole history at once. */
 function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' }) {
   const state = useCall('team.getKeyHistory', { patient });
   return (

@@ -91,7 +91,10 @@ function Value({ value, flags }: { value: Phrase; flags: readonly ResultFlag[] }
   );
 }
 
-/** A value without flags gets no tag: it may have no range at all, so it is not called normal. */
+/**
+ * Shows a value's flags. A value without flags is not tagged as normal, because it may have no reference
+ * range.
+ */
 function PlainFlags({ flags }: { flags: readonly ResultFlag[] }) {
   const [only] = flags;
   if (flags.length !== 1 || (only !== 'high' && only !== 'low')) return <ResultFlags flags={flags} />;

@@ -98,7 +98,10 @@ function UploadProgress({ step, label }: { step: ProgressStep | undefined; label
   );
 }
 
-/** Browsers do not let a page reopen a file that was chosen in an earlier visit. */
+/**
+ * Asks the user to select the file again, because browsers do not let a page reopen a file from an earlier
+ * visit.
+ */
 function ChooseAgain({ upload: { id, name, size } }: { upload: DocumentUpload }) {
   const [isOther, setOther] = useState(false);
   const field = `again-${id}`;

@@ -2,7 +2,8 @@ import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 import { hasTranslation, t, type TranslationParams } from '../../i18n/translate.ts';
 
 /**
- * A text of the patient's pages. Where it says "your record", a guardian gets the text `ward.<key>` instead.
+ * Translates a text on the patient's pages. A guardian gets the variant `ward.<key>` of texts that say "your
+ * record".
  * @param ward empty for the reader's own record
  */
 export function textFor(ward: string, key: TranslationKey, facts?: TranslationParams): string {

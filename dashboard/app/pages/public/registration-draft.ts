@@ -9,7 +9,10 @@ const BOX = 'phr-application';
  * answers.
  */
 const KEY = 'phr-application-key';
-/** The same as a session's idle timeout, so that the next user does not find the previous one's answers. */
+/**
+ * Maximum age of a draft. It equals the session idle timeout, so that the next user does not see the previous
+ * user's answers.
+ */
 const AGE_MAX_MS = 15 * MINUTE_MS;
 const IV_BYTES = 12;
 

@@ -93,8 +93,8 @@ export function ChartKeyInformation(props: {
 
 /** The key information of any date, grouped by section. */
 export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInformationProps) {
-  // Each empty section normally has its own message. A share omits most sections, so one message covers them
-  // all.
+  // Each empty section normally has its own message. A share omits most sections, so a single message covers
+  // all the omitted ones.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
   const seen = sections.flatMap(({ records = [] }) => records);
@@ -127,13 +127,14 @@ function Section({
   const isGrave = GRAVE.includes(section);
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
-  // Warnings and counts stay visible however long the list is. A gap replaces only the empty-state message.
+  // Warnings and counts stay visible however long the list is. A missing-data notice replaces only the
+  // empty-state message.
   const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
   const shown =
     isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
   const title = formatPhrase({ word: `section.${section}` });
   const form = ENTRY_FORMS.get(section);
-  // An empty section of a share has a gap, so only those who may write get the link.
+  // In a share, an empty section always has a `gap`, so only users with write access get the link.
   const add =
     base === undefined ||
     form === undefined ||
@@ -229,7 +230,7 @@ function Line(
 /** Emphasises the name, so that a list of medicines can be scanned without reading every dose. */
 function LineText(line: Pick<KeyInformationSectionView['lines'][number], 'text' | 'head'>) {
   const [text, head] = [formatPhrase(line.text), formatPhrase(line.head ?? '')];
-  // An Arabic line begins with a direction mark.
+  // Search for the name, because an Arabic line begins with a direction mark.
   const start = text.indexOf(head);
   if (head === '' || start === -1) return <>{text}</>;
   return (

@@ -6,7 +6,10 @@ import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { t } from '../../i18n/translate.ts';
 import { RecordsByDay } from './records-by-day.tsx';
 
-/** If fewer records than this remain to be read, the full list loads just as quickly. */
+/**
+ * The number of unread records at which a log counts as long. Below it, the full list loads as quickly as a
+ * preview.
+ */
 const LONG = 200;
 
 /** Whether the page's call is waiting for a long log to be read. */

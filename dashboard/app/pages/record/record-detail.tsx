@@ -342,7 +342,10 @@ function Attachment({
   );
 }
 
-/** The browser's PDF viewer runs in its own unprivileged process. A browser without one gets a download. */
+/**
+ * Shows a PDF in the browser's viewer, which runs in its own unprivileged process. Browsers without a viewer
+ * offer a download.
+ */
 function Pdf({ url, name }: { url: string; name: string }) {
   return navigator.pdfViewerEnabled ? (
     <iframe class="document-frame" src={url} title={name} />

@@ -62,7 +62,10 @@ function groupIntoRuns(days: readonly [string, RecordListRow[]][]): RowRun[] {
   return runs;
 }
 
-/** A device's measurements of one day share a row; the values are on the measurement's own page. */
+/**
+ * A group of rows. A device's measurements for one day share a single row, and their values are on the
+ * measurement's page.
+ */
 function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]; base: string }) {
   const { title, rows, base } = props;
   const allSeries = rows.flatMap(({ series }) => series ?? []);

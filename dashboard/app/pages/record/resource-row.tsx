@@ -5,7 +5,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Lists show only the start of a letter; its own page shows all of it. */
+/** Maximum characters of a letter shown in a list. The letter's own page shows the full text. */
 const LINE_LENGTH_MAX = 200;
 const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReference']);
 
@@ -60,7 +60,10 @@ export function ResourceTags({
   );
 }
 
-/** A report's flags cover all its results, so they must not appear after the last one. */
+/**
+ * Whether the resource is a report with several results. Its flags cover all of them, so they must not be
+ * shown after the last one.
+ */
 export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean =>
   type === 'DiagnosticReport' && parts.length > 1;
 

@@ -37,7 +37,10 @@ import {
 } from './share-values.ts';
 import { StudyWarning } from './study-warning.tsx';
 
-/** The capacity of twelve grants; more would take minutes. */
+/**
+ * Maximum compartments in one share, which is the capacity of twelve grants. Creating more would take
+ * minutes.
+ */
 const COMPARTMENTS_MAX = 12 * 64;
 /** Must match `LETTER_MESSAGE_LENGTH_MAX`. */
 const MESSAGE_LENGTH_MAX = 700;
@@ -195,7 +198,7 @@ function validate(values: ShareValues, nowMs: number): FieldError[] {
 }
 
 function recipientText({ name, id, speciality, home, role }: ShareRecipient): string {
-  // A researcher may have a doctor's speciality.
+  // Label researchers by role, because their speciality may look like a doctor's.
   const what =
     role === 'researcher'
       ? t('shell.role.researcher')

@@ -58,7 +58,7 @@ export function recordedPeriodLines(terms: ShareTerms): string[] {
   const common = (scope[0]?.months ?? []).filter((month) =>
     scope.every(({ months }) => months.includes(month)),
   );
-  // Earlier releases included current entries in every share but a study's.
+  // Earlier releases included current entries in every share except those for research.
   const includeCurrent = terms.purpose !== 'HRESCH';
   if (!terms.isExact) return [sharePeriodText({ ...terms, months: common, includeCurrent })];
   const further = scope.flatMap(({ categories, months }) => {

@@ -133,7 +133,8 @@ function periodText(values: ShareValues, nowMs: number): string {
   const months = shareMonths(values);
   if (values.from !== FIRST_RECORD) return sharePeriodText({ ...values, months });
   const range = t('sharing.months', { first: t('sharing.new.from.first'), last: monthText(values.to) });
-  // A range from the first record until now already holds every current entry that has a date.
+  // A range from the first record until now already includes every current entry, so no extra categories need
+  // to be mentioned.
   const categories = includesCurrentMonth(values, nowMs) && values.withUndated ? [] : values.categories;
   return sharePeriodText({ ...values, months, categories }, range);
 }

@@ -52,7 +52,10 @@ const categoriesThrough = (last: string): string[] =>
 export const PRESET_NAMES = ['opinion', 'cover', 'everything'] as const;
 export type PresetName = (typeof PRESET_NAMES)[number];
 
-/** `months` counts back from the current one; without it, the share reaches back to the first record. */
+/**
+ * The scope of each preset. `months` counts back from the current month; without it, the share starts at the
+ * first record.
+ */
 const PRESETS: Record<PresetName | 'research', { categories: string[]; months?: number; days: number }> = {
   opinion: { categories: categoriesThrough('document'), months: 6, days: 30 },
   cover: { categories: categoriesThrough('device'), months: 6, days: 14 },
@@ -146,7 +149,7 @@ export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
   return withUndated ? [...months, 'all'] : months;
 }
 
-/** How many compartments a share needs, each category and month being one. */
+/** The number of compartments that a share needs: one for each combination of category and month. */
 export const countShareCompartments = (values: ShareValues): number =>
   values.categories.length * shareMonths(values).length;
 

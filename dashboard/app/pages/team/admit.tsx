@@ -8,7 +8,7 @@ import { PatientDetails } from '../desk/patient-details.tsx';
 import { OwnTeam } from './own-team.tsx';
 import { CardField } from './team-fields.tsx';
 
-/** Admits a patient by card. The card's text is a key, so the form keeps no draft. */
+/** Admits a patient by card. The card's text is a secret key, so no draft is saved. */
 export function Page() {
   return (
     <PageLayout title={t('team.admit.title')} lead={t('team.admit.lead')}>

@@ -43,7 +43,7 @@ function JobDialog({
   const save = useAction('team.addMember');
   const [chosen, setChosen] = useState<string>(person.job ?? '');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  // The call stopped to warn about losing keys, and proceeds if it is repeated.
+  // The call was refused with a warning about key loss. Repeating it confirms the warning.
   const allowKeyLoss = save.error?.reason === 'last-key-holder';
   const action = person.job === undefined ? title : t('team.job.save');
   const submit = async (): Promise<void> => {

@@ -171,7 +171,9 @@ function teamRows({ proposed, present }: TeamChange): SummaryRow[] {
   ];
 }
 
-/** Duplicates share a name and a date of birth, so the account number is always shown. */
+/**
+ * Shows a patient with the account number, because duplicate records have the same name and date of birth.
+ */
 function Patient({ id, name, born }: { id: string; name: string; born: string }) {
   const date = born.length === 'YYYY-MM-DD'.length ? dateText(Date.parse(born), 'UTC') : born;
   return (

@@ -66,7 +66,7 @@ const EMPTY = {
 function Fields({ patient, teams, isHomeDoctor, onSaved }: FieldsProps) {
   const [write, refer] = [useAction('team.writeReferral'), useAction('team.refer')];
   const form = useDraft(`referral:${patient}`, EMPTY);
-  // The card's text is a key, so it stays out of the draft.
+  // The card's text is a secret key, so it is not saved in the draft.
   const [card, setCard] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);
   const { team, urgency, letter } = form.values;
@@ -82,7 +82,7 @@ function Fields({ patient, teams, isHomeDoctor, onSaved }: FieldsProps) {
     const done = await refer.run({ patient, team, kind, card });
     if (done === undefined) return;
     form.clear();
-    // A handover can end this doctor's access to the chart.
+    // Leave the chart, because a handover can end this doctor's access to it.
     if (kind === 'home') return navigate('/doctor/patients?handed-over');
     onSaved(
       <Notice

@@ -30,7 +30,7 @@ export function TeamField({
   );
 }
 
-/** The card's text is a key, so the browser must not remember it. */
+/** The input for a card. Its text is a secret key, so the browser must not remember it. */
 export function CardField(field: { hint: string; value: string; onInput: (card: string) => void }) {
   return <TextField {...field} name="card" label={t('team.card')} autocomplete="off" lengthMax={1000} />;
 }

@@ -37,7 +37,9 @@ export function Observations(props: { latest: LatestObservations | undefined; is
   );
 }
 
-/** Like the chart's banner, this never says "none" unless the record was read in full. */
+/**
+ * Shows the patient's allergies. Like the chart's banner, it says "none" only if the whole record was read.
+ */
 export function Allergies({ banner }: { banner: WardBanner | undefined }) {
   if (banner === undefined) return <Loading />;
   const { allergies, allergyNotes, noAllergies, omittedAllergies, gap } = banner;

@@ -9,7 +9,7 @@ import { alertsAmong, type Alert } from './alerts.ts';
 /** Ids and keys are hex. `person` is the subject of the decision. */
 export type Decision = { person: string } & (
   | { act: 'stop-recovery' | 'hold-recovery' | 'cancel-erasure' }
-  /** Whether it concerns the whole account. */
+  /** These two decisions concern the whole account. */
   | { act: 'request-erasure' | 'erase-without-duplicates' }
   | { act: 'endorse-recovery'; key: string }
   | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }
@@ -43,7 +43,7 @@ async function alertsOf(context: WorkerContext): Promise<Alert[]> {
   return await alertsAmong(context, wards);
 }
 
-/** The user's own erasure request is not urgent until it can be completed. */
+/** The kinds of the pending alerts. The user's own erasure request counts only once it can be completed. */
 async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
   const { id, role } = context.signedIn().person;
   const find = role === 'doctor' ? (await loadDoctorAlerts()).recentDoctorAlerts : alertsOf;
@@ -66,7 +66,7 @@ async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promis
     for (const one of await client.guardians.of(parseHexId(person), options)) {
       const guardian = toHex(one.guardian);
       if (person !== user.id && guardian !== user.id) continue;
-      // Tolerate a missing name. Administrators store it, and must not be able to hide an alert by
+      // Tolerate a missing name. Administrators provide it, and must not be able to hide an alert by
       // withholding it.
       names[person === user.id ? guardian : person] = await client.guardians
         .otherName(one, options)

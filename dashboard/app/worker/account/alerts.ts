@@ -95,12 +95,12 @@ export async function alertsAmong(context: WorkerContext, people: readonly Uint8
 }
 
 export function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
-  // Both entries are read, so that `followState` proves them in one step.
+  // Read both entries before deciding, so that `followState` proves them in one request.
   const [person, requests] = [readPerson(get, id), get(stateKeys.erasureRequests(id))];
   return person?.status === 'suspended' || requests !== undefined;
 }
 
-/** A small first read filters out the people without alerts. */
+/** Finds the alerts about these people. A cheap first read filters out those who have none. */
 async function findAlerts(context: WorkerContext, around: readonly Uint8Array[]): Promise<Alert[]> {
   const { client } = context.signedIn();
   const [me, options] = [client.keys.id, { signal: context.signal }];
@@ -171,7 +171,10 @@ function recoveryAlert({ get, id, acts, rules }: Subject): Alert[] {
   ];
 }
 
-/** Whether the user can accept their own guardian, or vouch for somebody else's. */
+/**
+ * Whether the user can accept a guardian proposed for themselves, or vouch for one proposed for somebody
+ * else.
+ */
 function mayAgree({ get, id, isSelf, acts, rules }: Subject): boolean {
   const person = readPerson(get, id);
   return person !== undefined && isCaredFor(person, rules) && acts.has(isSelf ? 'read' : 'vouch');

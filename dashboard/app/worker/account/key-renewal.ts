@@ -1,7 +1,7 @@
 import { ClientError, updateOwner, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** The delay lets the pages that the user is waiting for load first. */
+/** The delay before key maintenance starts, so that the pages that the user is waiting for load first. */
 const AFTER_MS = 10_000;
 
 /**
@@ -53,7 +53,10 @@ async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void
   }
 }
 
-/** Any member may be the one who can give a reinstated colleague the team's key, or link an earlier key. */
+/**
+ * Renews the keys of the user's teams. Every member does this, because any of them may be the only one who
+ * can give a reinstated colleague the team's key or link an earlier key.
+ */
 async function renewTeamKeys(client: PhrClient): Promise<void> {
   for (const { id } of await client.teams.mine()) {
     await client.teams.renewKey(id).catch((error: unknown) => {

@@ -40,9 +40,9 @@ export type RecoveryCodeResult =
   | (UnlockResult & { obstacle?: ReplacementObstacle });
 
 /**
- * Opens an account with its recovery code. A registrar may know a patient's code, even after a key
- * replacement, because the registrar could have done that replacement. A patient therefore gets new keys
- * before signing in, unless a record is still locked.
+ * Unlocks an account with its recovery code. A patient gets new keys before signing in, unless a record is
+ * still locked. This is because a registrar may know the patient's code, even after a key replacement, which
+ * the registrar could have performed.
  */
 export async function unlockWithRecoveryCode(
   context: WorkerContext,

@@ -15,8 +15,9 @@ import { fetchFromNode } from './node-status.ts';
 import { getServingNode } from './serving-node.ts';
 
 /**
- * Fetches the key that decrypts this browser's saved account. The node holds it for the session, whose cookie
- * no script can read. A key kept in the browser would be on the same disk as the data that it protects.
+ * Fetches the key that decrypts this browser's saved account. The node stores it with the session, whose
+ * cookie is HttpOnly. If the browser stored the key, it would be on the same disk as the data that it
+ * protects.
  */
 async function secretsOf(signal: AbortSignal): Promise<AccountSecrets> {
   const answer = tryParseAnswer(wrappingKeySchema, await fetchFromNode('/session/wrapping-key', signal));

@@ -33,7 +33,7 @@ export class AccountState {
     // The tabs of a browser share one session at the node, so only one person can be signed in.
     this.#otherTabs = 'BroadcastChannel' in globalThis ? new BroadcastChannel('phr-session') : undefined;
     this.#otherTabs?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
-      // Messages that are not ids are for the pages.
+      // Ignore messages that are not account ids; those are meant for the pages.
       if (typeof data !== 'string' || this.#signedIn === undefined) return;
       if (data !== this.#signedIn.person.id) this.lock('other-person');
     });

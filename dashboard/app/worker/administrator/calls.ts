@@ -68,7 +68,8 @@ export const administratorCalls = {
     const institutions = currentInstitutions(client);
     return {
       ...client.genesis.parameters,
-      // The number of institutions that must sign for a record: f + 1, so that at least one is honest.
+      // The number of institutions that must sign a storage receipt for a record: f + 1, so that at least one
+      // is honest.
       receiptsNeeded: Math.floor((institutions.length - 1) / 3) + 1,
       institutions: institutions.map(({ id, name, administrators }) => ({
         id: toHex(id),

@@ -18,7 +18,7 @@ export interface InstitutionGuardianshipRow extends GuardianshipRow {
   changedMs: number;
   patientName: string;
   guardianName: string;
-  /** The proposer cannot cast the second vote. */
+  /** Whether the user made the proposal, and therefore cannot cast the second vote. */
   isProposedByMe: boolean;
   /** The patient is unclaimed, and no consent has been given by card or by another institution. */
   needsConsent: boolean;

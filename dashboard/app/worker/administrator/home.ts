@@ -13,7 +13,7 @@ export interface AdministratorHome {
   institution: string;
   /** Pending applications. */
   waiting: number;
-  /** How many of those the signed-in administrator has already voted on. */
+  /** The number of pending applications that the signed-in administrator has already voted on. */
   waitingForOthers: number;
   emergenciesToCountersign: number;
   emergenciesToReview: number;

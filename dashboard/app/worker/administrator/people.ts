@@ -97,7 +97,7 @@ export async function ownInstitution(
   return { id: home, name: institutionDisplayName(client, home) };
 }
 
-/** Uses one name format for everybody in a list. */
+/** Formats the name in the same way for everybody in a list. */
 const listed = <T extends PersonRow>(row: T, profile: Profile | null): T =>
   profile === null ? row : { ...row, name: listedName(profile) };
 

@@ -10,7 +10,7 @@ import {
 import { findInstitution } from '../institutions.ts';
 import { displayName, institutionDisplayName } from '../directory.ts';
 
-/** The number of a person's transactions that are searched for the first one. */
+/** The maximum number of a person's transactions that are read to find the first one. */
 const FIRST_ACTS = 8;
 
 /** A person in a list. Ids are hex. */

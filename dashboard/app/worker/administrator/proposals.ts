@@ -18,7 +18,7 @@ export interface ProposalRow extends Pick<
   kind: 'admit' | 'remove' | 'rules' | MemberChange['kind'];
   actions: ProposalAction[];
   rules?: { version: number; olderClients: OlderClients[] };
-  /** Grants and deposits that would be lost if the member left now. */
+  /** The number of grants and deposits that would be lost if the member left now. */
   atRisk?: number;
   update?: {
     finishFromMs: number;

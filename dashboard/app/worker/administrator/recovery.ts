@@ -27,7 +27,7 @@ const requestSchema = z.strictObject({
 /** The contents of a recovery request file. */
 export interface RecoveryFile {
   person: DirectoryPerson;
-  /** To be compared with what the person shows at the desk. */
+  /** The key fingerprint, to be compared with the one that the person shows at the desk. */
   fingerprint: string;
 }
 
@@ -70,7 +70,7 @@ export async function readRecoveryFile(
 /** A recovery in progress at the user's institution. */
 export interface RecoveryRow extends RecoveryFile {
   finishFromMs: number;
-  /** The administrator who started a recovery cannot finish it. */
+  /** Whether the user started this recovery, and therefore cannot finish it. */
   isStartedByMe: boolean;
   /** A disputed recovery cannot be finished until a doctor in charge or another institution endorses it. */
   isDisputed: boolean;

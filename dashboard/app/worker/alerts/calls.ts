@@ -117,7 +117,7 @@ export const alertCalls = {
     return true;
   },
   'chart.getPatientAlerts': getPatientAlerts,
-  /** Used for a guardian who gets an alert e-mail before receiving the keys. */
+  /** Whether a ward has open alerts. Used when a guardian gets an alert e-mail before receiving the keys. */
   'ward.hasOpenAlerts': async (context: WorkerContext, input: { patient: string }) => {
     const { client, patient, options } = await requireWriteAccess(context, input.patient);
     return (await client.alerts.notices(patient, options)).open.length > 0;

@@ -1,7 +1,7 @@
 /**
- * Determines how far back a chart's records are checked. Checking a team's patient requires unlocking, so the
- * check starts only seven days before the team's last check. The ledger stores that time for members who are
- * new, were away, or lost their saved list.
+ * Determines how far back a chart's records are checked. Checking a team's patient requires unlocking the
+ * patient's keys, so the check starts only seven days before the team's last check. The ledger stores that
+ * time for members who are new, have been away, or have lost their saved list.
  */
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex } from '#crypto';
@@ -14,7 +14,7 @@ import type { ChartScan } from './scan-chart.ts';
 import type { Candidate } from './watched-charts.ts';
 
 const WEEK_MS = 7 * DAY_MS;
-/** Few appointments are booked further ahead than this. */
+/** How far back to look for bookings. Few appointments are booked more than a year ahead. */
 const BOOKED_AHEAD_MS = 53 * WEEK_MS;
 const RESEND_MS = HOUR_MS;
 
@@ -22,8 +22,8 @@ export interface CheckStart {
   /** The start time for a chart that this clinician has never checked. */
   readonly firstMs: number;
   /**
-   * Before this time, colleagues found no open alerts and this clinician has already searched for
-   * appointments.
+   * Records before this time need no check: colleagues found no open alerts in them, and this clinician has
+   * already searched them for appointments.
    */
   readonly settledMs: number;
 }
@@ -75,8 +75,8 @@ export function appointmentsKnownSince(index: CareIndex): number | undefined {
 const sentAtMs = mapPerClient<number>();
 
 /**
- * Records a completed check. The team's check time advances in whole weeks, lags by another week, and does
- * not pass any open alert, so it does not identify a record.
+ * Records a completed check. The team's check time on the ledger advances in steps of at least a week, lags
+ * by another week, and never passes an open alert. It is coarse so that it cannot identify a record.
  */
 export async function finishCheck(
   client: PhrClient,

@@ -14,7 +14,10 @@ export interface HiddenAlert extends Pick<WatchedChart, 'patient' | 'person'> {
   reason: 'no-keys' | 'not-shared' | 'unread';
 }
 
-/** One entry for each patient with a notice whose record no scan has found. The notices must be older than the scans. */
+/**
+ * Returns one entry for each patient who has an urgent notice whose record no scan has found. The notices
+ * must have been read before the scans ran.
+ */
 export async function findHiddenAlerts(
   client: PhrClient,
   candidates: readonly Candidate[],

@@ -31,8 +31,8 @@ interface ChartWork {
   /** Whether the scan may have missed something. */
   isIncomplete: boolean;
   /**
-   * The start time of the next scan. No earlier record is an open alert or a team patient's upcoming
-   * appointment.
+   * The start time of the next scan. There is no open alert, and no upcoming appointment of a team patient,
+   * in any earlier record.
    */
   sinceMs: number;
   /** The scan is valid until this time, unless a record is written. */

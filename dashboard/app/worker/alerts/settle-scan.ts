@@ -39,7 +39,8 @@ export async function settleScan(
   const needsScan =
     scan.isIncomplete ||
     scan.silent.length > 0 ||
-    // An urgent value suppresses the silence warning for the device that sent it.
+    // Rescan after an alert is closed, because an urgent value suppresses the silence warning for the device
+    // that sent it.
     (open.length < scan.alerts.length && hasDevice === true) ||
     (mayBeErased && scan.appointments.length > 0) ||
     [reviewed, ...open.map((alert) => alert.records)].some(isPartlyClosed);

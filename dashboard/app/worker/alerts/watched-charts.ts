@@ -10,8 +10,8 @@ import type { WorkerContext } from '../rpc/context.ts';
 import type { WatchedChart } from './scan-chart.ts';
 
 /**
- * A share without these categories has no values to watch, and searching it would only fill the patient's
- * audit log.
+ * The categories that can contain urgent values. Searching a share without them would only add noise to the
+ * patient's audit log.
  */
 const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laboratory']);
 

@@ -31,8 +31,8 @@ const BATCH_CHARTS = 192;
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
 /**
- * Searches that start further back are prefetched separately, so that one old booking does not lengthen
- * everybody's log.
+ * Searches that go back further than this are prefetched separately, so that one old booking does not force a
+ * longer log to be fetched for every patient.
  */
 const RECENT_MS = 21 * DAY_MS;
 
@@ -69,7 +69,7 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const last = new Map(
     cached?.filter((scan) => scan.grant ?? hasWork(scan)).map((scan) => [keyOf(scan), scan]),
   );
-  // An outdated scan is shown until it is replaced, so erased records are taken out first.
+  // An outdated scan stays on screen until it is replaced, so remove erased records from it first.
   const settle = async (candidate: Candidate): Promise<void> => {
     const scan = last.get(keyOf(candidate.chart));
     if (scan) scans.keep(candidate, await settleScan(client, scan, candidate.facts, options));
@@ -138,7 +138,8 @@ class Scans {
   }
 
   /**
-   * Stores a scan. A chart with findings is never marked as checked in the index, so a lost scan is repeated.
+   * Stores a scan. A chart with findings is never marked as checked in the index, so that it is scanned again
+   * if the stored scan is lost.
    */
   keep({ chart, entry }: Candidate, scan: ChartScan): void {
     const { token, sinceMs, untilMs } = scan;
@@ -192,7 +193,8 @@ class Scans {
     const context = this.#context;
     const { chart, entry, facts } = candidate;
     const before = this.#byKey.get(keyOf(chart));
-    // A share is opened with transactions, which must see the newest state.
+    // Opening a share submits transactions, which must see the newest state, so shares do not use the state
+    // cache.
     const access = listChartAccess(context, chart.patient, entry && known);
     const work = await scanChart(access, chart, sinceMs).catch((error: unknown) => {
       if (!(error instanceof ClientError) || context.signal.aborted) throw error;

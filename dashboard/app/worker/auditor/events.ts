@@ -5,13 +5,13 @@ import { proofAtHeight } from '../record/proof.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** Kinds that belong together, in the order of the filter. */
+/** The groups of related event kinds, in the order in which the filter shows them. */
 export const EVENT_GROUPS = {
   people: /^(person|guardianship|cover|recovery)\./,
   care: /^(assignment|keyring|device)\./,
   records: /^record\./,
   sharing: /^grant\./,
-  // Individual readings of an emergency summary leave no event, so the countersignature counts as the access.
+  // Reading an emergency summary creates no event, so the countersignature counts as the access.
   access: /^access\.|^emergency\.countersign$/,
   emergency: /^emergency\./,
   evidence: /^evidence\./,
@@ -69,7 +69,10 @@ function groupsOf(kind: string): EventGroup[] {
 const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter): boolean =>
   groups.length === 0 && `${concerning.trim()}${institution}` === '' && fromMs === null && toMs === null;
 
-/** Events that match a filter, newest first, from the one batch of the ledger that ends below the height `before`. */
+/**
+ * Returns the events that match a filter, newest first, from a single batch of blocks that ends below the
+ * height `before`.
+ */
 export async function getEventPage(
   context: WorkerContext,
   { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },

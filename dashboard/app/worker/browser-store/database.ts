@@ -34,7 +34,7 @@ export const SEALED_STORES = ['drafts', 'keyrings', 'marks'] as const;
 export type SealedStore = (typeof SEALED_STORES)[number];
 
 const NAME = 'phr-mesh';
-/** Version 1 had no keyrings, version 2 no marks, version 3 no reports. */
+/** The database version. Version 2 added keyrings, version 3 read marks, and version 4 reports. */
 const VERSION = 4;
 let opening: Promise<IDBDatabase> | undefined;
 

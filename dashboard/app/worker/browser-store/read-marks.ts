@@ -22,7 +22,7 @@ export type ReadMarks = ReadonlyMap<string, ReadMark>;
 /** The in-memory marks of this sign-in. A browser without storage has only these. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
-/** A row holds 256 KiB, and a mark takes up to 250 bytes. */
+/** Maximum read marks per row: a row holds 256 KiB, and a mark takes up to 250 bytes. */
 const MARKS_PER_ROW = 1000;
 const rowName = (page: number): string => (page === 0 ? 'read marks' : `read marks ${page}`);
 

@@ -18,8 +18,8 @@ const apartSlot = (slot: string): string => `${slot}/apart`;
 type Root = Pick<PersonKeys, 'root' | 'id'>;
 
 /**
- * Undefined if a lock has wiped the root, since data encrypted under zeroed keys could be opened by anybody.
- * Never cache the result.
+ * The encryption keys, or undefined if a lock has wiped the root key, since anybody could decrypt data
+ * encrypted under zeroed keys. Never cache the result.
  */
 const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
   root.every((byte) => byte === 0) ? undefined : draftKeys(root, id);

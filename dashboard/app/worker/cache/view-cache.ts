@@ -22,7 +22,10 @@ const REASK_MS = 15 * MINUTE_MS;
 const NODE_LAG_MS_MAX = HOUR_MS;
 
 export interface SaveOptions {
-  /** Also keeps it on this device. An erasure cannot reach that copy, so use it only for views that quote no clinical content. */
+  /**
+   * Also stores the view on this device. An erasure cannot delete that copy, so use this only for views
+   * without clinical content.
+   */
   readonly isOnDevice?: boolean;
   /** Allows the node's copy of a long view to be up to an hour out of date. Use it for small changes. */
   readonly mayLag?: boolean;
@@ -90,7 +93,7 @@ async function load(client: PhrClient, name: string, slot: Slot): Promise<void> 
     const text = store && head && (await readText(store, name, head));
     if (text === undefined || 'view' in slot) continue;
     slot.view = (JSON.parse(text, revive) as { view?: unknown }).view;
-    // A long view from the node counts as unsaved, so that a caller who keeps it on the device stores it there.
+    // Treat a long view from the node as unsaved, so that the next save can also store it on this device.
     slot.stored = head === atNode && head?.pages ? undefined : toJson(slot.view);
   }
   slot.missedAtMs = Date.now();

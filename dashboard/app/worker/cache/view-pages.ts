@@ -74,8 +74,8 @@ export async function readText(
 }
 
 /**
- * Replaces the view, and blanks the pages of its predecessor, which may quote an erased record. A text that is too long for
- * the store leaves it empty, and `fits` is then false.
+ * Replaces the view, and blanks the previous version's pages, which may quote an erased record. If the text
+ * is too long, the store is left empty and `fits` is false.
  * @param text JSON of an object that has `keptAtMs`
  */
 export async function writeText(

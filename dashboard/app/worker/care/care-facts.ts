@@ -106,7 +106,10 @@ export interface CareFacts extends ChartFacts {
    * and the colleague has the keys.
    */
   namedCovers?: { doctor: string; untilMs: number; height: number; hasKeys: boolean }[];
-  /** The number of records written by the patient and guardians together, and by this doctor. */
+  /**
+   * The number of records written by the patient and guardians together, and the number written by this
+   * doctor.
+   */
   written?: [byHerSide: number, byDoctor: number];
   /** A recovery, suspension, erasure request or guardianship may need this doctor's decision. */
   hasSecurityNotice?: true;

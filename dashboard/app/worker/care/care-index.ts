@@ -62,7 +62,10 @@ interface StoredIndex {
   factsVersion?: number;
   /** The teams whose patients are listed. */
   teamIds: string[];
-  /** Named state values that some patients' facts depend on, but that their change lists do not track. */
+  /**
+   * Fingerprints of state entries that some patients' facts depend on, but that the change lists do not
+   * track.
+   */
   marks: Record<string, string>;
   /** Block time of the first refresh. */
   createdMs?: number;
@@ -176,7 +179,8 @@ export class CareIndex {
   refresh(isDoctor: boolean): Promise<void> {
     if (this.#waiting) return this.#waiting;
     const refreshing = this.#refreshes.run(() => {
-      // The SDK sends a state read from a timer, which fires after this one.
+      // Stop sharing this refresh just before its first request. The SDK sends state reads from a timer,
+      // which fires after this one.
       setTimeout(() => (this.#waiting = undefined));
       return this.#refresh(isDoctor);
     });
@@ -224,7 +228,7 @@ export class CareIndex {
         )),
       );
 
-    // Nothing changes before this point, so a failed refresh leaves the index as it was.
+    // The index is not modified before this point, so a failed refresh leaves it unchanged.
     const isFirst = this.#teams === undefined;
     const isRestarted = stored.cursor !== undefined && stored.cursor.term !== cursor.term;
     const changed = ids.filter((id, i) => this.#update(id, found[i], isRestarted)).length;
@@ -263,8 +267,8 @@ export class CareIndex {
       if (!facts.periods.some(({ roster }) => roster === link)) delete known.rosters?.[team];
     for (const team of Object.keys(known.referrals ?? {}))
       if (facts.isErased || !facts.periods.some((one) => one.team === team)) delete known.referrals?.[team];
-    // A writer repairs the keys before writing a record, unless that writer is still waiting for keys after a
-    // recovery.
+    // A new record needs no key check, because writers repair the keys first. The exception is a writer who
+    // is still waiting for keys after a recovery.
     const isOtherAct = facts.writtenMs === known.facts.writtenMs || known.facts.hasSecurityNotice === true;
     if (isOtherAct && isInCharge({ facts })) known.needsKeyCheck = true;
     known.facts = facts;
@@ -278,7 +282,10 @@ export const isInCharge = ({ facts: { own } }: Pick<CarePatient, 'facts'>): bool
 
 const OWN_KEYS = 'own keys';
 
-/** Cover depends on the account of whoever named it, and missing keys may return with the doctor's former keys. */
+/**
+ * The names of the `marks` that a patient's facts depend on. Cover depends on the account of the doctor who
+ * arranged it, and missing keys may become available when this doctor's previous keys are restored.
+ */
 const dependenciesOf = ({ coverBy = [], own }: CareFacts): string[] =>
   own?.status === 'active' && !own.hasKeys ? [...coverBy, OWN_KEYS] : coverBy;
 

@@ -6,7 +6,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { admit } from '../team/care.ts';
 
 const POLL_MS = 1_000;
-/** Limits polling while the HL7 server notices the admission and opens the record. */
+/** Maximum number of polls while waiting for the HL7 server to notice the admission and open the record. */
 const POLLS_MAX = 30;
 
 /** `pending` means that the patient is admitted, but the server has not recorded the patient number yet. */
@@ -27,7 +27,8 @@ export async function admitArrival(
 ): Promise<ArrivalOutcome> {
   const { client, options } = callerOf(context);
   const [team, patient] = [parseHexId(input.team), parseHexId(await admit(context, input))];
-  // A mismatch on this list is from an earlier attempt, and the details may have been corrected since.
+  // Read the list first, because any mismatch already on it is from an earlier attempt, and the details may
+  // have been corrected since.
   const before = await client.arrivals.list(team, options);
   await client.arrivals.confirm({ team, arrival: input.arrival, patient }, options);
   for (let poll = 0; poll < POLLS_MAX; poll += 1) {

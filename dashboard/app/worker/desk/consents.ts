@@ -15,7 +15,10 @@ export const deskFeatures = ({ client, options }: Caller) =>
     client,
     (get, { height }) => ({
       hasStays: rulesAt(get, height + 1) >= RULES.singleStays,
-      /** Staff record a card's consent, and a card that an administrator has handled is put on hold. */
+      /**
+       * Under these rules, staff record consent given by card, and a card that an administrator has handled
+       * is put on hold.
+       */
       hasCardRules: rulesAt(get, height + 1) >= RULES.cardHolds,
     }),
     options,

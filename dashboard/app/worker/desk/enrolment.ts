@@ -13,7 +13,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { teamRow } from '../team/teams.ts';
 
 const DRAFT = 'desk/enrolments';
-/** A saved enrolment contains the card's secret, so it must expire. */
+/** How long a saved enrolment is kept. It must expire because it contains the card's secret. */
 const KEPT_MS = 7 * DAY_MS;
 
 /** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */

@@ -61,7 +61,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     isCardPending: care.card === null && pending.some(({ kind }) => kind === 'card.set'),
     isClosurePending: pending.some(({ kind }) => kind === 'person.close'),
     canBlock: equalBytes(person.home, me.home) || mine.acts.has('object'),
-    /** A home team doctor acts for a patient who has no keys. */
+    /** Whether the user, as a home team doctor, acts for a patient who has no keys. */
     speaksForHer: isOpen && !hasKeys && mine.grounds.includes('home-doctor'),
     canGiveKeys: !hasKeys && care.enrolment === null && mine.acts.has('restore-keys'),
   };
@@ -95,7 +95,7 @@ async function describeStay(
     isDormant: stay.isDormant,
     isWakePending,
     canWake: needsWaking && !isWakePending && own.some(({ id }) => id === team.id),
-    /** The user's teams that can become the home team. The ward of the stay is not offered. */
+    /** The user's teams that can become the home team, excluding the ward where the patient is staying. */
     homeTeams: hasCard && mayRefer ? own.filter(({ id, scope }) => scope === 'full' && id !== team.id) : [],
   };
 }

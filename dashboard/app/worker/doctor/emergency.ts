@@ -139,8 +139,9 @@ export async function requestEmergency(
 }
 
 /**
- * The people who may countersign or review it: administrators and auditors of the two institutions. An
- * emergency never waits for this list, since the founding administrators can always read the reason.
+ * The people who may countersign or review the emergency: the administrators and auditors of the two
+ * institutions. A failure to load them never blocks the request, since the founding administrators can always
+ * read the reason.
  */
 async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8Array): Promise<Uint8Array[]> {
   const { client } = signedIn();
@@ -161,7 +162,10 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
 /** The patient's emergency records: the summary, if there is one, and any others. */
 export interface EmergencyOpened extends OpeningReceipts {
   summary: SummaryView | null;
-  /** What may be missing: entries of any kind, or only what devices wrote. Null when nothing is. */
+  /**
+   * What the summary may be missing: entries of any kind (`behind`), or only device readings (`devices`).
+   * Null if it is complete.
+   */
   gap: 'behind' | 'devices' | null;
   /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];

@@ -33,8 +33,8 @@ export type ActivityRow = News & { id: string; person: PatientIdentityView };
 const NO_NEWS: News = { fresh: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: false };
 
 /**
- * Counting a team patient's records would require unlocking them, so such a row shows only the time, and only
- * if the roster has the name.
+ * The patients with the newest records. Counting a team patient's records would require unlocking the keys,
+ * so such a row shows only the time, and appears only if the roster has the name.
  */
 function newestPatients({ patients }: CareIndex): CarePatient[] {
   const isTeamNews = ({ facts: { periods, writtenMs } }: CarePatient): boolean =>
@@ -69,14 +69,18 @@ export async function updateActivity(context: WorkerContext, index: CareIndex): 
   if (outdated.length > 0) index.save(outdated.length);
 }
 
-/** Missing keys can arrive without a new record. */
+/**
+ * The cache key of a patient's activity. An incomplete result uses the chart's revision, which also changes
+ * when missing keys arrive without a new record.
+ */
 const versionOf = (patient: CarePatient): string =>
   patient.news?.isIncomplete === true ? patient.facts.revision : recordVersion(patient);
 
 async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {
   const nowMs = Date.now();
   const months = recentMonths(2, nowMs);
-  // No record for these months was anchored before they began, so only the newest part of the log is needed.
+  // Records for these months cannot have been anchored before the months began, so only the newest part of
+  // the log is read.
   const query = { patient, categories: CATEGORIES, keywords: '*', sinceMs: nowMs - LISTED_MS } as const;
   try {
     const { hits, complete } = await client.records.search(query, options);

@@ -139,7 +139,7 @@ export async function listRequestRecipients(
       const sharers = peopleWith(get, patient, 'share', block)
         .filter((id) => !equalBytes(id, client.keys.id))
         .map((id) => ({ found: readPerson(get, id), ...standing(get, patient, id, block) }))
-        // Somebody without the keys has nothing to share.
+        // Only people who hold the keys can share the record.
         .filter(({ scope }) => scope === 'full');
       const holding = (...wanted: Ground[]): Person[] =>
         sharers.flatMap(({ found, grounds }) =>

@@ -40,7 +40,10 @@ export async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[
   );
 }
 
-/** Patients for whom a doctor may object, although they are not on the doctor's change lists. */
+/**
+ * The patients who are not on the doctor's change lists, but on whose behalf the doctor can still object:
+ * former patients, closed records, and the patients of former teams.
+ */
 async function unlistedPatients(
   { signedIn, signal }: WorkerContext,
   index: CareIndex,
@@ -53,7 +56,10 @@ async function unlistedPatients(
   return [...former, ...closed.map((id) => fromHex(id)), ...ofFormerTeams];
 }
 
-/** A doctor whom an administrator removed from a team can object for its patients for a while. */
+/**
+ * The patients of teams from which an administrator removed this doctor. The doctor can still object on their
+ * behalf for a limited time.
+ */
 async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promise<Uint8Array[]> {
   const { id: me } = client.keys;
   const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
@@ -67,7 +73,8 @@ async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promi
     { signal },
   );
   if (patients.length === 0) return [];
-  // A practice has thousands of patients, and the directory lists recoveries and guardianships more cheaply.
+  // Get recoveries and guardianships from the directory, which is cheaper than checking each of a practice's
+  // thousands of patients.
   const homes = currentInstitutions(client).map((home) => home.id);
   const [{ entries }, others] = await Promise.all([
     client.people.listed(homes, ['recovery', 'guardianship'], { signal }),

@@ -100,7 +100,7 @@ export async function countDoctorUnread(
     const isHers = isInCharge(patient) || index.fullPeriods(patient).some(({ untilMs }) => untilMs === null);
     return mark ? [{ id: patient.id, mark, isHers }] : [];
   });
-  // A ward doctor can exchange messages only while the hospital is standing in for a home team.
+  // A ward doctor can exchange messages only while the hospital is acting as the patient's home team.
   const onWard = conversations.flatMap(({ id, isHers }) => (isHers ? [] : id));
   const permitted = onWard.length === 0 ? new Set() : await patientsWith(context, 'message', onWard);
   return conversations

@@ -27,7 +27,10 @@ export const contactRow = (
   name: string,
 ): ContactRow => ({ id, name, isOpen, unread, newestMs });
 
-/** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
+/**
+ * The key of a conversation's read mark. It includes the ward's id, because a guardian and the ward may have
+ * the same doctor.
+ */
 export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
 
 /**
@@ -135,7 +138,7 @@ export async function findMessages(
   const others = new Map(hits.filter((hit) => !isOfPair(hit)).map(({ writer }) => [toHex(writer), writer]));
   const people =
     others.size === 0 ? undefined : await client.read([...others.values()].map(stateKeys.person), options);
-  // The ledger lets another patient account write here only while it is a guardian.
+  // A different patient account can have written to this record only as a guardian.
   const isGuardian = ({ writer }: Hit): boolean =>
     people !== undefined && readPerson(people.get, writer)?.role === 'patient';
   return { hits: hits.filter((hit) => !isReplaced(hit) && (isOfPair(hit) || isGuardian(hit))), height };

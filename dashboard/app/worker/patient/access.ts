@@ -44,7 +44,8 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     })),
     guardians: await mapConcurrently(guardians, async (one) => {
       const isReader = toHex(one.guardian) === reader.id;
-      // Each side of a guardianship is told only the other's name, so a guardian cannot name the other guardians.
+      // Only the two parties to a guardianship can read each other's names, so a guardian cannot see the
+      // names of other guardians.
       const name = whose?.patient ? '' : await client.guardians.otherName(one, options).catch(() => '');
       return {
         ...guardianshipRow(patient, one, head.time),

@@ -7,9 +7,10 @@ import { lookUpTeams, type TeamName } from '../team/teams.ts';
 import { guardianNames } from './guardians.ts';
 
 /**
- * How reliable an entry is. `construction`: the network cannot perform the act without writing the entry.
- * `word`: a client or device reported it, as an honest node requires, but a modified client could have stayed
- * silent.
+ * How reliable an entry is.
+ * - `construction`: the network cannot perform the action without writing the entry.
+ * - `word`: a client or device reported the action. An honest node requires such a report, but a modified
+ *   client could omit it.
  */
 export type AuditAssurance = 'construction' | 'word';
 
@@ -78,7 +79,10 @@ export async function loadAuditEntries(
   };
 }
 
-/** A reinstated reader who has their own key box unlocked is both the actor and the subject of that entry. */
+/**
+ * The team that an entry concerns, if any. A key request whose actor is also its subject concerns no team: it
+ * is a reinstated reader unlocking their own key box.
+ */
 const teamIn = ({ kind, actor, subject }: NumberedAuditLine): Uint8Array | null =>
   kind.startsWith('care.') || kind === 'person.enrol' || (kind === 'key.request' && !isSameId(subject, actor))
     ? subject
@@ -104,7 +108,8 @@ export async function describeAuditEntries(
   const isAboutGuardian = ({ actor, kind }: NumberedAuditLine): boolean =>
     (toHex(actor) !== own && who(actor).role === 'patient') || kind.startsWith('guardianship.');
   const guardians = own !== reader || rows.some(isAboutGuardian) ? await guardianNames(chart) : undefined;
-  // Each party to a guardianship is given the other's name, so the name that a guardian reads is the ward's.
+  // Each party to a guardianship can read only the other's name, so for a guardian the stored name is the
+  // ward's.
   const names = own === reader ? guardians : new Map([[own, guardians?.get(reader) ?? '']]);
   const nameOf = (id: string): string => names?.get(id) ?? who(id).name;
   return rows.map((row, i): AuditEntryView => {

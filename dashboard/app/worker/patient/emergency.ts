@@ -14,7 +14,7 @@ import { readEmergencySetting, type EmergencySetting } from '../emergency-settin
 
 export interface EmergencyView {
   setting: EmergencySetting;
-  /** The summary may lack something that was entered. */
+  /** Whether the summary may be missing an entry. */
   isBehind: boolean;
   institutions: number;
   accesses: {

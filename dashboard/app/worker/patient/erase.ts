@@ -22,7 +22,7 @@ export interface ErasureView {
   /** The time from which all pending copies can be erased. */
   fromMs: number;
   kept: CopyKind[];
-  /** Hex id of the newest emergency summary that stays. */
+  /** The hex id of the newest emergency summary that is not erased. */
   keptSummary: string | undefined;
   isComplete: boolean;
   /** See `ErasureResult.leavesTrace`. */

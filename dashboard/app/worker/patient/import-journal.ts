@@ -8,9 +8,9 @@ import { ClientError, SealedTable, type ImportJournal, type PhrClient } from '#c
 import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
-/** This many lines fit into a view or a row of 256 KiB. */
+/** The number of journal lines per page, chosen to fit into a 256 KiB view or row. */
 const PAGE_LINES = 3000;
-/** Hides the length of a file's name. */
+/** Journals are padded to a multiple of this size, which hides the length of the file name. */
 const PADDED_TO = 4096;
 const LAST = 'last-import';
 

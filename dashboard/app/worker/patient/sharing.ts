@@ -49,7 +49,8 @@ export async function grantRows(
   const studyOf = async ({ terms, request, delegate, state }: GivenShare): Promise<Study | null> => {
     const study = purposeOf(terms?.purpose ?? '')?.study ?? null;
     if (study || request === null || state !== 'running' || who(delegate).role !== 'researcher') return study;
-    // Earlier releases did not record the study. The request names it, if the reader can open that.
+    // Earlier releases did not record the study in the share, so take it from the request if the reader can
+    // decrypt that.
     return await requestedStudy(client, toHex(request), options).catch(() => null);
   };
   return await mapConcurrently(all, async (share) => ({

@@ -66,7 +66,7 @@ export async function uploadDocument(
       gate: async () => await paused.get(upload)?.promise,
       onProgress: (progress) => context.progress(stepOf(progress)),
       signal,
-      // Only a multipart upload can show that it is waiting for the node.
+      // Retry only multipart uploads, because only they can show that they are waiting for the node.
       ...(!canBeInline(file.type, file.size) && { patienceMs: RETRY_TIMEOUT_MS }),
     });
     const { recordId, height, holders, text } = added;

@@ -31,7 +31,7 @@ async function tasksOf(context: WorkerContext, ward: string): Promise<[path: str
       [`${base}/messages`, conversations.reduce((sum, { unread }) => sum + unread, 0)],
     ];
   } catch (error) {
-    // The list of wards also has past and proposed ones.
+    // The list of wards also includes past and proposed guardianships, which give no access.
     if (error instanceof ClientError && error.code === 'no-access') return [];
     throw error;
   }

@@ -12,7 +12,10 @@ export interface EntryRights {
   canReview: boolean;
 }
 
-/** Only a clinician's access comes with `acts`. Patients and guardians can correct whatever they can read. */
+/**
+ * The reader's rights over entries. Only clinicians have `acts`; patients and guardians can correct anything
+ * that they can read.
+ */
 export function entryRights({ share, acts }: ChartAccess & Partial<ClinicianRights>): EntryRights {
   const canCorrect = share === undefined && (acts?.includes('read') ?? true);
   return { canCorrect, canReview: canCorrect && acts?.includes('acknowledge') === true };

@@ -99,7 +99,7 @@ export async function requireInCharge(
 ): Promise<ChartAccess & ClinicianRights> {
   const chart = withKnown(patientChartAccess(context, patient), known);
   const { grounds, acts, scope } = await chart.client.care.standing(chart.patient, chart.options);
-  // A doctor in charge who lacks the keys is let through to the page that explains this.
+  // Admit a doctor in charge who lacks the keys, so that the page can explain the problem.
   const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);
   if (!isAllowed && scope === null && grounds.includes('reception')) throw errorFor('receptionist');
   if (!isAllowed) throw new ClientError('no-access', { what: 'not in charge' });

@@ -14,7 +14,7 @@ export function recentMonths(count: number, nowMs: number): string[] {
   const month = (date: Date): string => date.toISOString().slice(0, 7);
   const now = new Date(nowMs);
   const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count + 1, 1));
-  // Look ahead by 14 hours, since the next month starts earlier in the east.
+  // Look 14 hours ahead, since the next month begins up to 14 hours earlier in time zones east of UTC.
   const last = new Date(nowMs + 14 * HOUR_MS);
   return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
 }

@@ -251,7 +251,7 @@ export function buildKeyInformationView(
       const listed = group.items.flatMap(({ entries }) =>
         entries.flatMap(({ resource }) => ids.get(resource) ?? []),
       );
-      // A gap takes the place of "none" and "no information"; counts are true either way.
+      // A gap replaces the "none" and "no information" statements. Counts are shown in either case.
       const isBlank = group.absence !== null && !lines.some(({ isItem }) => isItem);
       return { section: group.section, lines, gap: isBlank ? gap : null, ...(isList && { records: listed }) };
     }),

@@ -32,7 +32,7 @@ const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practiti
 export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
   const document = parseRecordResource(record);
   if (document?.resourceType !== 'Bundle') return undefined;
-  // An uploaded document can name any author.
+  // Identify our own summaries by their keyword, because an uploaded document can claim any author.
   const isOwnSummary = record.keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD);
   const entries = objectsOf(document['entry']).flatMap((entry) => {
     const { fullUrl, resource } = entry;

@@ -23,9 +23,9 @@ import { repairKeysInBackground } from './key-helpers.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
-/** The number of device records opened under a share: a few days of a wearable. */
+/** The number of device records opened under a share, which covers a few days of data from a wearable. */
 const LATEST_OF_DEVICE = 12;
-/** A day of hourly observations. */
+/** Maximum observation sets shown: one day of hourly observations. */
 const OBSERVATION_SETS_MAX = 24;
 
 const KEY_INFORMATION_CACHE_KEY = { name: RECORD_VIEW_NAMES.keyInformation, program: import.meta.url };
@@ -87,7 +87,7 @@ export async function listRecordsById(
     chart,
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
-  // The access history must name every record that was read, so none is hidden behind its report.
+  // The access history must name every record that was read, so do not group any of them under their report.
   const entries = new Map(records.map((record) => [record, []]));
   return recordRows(chart, records, await loadDisplayContext(chart, records), entries);
 }

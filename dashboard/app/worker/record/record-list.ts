@@ -74,7 +74,10 @@ const SHOWN_MIN = 200;
 
 const MONTHS = 3;
 
-/** At least two months, so no record of the current month was anchored earlier. */
+/**
+ * How far back the log is read for the first rows. It is at least two months, so it includes every record of
+ * the current month.
+ */
 const SINCE_MS = 62 * DAY_MS;
 
 /**
@@ -95,7 +98,7 @@ export async function buildRecordList(
       ? { ...(await findHits(chart, init)), similar: null }
       : await searchChart(chart, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
-  // A search, such as for a day, must return all its device records.
+  // Limit device records only in an unfiltered list. A search, for example by day, must return all of them.
   const thinned =
     keywords.length === 0 ? await chart.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
@@ -154,7 +157,10 @@ async function openExactMatches(
 const FIRST_PART = 12;
 const PART = 64;
 
-/** Records that are already open cost nothing, and do not count towards a batch. */
+/**
+ * Splits hits into batches. Records that are already open cost nothing, so they do not count towards the
+ * batch size.
+ */
 function partsOf(hits: readonly Hit[], opened: ReadonlyMap<string, unknown>): Hit[][] {
   const parts: Hit[][] = [[]];
   let fresh = 0;

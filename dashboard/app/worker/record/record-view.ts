@@ -186,7 +186,8 @@ async function attached(
     buildDisplayContext(records, undefined)
       .candidatesFor(reference, from)
       .flatMap((binary) => binaryOf(binary, title));
-  // A note is written together with its text, so neither the older log nor the month's other files are needed.
+  // A note and its text are written together, so there is no need to read the older log or the month's other
+  // files.
   if (chart.share === undefined && isGloballyUnique(reference)) {
     const { hits } = await findHits(chart, { ...query, sinceMs: opened.hit.timeMs });
     const beside = among(

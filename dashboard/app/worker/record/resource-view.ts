@@ -89,12 +89,12 @@ export interface RecordFacts {
 }
 
 /**
- * A stop or another change is listed on its own day, not on the day when the medicine or problem began. A medicine
- * without a start is listed on the day when this version was recorded.
+ * The date under which an entry is listed. A stop or other change uses its own date, not the start of the
+ * medicine or problem. A medicine without a start date uses the date on which this version was recorded.
  */
 function listedDate(resource: Resource, { time }: ResourceDisplay): string {
   const asserted = textOf(resource['dateAsserted']);
-  // Another system's `lastUpdated` may be the day of a migration.
+  // Ignore `lastUpdated` on imported records, because it may be the date of a data migration.
   const edited = authorshipOf(resource)?.isImported ? undefined : textOf(at(resource, 'meta', 'lastUpdated'));
   return changeOf(resource)?.date ?? time?.start ?? time?.end ?? (asserted && (edited ?? asserted)) ?? '';
 }

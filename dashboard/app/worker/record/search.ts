@@ -12,8 +12,8 @@ import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { keyInformationRecords } from './key-information.ts';
 
 /**
- * The maximum number of records opened to collect a vocabulary, in addition to the key information. That
- * vocabulary also finds the other records.
+ * The maximum number of records opened, in addition to the key information, to collect a vocabulary for
+ * spelling suggestions. The suggested words are then searched for in all records.
  */
 const READ_MAX = 500;
 
@@ -79,8 +79,8 @@ async function unknownAmong(
 }
 
 /**
- * Under a share, no records are opened for this, since each opening involves all institutions and is reported
- * to the patient.
+ * Collects the vocabulary of a chart. Under a share it opens no extra records, since each opening involves
+ * all institutions and is reported to the patient.
  */
 async function wordsIn(chart: ChartAccess): Promise<{ known: Set<string>; isPartly: boolean }> {
   const { hits } = await findHits(chart, { isByPeople: true });

@@ -68,7 +68,8 @@ async function blobOf(stored: StoredFile, onPiece: (done: number) => void): Prom
     done += piece.length;
     onPiece(done);
   }
-  // Never use the writer's media type, so that the browser does not display the file.
+  // Ignore the media type given by the writer, so that the browser downloads the file instead of displaying
+  // it.
   return new Blob(parts, { type: 'application/octet-stream' });
 }
 

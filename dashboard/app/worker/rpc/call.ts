@@ -68,7 +68,8 @@ function start(): Worker {
     worker = undefined;
     started.terminate();
   });
-  // WebKit freezes a worker in its back/forward cache with its locks held, and the next page would wait for them forever.
+  // Terminate the worker when the page enters the back/forward cache. WebKit would freeze it with its locks
+  // held, and the next page would wait for them forever.
   window.addEventListener('pagehide', ({ persisted }) => {
     if (!persisted) return;
     started.terminate();

@@ -109,7 +109,10 @@ const homeTeamOf = ({ facts }: CarePatient): string | undefined =>
 const isOwnPatient = ({ facts: { own } }: CarePatient): boolean =>
   own?.status === 'active' && own.isCovering !== true;
 
-/** A ward's patients stay with the ward, and cover cannot be passed on. */
+/**
+ * Whether cover applies to this patient. A ward's patients stay with the ward, and a covering doctor cannot
+ * delegate cover further.
+ */
 const needsCover = (one: CarePatient): boolean =>
   !one.facts.isErased && !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
 
@@ -177,7 +180,10 @@ async function describe(context: WorkerContext, index: CareIndex, terms: Terms):
   };
 }
 
-/** Naming a team patient who is in no roster requires unlocking, so only the first few are named. */
+/**
+ * Looks up the patients' names. A team patient who is in no roster must be unlocked for this, so only the
+ * first few are looked up.
+ */
 async function nameEach(
   context: WorkerContext,
   index: CareIndex,

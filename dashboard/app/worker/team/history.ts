@@ -24,7 +24,8 @@ export async function getKeyHistory(context: WorkerContext, input: WriteTarget) 
     if (kind === 'key.request') requests.set(`${toHex(actor)}/${subject ? toHex(subject) : ''}`, line);
     // An emergency that is served from a deposit makes no key request.
     if (kind === 'emergency.countersign' && subject) requests.set(`${toHex(subject)}/`, line);
-    // Whoever starts a generation, such as the enrolling desk, has its keys without a request.
+    // Whoever starts a key generation, such as the enrolling desk, holds its keys without making a key
+    // request.
     if (kind === 'keyring.start') starts.set(toHex(actor), line);
   }
   for (const { actor } of requests.values()) starts.delete(toHex(actor));

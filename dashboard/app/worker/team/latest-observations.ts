@@ -19,7 +19,10 @@ import { WARD_PATIENTS_MAX } from './ward-list.ts';
 
 /** Must match the "in the last 3 days" text on the pages. */
 const RECENT_MS = 3 * DAY_MS;
-/** Enough for two sets, so that one set that was entered late does not hide a newer one. */
+/**
+ * The number of records opened per patient. It is enough for two sets, so that a set that was entered late
+ * does not hide a newer one.
+ */
 const RECORDS_OPENED = 14;
 
 /** `none`: nothing was entered recently. `unread`: it is unknown whether anything was. */

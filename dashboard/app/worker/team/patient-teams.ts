@@ -34,7 +34,7 @@ export async function issueOwnCard(context: WorkerContext, input: WriteTarget) {
   const chart = await requireWriteAccess(context, input.patient);
   const { client, patient, options } = chart;
   if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
-  // Read first: a failure afterwards would lose the only copy of the card.
+  // Read the details before issuing the card, because a later failure would lose the only copy of it.
   const [identity, person] = await Promise.all([
     tryLoadPatientIdentity(chart),
     lookUpPerson(client, patient, options),

@@ -52,8 +52,9 @@ export async function listPendingActs(context: WorkerContext) {
 }
 
 /**
- * Runs after every block, so it unlocks no record and skips the lists of other institutions. An approval does
- * not shorten a list, so the actions are reread for as long as any awaits this user.
+ * Counts the actions that await this user. It runs after every block, so it unlocks no record and skips the
+ * lists of other institutions. Approving an action does not change the length of a list, so the actions are
+ * reread as long as any is pending.
  */
 export async function countPendingActs(context: WorkerContext): Promise<number> {
   const { client, options } = callerOf(context);

@@ -128,7 +128,7 @@ export async function readReferral(
   const acceptances = written('Task', ['doctor', 'staff']).filter(
     ({ resource }) => resource['status'] === 'accepted',
   );
-  // A request that was accepted before this referral opened belongs to an earlier one.
+  // A request that was accepted before this care period opened belongs to an earlier referral.
   const request = written('ServiceRequest', ['doctor']).findLast(
     ({ height }) => !acceptances.some((one) => height < one.height && one.height < openedHeight),
   );

@@ -25,7 +25,10 @@ import {
 } from './referral-records.ts';
 import { lookUpTeams } from './teams.ts';
 
-/** A handover has no end, so its task lasts as long as a referral's would. */
+/**
+ * How long a handover is listed as a task. A handover has no end date, so this uses the duration of a
+ * referral.
+ */
 const HANDOVER_TASK_MS = 92 * DAY_MS;
 const RETRY_MS = MINUTE_MS;
 
@@ -150,7 +153,8 @@ interface ReferredPeriod {
 /** The care periods that may have come from a referral, in the teams where the user is a clinician. */
 function referredPeriods({ patients, teams }: CareIndex): ReferredPeriod[] {
   const clinical = teams.filter(({ job }) => job !== 'receptionist' && job !== 'program');
-  // A practice that takes over thousands of patients gets no letters, and must not open every chart to learn that.
+  // Whether a chart may contain a referral letter. A practice that takes over thousands of patients receives
+  // no letters, and must not have to open every chart to find that out.
   const mayHaveLetter = ({ facts }: CarePatient, { sinceMs }: TeamPeriod): boolean =>
     Date.now() - sinceMs < HANDOVER_TASK_MS && facts.writtenMs >= sinceMs - LETTER_LEAD_MS;
   return patients.flatMap((patient) =>
@@ -165,7 +169,10 @@ function referredPeriods({ patients, teams }: CareIndex): ReferredPeriod[] {
   );
 }
 
-/** Only an open referral is read again when its chart gains a record. */
+/**
+ * The cache key of a referral check. A new record in the chart invalidates it only while the referral is
+ * open.
+ */
 function markOf({ patient, period }: ReferredPeriod, found: ReferralCheck['found']): string {
   const isOpen = found !== null && found.accepted === null;
   return `${period.referral?.height}/${isOpen ? recordVersion(patient) : patient.facts.erasures}`;
@@ -211,7 +218,7 @@ async function check(
   { patient, period }: ReferredPeriod,
   teamName: string,
 ): Promise<void> {
-  // A refresh may replace the facts while the records are being read.
+  // Copy the facts, because a refresh may replace them while the records are being read.
   const before = { patient: { ...patient }, period };
   const isSummary = !isInCharge(patient) && index.fullPeriods(patient).length === 0;
   const chart = { ...listChartAccess(context, patient.id), isSummary };

@@ -111,7 +111,10 @@ async function readCharts(charts: readonly ChartAccess[]): Promise<[ChartAccess,
   );
 }
 
-/** Decrypts while the audit lines are being committed. No record enters the cache before its line is secured. */
+/**
+ * Decrypts records while their audit entries are being committed. No record is cached until its audit entry
+ * is safely stored.
+ */
 export async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<void> {
   const { client, options } = chart;
   const recordsOf = ({ patient }: Hit): Chart['records'] => chartOf({ client, patient }).records;

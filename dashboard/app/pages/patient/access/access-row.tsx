@@ -132,7 +132,7 @@ interface EndAccessProps extends SectionProps {
   children?: ComponentChildren;
 }
 
-/** Ends the access of somebody who holds the keys. */
+/** The button and confirmation that end access for somebody who holds the record's keys. */
 export function EndAccess({ ward, list, kind, row, children, ...button }: EndAccessProps) {
   return (
     <AskFirst {...button} call="patient.endAccess" input={{ patient: ward, kind, id: row.id }}>

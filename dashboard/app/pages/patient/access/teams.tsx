@@ -142,7 +142,7 @@ function ChooseTeam(section: SectionProps) {
       {(all) => {
         const teams = all.filter(({ id }) => !settled.has(id));
         const team = teams.find(({ id }) => id === chosen);
-        // Reopening care cannot narrow its scope.
+        // When care is reopened, do not offer a scope narrower than the current one.
         const kinds = (['full', 'summary', 'home'] as const).filter((kind) =>
           kind === 'summary' ? !hasFullAccess : team?.scope === 'full',
         );

@@ -29,7 +29,7 @@ import { ImportResultNotice } from './import-report.tsx';
 
 type Chosen = ImportPreviewInput['file'];
 
-/** Treats a single file as one import, and combines a folder or several files into one import. */
+/** Turns the selection into one import: a single file as it is, or a folder or several files combined. */
 function chosenOf(files: readonly File[]): Chosen | undefined {
   const [first] = files;
   if (first === undefined || (files.length === 1 && first.webkitRelativePath === '')) return first;
@@ -131,8 +131,8 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
 }
 
 /**
- * A browser's file dialog accepts either files or a folder. Choosing in one field resets the other by
- * changing its key.
+ * Separate pickers for files and for a folder, since a browser's dialog accepts only one kind. Using one
+ * picker resets the other by changing its key.
  */
 function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
   const [keys, setKeys] = useState({ files: 0, folder: 0 });
@@ -174,7 +174,7 @@ function Example() {
   );
 }
 
-/** Shows the findings, then the questions, then the rest. */
+/** Shows what was found in the file, then the open questions, then the remaining details. */
 function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
   const isAsking = file !== undefined && hasQuestions(overview, one.answers);

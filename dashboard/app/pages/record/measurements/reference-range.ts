@@ -7,7 +7,7 @@ export function referenceRangeText(resource: string | null): string {
   if (resource === null) return '';
   const json = JSON.parse(resource) as JsonObject;
   const [range, ...others] = objectsOf(json['referenceRange']);
-  // With several ranges, each applies to different people.
+  // If there are several ranges, each applies to a different population, so show none.
   if (range === undefined || others.length > 0) return '';
   const [low, high] = [numberOf(at(range, 'low', 'value')), numberOf(at(range, 'high', 'value'))];
   if (low === undefined && high === undefined) return textOf(range['text']) ?? '';
