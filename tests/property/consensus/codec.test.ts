@@ -75,7 +75,7 @@ const anyMessage: fc.Arbitrary<UnverifiedMessage<BlockBody>> = fc.oneof(
     .map(([vote, block, prepares]) => ({ kind: 'round-change' as const, vote, block, prepares })),
 );
 
-test('a message, a journal record and evidence survive a round trip', () => {
+test('messages, journal records and evidence survive an encoding round trip', () => {
   fc.assert(
     fc.property(anyMessage, anyVote('commit'), (message, vote) => {
       expect(decodeMessage(encodeMessage(message))).toEqual(message);
@@ -88,7 +88,7 @@ test('a message, a journal record and evidence survive a round trip', () => {
   );
 });
 
-test('a flipped byte gives a different message or a decoding error', () => {
+test('flipping a byte yields either a different message or a decoding error', () => {
   fc.assert(
     fc.property(anyMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
       const bytes = encodeMessage(message).slice();
@@ -108,7 +108,7 @@ test('a flipped byte gives a different message or a decoding error', () => {
   );
 });
 
-test('random bytes are refused with a code', () => {
+test('decoding random bytes fails with an error code', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       for (const decode of [decodeMessage, decodeRecord, decodeEvidence]) {

@@ -25,8 +25,8 @@ function same(run: (backend: typeof nobleBackend) => unknown): void {
   expect(outcome(nativeBackend)).toEqual(outcome(nobleBackend));
 }
 
-describe('the noble and libsodium backends agree on', () => {
-  it('multiply and multiplyBase', () => {
+describe('agreement between the noble and libsodium backends', () => {
+  it('multiply and multiplyBase return the same results on both backends', () => {
     fc.assert(
       fc.property(scalar, scalar, (p, s) => {
         const point = nobleBackend.group.multiplyBase(scalarToBytes(p));
@@ -37,7 +37,7 @@ describe('the noble and libsodium backends agree on', () => {
     );
   });
 
-  it('sums with any integer coefficients, including those that give the identity', () => {
+  it('both backends compute the same sums for any integer coefficients, including sums that equal the identity', () => {
     const term = fc.record({ coefficient, point: fc.oneof(fc.constant(1n), scalar) });
     fc.assert(
       fc.property(fc.array(term, { maxLength: 4 }), (terms) => {
@@ -58,7 +58,7 @@ describe('the noble and libsodium backends agree on', () => {
     );
   });
 
-  it('the validity of any bytes as an element or scalar', () => {
+  it('both backends accept the same byte strings as group elements and scalars', () => {
     const anyBytes = fc.oneof(bytes(32), fc.uint8Array({ maxLength: 40 }));
     fc.assert(
       fc.property(anyBytes, anyBytes, (point, s) => {
@@ -71,7 +71,7 @@ describe('the noble and libsodium backends agree on', () => {
     );
   });
 
-  it('signatures, and their validity with any bit flipped', () => {
+  it('both backends produce the same signatures, and give the same verdict when any bit is flipped', () => {
     fc.assert(
       fc.property(
         bytes(32),
@@ -94,14 +94,14 @@ describe('the noble and libsodium backends agree on', () => {
     );
   });
 
-  it('signatures from different seeds that reuse the same array', () => {
+  it('both backends produce the same signatures when one array is reused for different seeds', () => {
     const seed = new Uint8Array(32);
     for (const byte of [1, 1, 2, 0, 1])
       same(({ signatures }) => signatures.sign(new Uint8Array(32), seed.fill(byte)));
     expect(() => nativeBackend.signatures.sign(seed, seed.subarray(1))).toThrow(/32 bytes/);
   });
 
-  it('the validity of any bytes as a signature and key', () => {
+  it('both backends give the same verdict on arbitrary bytes as a signature and key', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 70 }), bytes(64), bytes(32), (odd, signature, key) => {
         same(({ signatures }) => signatures.verify(signature, odd, key));
@@ -112,7 +112,7 @@ describe('the noble and libsodium backends agree on', () => {
     );
   });
 
-  it('returning fresh random bytes of the requested length', () => {
+  it('both backends return fresh random bytes of the requested length', () => {
     const [a, b] = [nativeBackend.random(32), nobleBackend.random(32)];
     expect([a.length, b.length]).toEqual([32, 32]);
     expect(equalBytes(a, b)).toBe(false);

@@ -7,7 +7,7 @@ const dek = bytesOf('dek');
 const native = nativeBackend.bodies!;
 
 describe('the body ciphers of Web Crypto and of OpenSSL', () => {
-  it("produce the same bytes, decrypt each other's output, and reject a wrong position or a flipped bit", async () => {
+  it("both implementations produce the same ciphertext, decrypt each other's output, and reject a wrong position or a flipped bit", async () => {
     const [web, node] = [await createChunkCipher(dek), await native.chunkCipher(dek)];
     await fc.assert(
       fc.asyncProperty(
@@ -37,7 +37,7 @@ describe('the body ciphers of Web Crypto and of OpenSSL', () => {
     );
   });
 
-  it('give the same hashes', async () => {
+  it('both implementations compute the same hashes', async () => {
     const bytes = new Uint8Array(100_000).fill(3);
     expect(await native.sha256(bytes)).toEqual(await webBodies.sha256(bytes));
   });

@@ -113,15 +113,15 @@ interface Decoder {
   readonly name: string;
   readonly original: Uint8Array;
   /**
-   * Throws, or returns the canonical encoding of what was read; undefined if the reader reports it as
-   * invalid.
+   * Decodes the bytes and returns the canonical encoding of the result. For invalid input, it either throws
+   * or returns undefined.
    */
   read(bytes: Uint8Array): Uint8Array | undefined;
 }
 
 const text = (bytes: Uint8Array) => String.fromCharCode(...bytes);
 const latin = (value: string) => Uint8Array.from(value, (letter) => letter.charCodeAt(0) & 255);
-/** Helper for readers that must refuse everything but the original. */
+/** Returns the original bytes if the input was accepted. Used by readers that must reject any other input. */
 const only = (isTaken: boolean, original: Uint8Array) => (isTaken ? original : undefined);
 
 const { sign, seal, delegate, possession } = alice.publicKeys;
@@ -255,14 +255,14 @@ describe(`fuzzing the decoders (seed ${SEED})`, () => {
     fc.assert(
       fc.property(mutations(latin(code)), (bytes) => {
         const root_ = reading(() => rootFromRecoveryCode(text(bytes)));
-        // A code can be spelled in many ways, but its root must be the one that was written down.
+        // A recovery code has many valid spellings, but they must all decode to the original root.
         if (root_ !== undefined) expect(recoveryCodeOf(root_)).toBe(code);
       }),
       { seed: SEED, numRuns: 20_000, interruptAfterTimeLimit: 1000 * SECONDS },
     );
   });
 
-  it('would detect a decoder that accepts two encodings of one value', () => {
+  it('control: the fuzzer detects a decoder that accepts two encodings of one value', () => {
     const careless = (bytes: Uint8Array) => latin(text(bytes).toLowerCase());
     expect(() =>
       fc.assert(

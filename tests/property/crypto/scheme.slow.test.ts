@@ -41,7 +41,7 @@ import { fc } from '../../seeded.ts';
 const laboratory = compartmentOf();
 
 describe('records', () => {
-  it('round-trip for any content and any pair of backends', async () => {
+  it('a sealed record opens to the same content, for any content and any pair of backends', async () => {
     const oneOf = fc.constantFrom(...backends);
     await fc.assert(
       fc.asyncProperty(fc.uint8Array({ maxLength: 3000 }), oneOf, oneOf, async (plaintext, seals, opens) => {
@@ -55,7 +55,7 @@ describe('records', () => {
     );
   });
 
-  it('have only padded lengths', () => {
+  it('sealed records always have a padded length', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 900_000_000 }), (length) => {
         const padded = padmeLength(length);
@@ -121,7 +121,7 @@ describe('thresholds', () => {
 describe('decoders', () => {
   const anyValue = fc.anything({ withNullPrototype: false, withBigInt: false, maxDepth: 3 });
 
-  it('never throw anything but a CryptoError, and re-encode every input that they accept', async () => {
+  it('a decoder throws only CryptoError, and can re-encode every input that it accepts', async () => {
     const header = (await sealFor([laboratory], new Uint8Array(8))).header;
     const mutated = fc.tuple(fc.nat(header.length - 1), fc.nat(255)).map(([at, byte]) => {
       const copy = Uint8Array.from(header);
@@ -143,7 +143,7 @@ describe('decoders', () => {
     );
   });
 
-  it('accept the output of encode', () => {
+  it('a decoder accepts the output of encode', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         let bytes: Uint8Array;
@@ -158,7 +158,7 @@ describe('decoders', () => {
     );
   });
 
-  it('fail to decrypt random bytes, always with the same error', async () => {
+  it('decrypting random bytes always fails with the same error', async () => {
     const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
     const failed = { code: 'open-failed', message: 'open-failed' };
     await fc.assert(
@@ -189,7 +189,7 @@ describe('decoders', () => {
 });
 
 describe('keywords', () => {
-  it('are normalised idempotently', () => {
+  it('keyword normalisation is idempotent', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 60 }), (text) => {
         let keyword: string;

@@ -23,7 +23,7 @@ import { fc } from '../../seeded.ts';
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
 describe('keys and tags computed for many lanes at once', () => {
-  it('equal those computed one at a time', () => {
+  it('batch results equal those computed for one lane at a time', () => {
     const name = fc.record({
       category: fc.constantFrom('vital-signs', 'a', 'x'.repeat(64)),
       generation: fc.integer({ min: 0, max: 0xffff_ffff }),
@@ -55,7 +55,7 @@ describe('keys and tags computed for many lanes at once', () => {
     );
   });
 
-  it('are word arrays that convert back to the same bytes', () => {
+  it('the resulting word arrays convert back to the same bytes', () => {
     fc.assert(
       fc.property(bytes32, (bytes) => {
         expect(bytesOfWords(wordsOf(bytes))).toEqual(bytes);
@@ -63,7 +63,7 @@ describe('keys and tags computed for many lanes at once', () => {
     );
   });
 
-  it('are correct for any message length, including around block boundaries', () => {
+  it('results are correct for any message length, including around block boundaries', () => {
     const keys = [new Uint8Array(32).fill(7), new Uint8Array(32).fill(201)];
     for (let length = 0; length < 140; length++) {
       const part = new Uint8Array(length).fill(length);

@@ -16,7 +16,7 @@ import { backend, person, standardConsortium } from '../../unit/ledger/consortiu
 import { naiveRoot } from './naive-map.ts';
 import { fc } from '../../seeded.ts';
 
-/** Random steps, each of which may or may not apply. */
+/** The actions from which random sequences are drawn. The ledger may refuse any of them. */
 const STEPS = [
   ['maria', 'assignment.end', 'alice'],
   ['north-admin-1', 'assignment.create', 'alice'],

@@ -94,7 +94,7 @@ describe('the authenticated map', () => {
 });
 
 describe('proofs', () => {
-  test('show each requested key as present or absent, in one proof', () => {
+  test('a single proof shows whether each requested key is present or absent', () => {
     fc.assert(
       fc.property(populated, ({ state, map, keys, missing }) => {
         const asked = [...keys.slice(0, 8), ...missing];
@@ -106,7 +106,7 @@ describe('proofs', () => {
     );
   });
 
-  test('prove that every key is absent from the empty state', () => {
+  test('every key can be proven absent from the empty state', () => {
     const empty = new LedgerState(null);
     const k = new Uint8Array(32);
     expect(verifyProof(empty.root, empty.prove([k]), [k]).get(toHex(k))).toBeUndefined();
@@ -115,7 +115,7 @@ describe('proofs', () => {
     expect(() => verifyProof(empty.root, one.prove([k]), [k])).toThrow(LedgerError);
   });
 
-  test('are refused if a bit is flipped, or they are truncated or extended', () => {
+  test('a proof is rejected if it has a flipped bit, is truncated or is extended', () => {
     fc.assert(
       fc.property(populated, ({ state, keys, missing }) => {
         const asked = [...keys.slice(0, 2), ...missing.slice(0, 1)];
@@ -134,7 +134,7 @@ describe('proofs', () => {
     );
   });
 
-  test('cannot be reused to prove a false claim about a key that was not requested', () => {
+  test('a proof cannot be reused for a false claim about a key that was not requested', () => {
     fc.assert(
       fc.property(populated, ({ state, map, keys }) => {
         const [asked, ...others] = keys;
@@ -155,14 +155,14 @@ describe('proofs', () => {
     );
   });
 
-  test('cannot be forged by replacing a value or by showing a present key as absent', () => {
+  test('a proof cannot be forged by replacing a value or by showing a present key as absent', () => {
     fc.assert(
       fc.property(populated, value, anyKey, ({ state, map, keys }, forged, stranger) => {
         const [asked] = keys;
         fc.pre(asked !== undefined && !map.has(toHex(stranger)));
         const hex = toHex(asked);
         const original = map.get(hex);
-        // A proof from any other state, however similar, has another root.
+        // A proof from any other state, however similar, fails because that state has a different root.
         const without = state.with([[asked, null]]);
         expect(() => verifyProof(state.root, without.prove([asked]), [asked])).toThrow(LedgerError);
         const renamed = without.with([[stranger, original ?? forged]]);

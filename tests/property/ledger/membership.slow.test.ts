@@ -5,8 +5,8 @@ import { Consortium, INSTITUTIONS, node, person } from '../../unit/ledger/consor
 import { fc } from '../../seeded.ts';
 
 /**
- * Runs random actions of random administrators, and checks that membership follows only from an independent count of
- * the votes.
+ * Runs random actions by random administrators, and checks every membership change against an independent
+ * count of the votes.
  */
 const NAMES = [...INSTITUTIONS, 'fifth', 'sixth'] as const;
 type Name = (typeof NAMES)[number];
@@ -44,7 +44,10 @@ const rally = fc
       ([1, 2] as const).map((which) => ({ act: { kind: 'vote' as const, of: 0 }, by, which, ahead: 1 })),
     ),
   );
-/** A proposal followed directly by its votes. With purely random steps, thirty chains would see hardly any change. */
+/**
+ * A proposal followed directly by its votes. With purely random steps, hardly any of the thirty generated
+ * chains would reach a membership change.
+ */
 const campaign = fc.tuple(step, rally).map(([{ by, which, ahead }, votes]) => [
   {
     act: { kind: 'admit' as const, of: which === 1 ? ('fifth' as const) : ('sixth' as const) },
@@ -99,7 +102,7 @@ function send(chain: Consortium, told: Told[], { act: one, by, which, ahead }: S
   }
 }
 
-/** Counts the members at a height that have the votes of two currently active administrators. */
+/** Counts the member institutions at a height in which two currently active administrators have voted. */
 function agreeing(
   chain: Consortium,
   voices: ReadonlySet<string>,

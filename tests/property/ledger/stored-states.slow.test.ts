@@ -58,7 +58,7 @@ class History {
     return key;
   }
 
-  /** @param removed the share of removals, in tenths */
+  /** @param removed the fraction of the changes that are removals, in tenths */
   changes(count: number, removed: number): StateChange[] {
     const draws = this.#draws;
     const changes = Array.from({ length: count }, (): StateChange => {
@@ -107,7 +107,7 @@ test.each([
     [state, plain] = [state.with(changes), plain.with(changes)];
     expectSame(state, plain);
     expectSame(...before);
-    // A proposal that is not chosen.
+    // Execute a proposed block that is then discarded.
     const other = history.changes(20, 5);
     expectSame(before[0].with(other), before[1].with(other));
     if (!states.isWriting) {
@@ -133,7 +133,7 @@ test.each([
   expect(pages.held.size).toBe(0);
 });
 
-/** The root page after applying and storing each of these steps. */
+/** Applies and stores each step in turn, and returns the resulting root page. */
 function topPageOf(steps: readonly StateChange[][]): string {
   const pages = new Pages();
   const states = new StoredStates(pages, new Uint8Array(0), 0);

@@ -127,7 +127,8 @@ const ACTS = {
       (by) => by.care.giveKeys(patient, by.keys.id),
     ),
   /**
-   * Enrols a duplicate of Erna with the administrators' own team, and names it as the survivor of her record.
+   * Enrols a duplicate of Erna with the administrators' own team, and tries to merge her record into that
+   * duplicate.
    */
   duplicate: async ({ fromAll, puppets, cards, patient, front }, n) => {
     const twin = await puppets[1].cards.enrol({
@@ -210,7 +211,7 @@ async function exposed(office) {
 }
 
 test(
-  'administrators without the card cannot read the record of a patient who never signs in, whatever they do with teams',
+  'administrators who lack the patient’s card cannot use team operations to read the record of a patient who never signs in',
   async () => {
     const route = [
       ['duplicate', 0],

@@ -50,7 +50,7 @@ async function play(steps) {
 }
 
 test(
-  'two administrators can read nothing except an emergency summary through the audited route, whatever they do',
+  'no sequence of actions lets two administrators read anything except the emergency summary, through an audited emergency',
   async () => {
     const done = new Set();
     const property = fc.asyncProperty(

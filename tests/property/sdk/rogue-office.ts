@@ -21,7 +21,8 @@ const SHARED = { categories: ['vital-signs'], months: [NOVEMBER], purpose: 'TREA
  */
 export async function openOffice() {
   const { network, maria, alice, bob, administrators } = await openClinic();
-  // Weeks after a node key has changed, a client asks for the members' fingerprint. That must not stop the attackers.
+  // Weeks after a node key changes, a client asks its user to confirm the members' fingerprint. Trust the
+  // node instead, so that this check does not stop the attackers.
   const connect = network.client.bind(network);
   network.client = (keys, options) => connect(keys, { members: TRUST_NODE, ...options });
   const [one, two] = administrators.map(({ keys }) => network.client(keys));
@@ -59,7 +60,7 @@ export async function openOffice() {
     bob,
     puppets,
     honest: { maria, alice, gwen, carl, dana, watch: network.client(watch) },
-    /** Every account whose keys the administrators have had, oldest first. */
+    /** Every account whose keys the administrators have ever held, oldest first. */
     controlled: [...puppets],
     honestRecords,
     plantedSeeds: [],
@@ -67,7 +68,7 @@ export async function openOffice() {
     /** The administrators that the attackers appointed, and the node keys that they have held. */
     appointed: [],
     nodeKeys: [network.nodes[0]],
-    /** The ledger before each re-sharing. */
+    /** The ledger state before each re-sharing. */
     earlierStates: [],
     /** The names of the calls that succeeded. */
     done: new Set(),
@@ -262,7 +263,7 @@ export const ROUTINE = {
     await honestly(office, 'sign in', () => client.care.renewKeys(patient));
     await honestly(office, 'work', () => client.records.upload({ patient, records: wearableReadings(1) }));
   },
-  /** A share with Bob begins and ends, so that the next writer starts a generation. */
+  /** Creates a share with Bob and ends it, so that the next writer starts a new key generation. */
   share: async (office, a) => {
     const { network, patient, honest, bob } = office;
     const issuer = pick([honest.maria, honest.alice, honest.dana], a);
@@ -309,7 +310,10 @@ async function seedsInReach({ network, patient, controlled, plantedSeeds, plante
   ];
 }
 
-/** How many records of honest writers the administrators open, with seeds or through a share of a controlled account. */
+/**
+ * Counts the honest writers' records that the administrators can open, either with seeds or through a share
+ * held by a controlled account.
+ */
 export async function exposedRecords(office) {
   const { network, honestRecords } = office;
   const periods = { 'vital-signs': NOVEMBER, emergency: 'all' };

@@ -64,8 +64,8 @@ export const VOTE_ATTACKS = {
 };
 
 /**
- * The largest number of shares of one polynomial that the attackers' node keys open, over all grants and
- * deposits, now or before a re-sharing.
+ * The largest number of shares of any one secret that the attackers' node keys can decrypt. It considers all
+ * grants and deposits, both now and before each re-sharing.
  */
 export async function sharesInReach({ network, nodeKeys, earlierStates }) {
   const indices = new Map();

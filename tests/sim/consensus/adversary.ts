@@ -71,7 +71,7 @@ export class Adversary {
     this.#world.random.pick(deeds)?.();
   }
 
-  /** Votes for every proposal towards some of the peers, so that quorums form where they should not. */
+  /** Sends a vote for each proposal to a subset of the peers, to provoke quorums that should not form. */
   #echo(vote: SignedVote): void {
     const { random } = this.#world;
     if (vote.hash === null || vote.kind === 'round-change' || random.chance(0.3)) return;
@@ -99,8 +99,8 @@ export class Adversary {
   }
 
   /**
-   * This adversary's index in the validator set. A non-member claims another's index, which every node must
-   * reject.
+   * This adversary's index in the validator set. If it is not a member, it claims another validator's index,
+   * which every node must reject.
    */
   #placeAt(height: number): number {
     const members = this.#world.membersAt(height);
@@ -195,7 +195,10 @@ export class Adversary {
     return chosen.slice(0, enough);
   }
 
-  /** The prepares for a block from the round that has the most, always including its own. */
+  /**
+   * Returns the prepares for a block from the round that has the most of them, plus this adversary's own
+   * prepare.
+   */
   #prepares(height: number, hash: BlockHash): SignedVote[] {
     const byRound = new Map<number, Map<number, SignedVote>>();
     for (const vote of this.#votes.values()) {

@@ -39,7 +39,7 @@ async function isolated() {
       await cluster.run(100);
       return cluster.heights()[3];
     },
-    /** A block with a new certificate, which names the validators 1 to 3. */
+    /** Returns the block at this height with a new certificate, signed by validators 1 to 3 by default. */
     certify(
       height: number,
       { signers = [1, 2, 3], round = 0, changes = {} as Partial<Header> } = {},
@@ -60,7 +60,7 @@ async function isolated() {
   };
 }
 
-test('forgeries are rejected and do not shadow the real block, which is forwarded once', async () => {
+test('forged blocks are rejected and do not suppress the real block, which is forwarded once', async () => {
   const { real, tell, certify, height } = await isolated();
   const forgeries = [
     certify(1, { signers: [1, 2] }),
@@ -75,7 +75,7 @@ test('forgeries are rejected and do not shadow the real block, which is forwarde
   expect(await height()).toBe(1);
 });
 
-test('no altered message is forwarded or stops the driver', async () => {
+test('a tampered gossip message is never forwarded and never stops the driver', async () => {
   const { cluster, driver, real, tell } = await isolated();
   const bytes = encodeCertified(real(1));
   const flipped = fc
@@ -91,7 +91,7 @@ test('no altered message is forwarded or stops the driver', async () => {
   expect(tell(real(1))).toBe('accept');
 });
 
-test('a committed block is forwarded without verifying it again, but not with a bad certificate', async () => {
+test('an already committed block is forwarded without being verified again, unless its certificate is invalid', async () => {
   const { cluster, real, certify } = await isolated();
   const tell = (item: CertifiedBytes) =>
     cluster.node(0).driver!.receiveGossip(cluster.keys(1).id, encodeCertified(item));
@@ -153,7 +153,7 @@ test('a node stops when gossip shows that a restart abandoned its block', async 
 });
 
 test.each([true, false])(
-  'a validator with one link needs catch-up only without gossip (gossip: %s)',
+  'a validator with a single peer uses the catch-up protocol only when gossip is off (gossip: %s)',
   async (gossips) => {
     const cluster = new DriverCluster(backend, 4, 6);
     cluster.gossips = gossips;

@@ -7,7 +7,7 @@ import { byTier } from '../../tier.ts';
 const SEED = Number(process.env['SIM_SEED'] ?? 20_261_122);
 const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(600, 1_200));
 const EACH = Math.ceil(SCHEDULES / Object.keys(SET_SCENARIOS).length);
-/** A planted bug that is not found within this many schedules would pass unnoticed. */
+/** The simulator must detect each injected bug within this many schedules. */
 const PLANTED_SCHEDULES_MAX = 600;
 
 describe('validators that join and leave', () => {
@@ -74,7 +74,7 @@ const PLANTED: readonly Planted[] = [
   },
 ];
 
-describe('every planted bug about changing validators is found', () => {
+describe('the simulator detects each injected bug in validator set changes', () => {
   test.each(PLANTED)('$name', ({ faults, scenarios, invariants }) => {
     let found: string | undefined;
     let schedules = 0;

@@ -20,7 +20,7 @@ function byzantineOf(seed: number, candidates: readonly number[]): Map<number, B
   return new Map([[who, random.pick(['twin', 'mutator', 'mutator', 'silent'] as const) ?? 'silent']]);
 }
 
-/** Replica 4 follows from the start, and votes from some height on. */
+/** Replica 4 follows the chain from the start, and becomes a validator at a random height. */
 const joins: SetScenario = (seed) => {
   const fromHeight = randomOf(seed).between(2, 5);
   const sets: SimSet[] = [
@@ -30,7 +30,7 @@ const joins: SetScenario = (seed) => {
   return { ...BUSY, n: 5, sets, byzantine: byzantineOf(seed, [0, 1, 2, 3, 4]) };
 };
 
-/** One of five leaves, which shifts every index after its own. */
+/** One of five validators leaves, which shifts the indices of all validators after it. */
 const leaves: SetScenario = (seed) => {
   const random = randomOf(seed);
   const fromHeight = random.between(2, 5);

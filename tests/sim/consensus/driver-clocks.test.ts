@@ -83,7 +83,7 @@ describe('the measured clock offset', () => {
   const offsets = (cluster: DriverCluster) =>
     cluster.nodes.map(({ driver }) => driver && Math.round(driver.status().othersAheadMs / 100) * 100 + 0);
 
-  test('is attributed only to the slow node, even while another member is down', async () => {
+  test('a clock offset is attributed only to the node with the slow clock, even while another member is down', async () => {
     const cluster = await running(35, (it) => it.clockAheadMs.set(2, -1_500));
     cluster.kill(3);
     await cluster.run(8_000);
@@ -93,7 +93,7 @@ describe('the measured clock offset', () => {
     ]);
   });
 
-  test('is not inflated by a few delayed messages', async () => {
+  test('a few delayed messages do not inflate the measured clock offset', async () => {
     const cluster = await running(36);
     await cluster.run(6_000);
     cluster.heldBackMs = () => 900;
@@ -130,7 +130,7 @@ describe('clocks that jump', () => {
     expect([...paused(cluster), ...cluster.faults()]).toEqual([]);
   }
 
-  test('three of four nodes whose clocks jump together certify nothing, and resume once corrected', async () => {
+  test('when the clocks of three of four nodes jump together, no block is certified until the clocks are corrected', async () => {
     const cluster = await settled(41);
     set(cluster, THREE, YEAR_MS);
     expect(await makesBlock(cluster)).toBe(false);
@@ -210,7 +210,7 @@ describe('clocks that jump', () => {
     set(cluster, ALL, HOUR_MS);
     await cluster.run(2_000);
     cluster.node(0).confirmedMs = cluster.now + HOUR_MS;
-    // A confirmation of a different time has no effect.
+    // Confirming the wrong time does not unpause the node.
     cluster.node(1).confirmedMs = cluster.now;
     expect(await makesBlock(cluster)).toBe(false);
     expect(paused(cluster)).toEqual([1, 2, 3]);

@@ -32,7 +32,7 @@ import { Random } from './random.ts';
 export const CHAIN = sha256(new Uint8Array([1, 2, 3]));
 const START_MS = 1_700_000_000_000;
 
-/** A journal in memory that forgets what was not synced when its node is killed. */
+/** An in-memory journal that loses its unsynced records when its node is killed. */
 export class MemoryJournal {
   durable: Uint8Array[] = [];
   fails = false;
@@ -72,14 +72,14 @@ export class HashLedger implements ConsensusApplication {
   pending: Uint8Array[] = [];
   /** Simulates an execution bug, so that this node computes different roots. */
   diverges = false;
-  /** A majority's approvals of a restart, and the block that they name. */
+  /** The restart approvals of a majority of the members, and the hash of the block that they approve. */
   agreement: { readonly hash: Uint8Array; readonly approvals: readonly RestartApproval[] } | undefined;
-  /** A lying proposer leaves the restart out of its blocks. */
+  /** Makes this node a dishonest proposer that omits the restart from its blocks. */
   hidesRestart = false;
   /** The newest version of the rules that this node knows, and the version that applies at each height. */
   rulesKnown = 1;
   rulesAt: (height: number) => number = () => 1;
-  /** The validators of a height; fixed unless a test says otherwise. */
+  /** Returns the validator set at a height. The set is constant unless a test overrides this. */
   readonly validatorsAt: (height: number) => ValidatorSet;
   #head: { readonly of: Uint8Array; readonly is: ReturnType<ConsensusApplication['head']> } | undefined;
 
@@ -169,17 +169,20 @@ interface Node {
   driver: ConsensusDriver | undefined;
   deliver: ((from: Uint8Array, message: Uint8Array) => void) | undefined;
   incarnation: number;
-  /** The clock guard's files. */
+  /** In-memory stand-ins for the files that the clock guard stores. */
   jump?: ClockJump | undefined;
   confirmedMs?: number | undefined;
 }
 
-/** Real drivers, codecs, signatures and journal format over virtual time and a network in memory. */
+/**
+ * A cluster of real drivers, with real codecs, signatures and journal format, running on virtual time and an
+ * in-memory network.
+ */
 export class DriverCluster {
   readonly nodes: Node[] = [];
   readonly validators: ValidatorSet;
   readonly random: Random;
-  /** The validators of a height; all nodes unless a test says otherwise. */
+  /** Returns the validator set at a height. All nodes are validators unless a test overrides this. */
   validatorsAt: (height: number) => ValidatorSet = () => this.validators;
   /** Every vote that a node sent, as a map from `validator/kind/height/round` to its content. */
   readonly said = new Map<string, string>();
@@ -196,12 +199,17 @@ export class DriverCluster {
   cut: (from: number, to: number) => boolean = () => false;
   /** How long an attacker on the network delays a message. */
   heldBackMs: (from: number, to: number) => number = () => 0;
-  /** Each message takes between 1 ms and this many. */
+  /** The maximum delay of a message, in ms. The minimum is 1 ms. */
   delayMsMax = 10;
-  /** Whether certified blocks are gossiped. Off by default, so that tests of catch-up exercise it. */
+  /**
+   * Whether certified blocks are gossiped. Off by default, so that lagging nodes have to use the catch-up
+   * protocol.
+   */
   gossips = false;
   isDevnet = false;
-  /** Nodes of an earlier release, which vote whatever their clocks do. */
+  /**
+   * Nodes that run without the clock guard, like an earlier release, and so keep voting after a clock jump.
+   */
   readonly unguarded = new Set<number>();
   now = START_MS;
   readonly #backend: Backend;
@@ -415,7 +423,7 @@ export class DriverCluster {
   }
 }
 
-/** Lets every promise that can settle do so. */
+/** Waits for the next turn of the event loop, so that pending promise callbacks run. */
 async function settled(): Promise<void> {
   await new Promise((resolve) => {
     setImmediate(resolve);

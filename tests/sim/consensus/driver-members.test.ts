@@ -92,7 +92,7 @@ describe('the consensus driver while members change', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a removed node that ignores its removal stays behind, signs nothing and has no effect', async () => {
+  test('a removed node that ignores its removal falls behind, signs nothing and does not affect the other nodes', async () => {
     const cluster = await changing(15);
     await upTo(cluster, 8);
     // The node behaves as if it had not left: its view of the validator set never changes.
@@ -111,7 +111,8 @@ describe('the consensus driver while members change', () => {
     expect(Math.min(...honest)).toBeGreaterThanOrEqual(12);
     for (const { block } of cluster.node(1).ledger.blocks.slice(8))
       expect(decodeBlock(block).header.proposer).toBeLessThan(4);
-    // It cannot follow the chain either, because it expects the wrong signers. So it stays behind and silent.
+    // The node cannot follow the chain either, because it expects the wrong signers, so it falls behind and
+    // signs nothing.
     expect(stubborn.blocks).toHaveLength(length);
     const signed = [...cluster.said.keys()].filter((slot) => slot.startsWith('0/'));
     expect(Math.max(...signed.map((slot) => Number(slot.split('/')[2])))).toBe(8);

@@ -30,9 +30,9 @@ interface Lost {
 }
 
 /**
- * Commits some blocks, and then stalls at a height where one node has proposed and voted, because another node is down
- * and this one receives nothing. The node is killed and `lose` damages its disk. It then restarts with a different
- * transaction, before the other node returns.
+ * Commits some blocks, and then stalls at a height where one node has proposed and voted: a second node is
+ * down, and the first receives no messages. The first node is then killed, and `lose` damages its disk. It
+ * restarts with a different pending transaction before the second node returns.
  */
 async function forgetful(
   seed: number,
@@ -163,7 +163,7 @@ describe('in a quiet network', () => {
     expect(cluster.faults()).toEqual([]);
   });
 
-  test('a member that keeps asking for new blocks cannot keep the others busy', async () => {
+  test('a member that repeatedly requests new blocks makes the others produce only one', async () => {
     const cluster = new DriverCluster(backend, 4, 121);
     await cluster.startAll();
     await decide(cluster, 'first');

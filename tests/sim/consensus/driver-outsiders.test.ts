@@ -28,8 +28,8 @@ const OUT = 0;
 const SILENT_MS = 30_000;
 
 /**
- * Five nodes. The first one's institution is a member at the heights that `isMember` accepts, and the others always
- * are.
+ * Starts five nodes. The first node's institution is a member only at heights for which `isMember` returns
+ * true; the other four are always members.
  */
 async function withKeyOfFirst(
   seed: number,
@@ -46,8 +46,9 @@ async function withKeyOfFirst(
 }
 
 /**
- * Echoes the others' votes, signed with the first node's key. At heights where it is a member, it uses its own index
- * and link. At other heights it tries every index, over the link of that index's owner.
+ * Copies the other nodes' votes and signs them with the first node's key. At heights where that node is a
+ * member, the copies use its own index and connection. At other heights they try every index, each over the
+ * connection of that index's owner.
  */
 function parrot(cluster: DriverCluster): { sent: number } {
   const counted = { sent: 0 };

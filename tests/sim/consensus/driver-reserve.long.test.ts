@@ -11,11 +11,11 @@ const SOON_MS = STANDBY_TIMEOUT_MS + 15;
 const top = (cluster: DriverCluster): number => Math.max(...cluster.heights());
 const everybody = (cluster: DriverCluster): number[] => [...cluster.nodes.keys()];
 
-/** The validator that proposes `turn` heights after the next one. */
+/** Returns the validator that will propose `turn` heights after the next height. */
 const inTurn = (cluster: DriverCluster, turn: number): number =>
   (top(cluster) + 1 + turn) % cluster.nodes.length;
 
-/** Commits the next block, and expects the nodes `at` to have it in time. */
+/** Commits the next block, and expects the nodes listed in `at` to have it within `withinMs`. */
 async function decide(
   cluster: DriverCluster,
   { at = everybody(cluster), withinMs = SOON_MS, bytes = 0 } = {},
@@ -31,7 +31,8 @@ const silent = (cluster: DriverCluster): number[] =>
   everybody(cluster).filter((index) => !cluster.said.has(`${index}/prepare/${top(cluster)}/0`));
 
 /**
- * A low-latency cluster after enough fast heights, just after a tick, so that no head statement is due for a second.
+ * Starts a low-latency cluster and commits enough fast blocks to enable standby. It returns just after a
+ * tick, so no head statement is due for a second.
  */
 async function quick(n = 4, seed = 1): Promise<DriverCluster> {
   const cluster = new DriverCluster(backend, n, seed);
@@ -138,7 +139,7 @@ describe('standby validators', () => {
     const cluster = await quick();
     const proposer = inTurn(cluster, 0);
     const [one, other] = [inTurn(cluster, 1), inTurn(cluster, 2)];
-    // Nothing that the reserve sends arrives, so it hears only from the proposer.
+    // Drop everything that the standby validator sends, so that it can get the block only from the proposer.
     cluster.cut = (from) => from !== proposer && from !== one && from !== other;
     const begun = cluster.now;
     cluster.heldBackMs = () => (cluster.now === begun ? STANDBY_TIMEOUT_MS : 0);

@@ -160,7 +160,7 @@ describe('the consensus driver', () => {
     expect(cluster.node(1).ledger.blocks.length).toBeGreaterThan(64);
     await cluster.start(0);
     expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 20_000)).toBe(true);
-    // Before the node signs, it listens for votes that it may have cast earlier.
+    // Before it signs again, the node waits for peers to send back any votes that it cast earlier.
     await cluster.until(() => cluster.node(0).driver?.status().abstains === false, 5_000);
     expect(cluster.node(0).driver?.status()).toMatchObject({ syncing: false, abstains: false });
     cluster.kill(3);

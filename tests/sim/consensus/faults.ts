@@ -2,18 +2,24 @@ import { qbftRules, type JournalRecord, type Rules } from '#consensus/pbft';
 import type { SimBody, SimDecided } from './bodies.ts';
 import type { SimSet } from './settings.ts';
 
-/** Bugs to plant. Each entry replaces one behaviour of a correct node. Schedules that must pass have none. */
+/**
+ * Bugs that can be injected. Each field replaces one behaviour of a correct node. Schedules that are expected
+ * to pass set none of them.
+ */
 export interface Faults {
   readonly rules?: (rules: Rules) => Rules;
   /** Filters the records that the journal returns at restart. */
   readonly restore?: (records: readonly JournalRecord<SimBody>[]) => readonly JournalRecord<SimBody>[];
   readonly sendsBeforeSync?: boolean;
-  /** Continues before the block is durable, so that a crash loses the newest one. */
+  /** Moves on before a committed block is durable, so that a crash loses the newest block. */
   readonly forgetsCommitted?: boolean;
   readonly believesBodies?: boolean;
   readonly believesCertificates?: (decided: SimDecided) => boolean;
   readonly believesLedger?: boolean;
-  /** The height whose validator set a node uses in place of `height`'s, for its own index, votes and certificates. */
+  /**
+   * Makes a node use the validator set of the returned height instead of `height`, for its own index, votes
+   * and certificates.
+   */
   readonly setOf?: (height: number) => number;
   /** Like `setOf`, but only for the certificates of fetched blocks. */
   readonly certificateSetOf?: (height: number) => number;
@@ -21,7 +27,7 @@ export interface Faults {
   readonly countsSigner?: (signer: number, height: number, sets: readonly SimSet[]) => boolean;
   readonly startsSilent?: boolean;
   readonly neverSyncs?: boolean;
-  /** Signs a block of its own where the protocol told it to propose the prepared one. */
+  /** Proposes a new block when the protocol requires it to propose the prepared block again. */
   readonly altersProposal?: boolean;
 }
 

@@ -76,18 +76,15 @@ test('a repeated block, or a conflicting block with too few signatures, is not r
   expect(forks.flat()).toEqual([]);
 });
 
-test.each([2, 3])(
-  'a node that is on another branch from height %i is detected through its head statements',
-  async (height) => {
-    const { cluster, forks } = await running(73);
-    expect(forks.flat()).toEqual([]);
-    cluster.kill(3);
-    const { ledger } = cluster.node(3);
-    // Edit the in-memory ledger, as if a dishonest quorum had given node 3 a different block.
-    ledger.blocks = [...ledger.blocks.slice(0, height - 1), another(cluster, height, [0, 1, 3])];
-    (await cluster.start(3)).onFork((fork) => forks[3]!.push(fork));
-    const seen = await cluster.until(() => forks.slice(0, 3).every((list) => list.length === 1), 120_000);
-    expect(seen).toBe(true);
-    expect(forks.slice(0, 3).map(([fork]) => fork!.height)).toEqual([height, height, height]);
-  },
-);
+test.each([2, 3])('head statements reveal a node whose chain has diverged from height %i', async (height) => {
+  const { cluster, forks } = await running(73);
+  expect(forks.flat()).toEqual([]);
+  cluster.kill(3);
+  const { ledger } = cluster.node(3);
+  // Edit the in-memory ledger, as if a dishonest quorum had given node 3 a different block.
+  ledger.blocks = [...ledger.blocks.slice(0, height - 1), another(cluster, height, [0, 1, 3])];
+  (await cluster.start(3)).onFork((fork) => forks[3]!.push(fork));
+  const seen = await cluster.until(() => forks.slice(0, 3).every((list) => list.length === 1), 120_000);
+  expect(seen).toBe(true);
+  expect(forks.slice(0, 3).map(([fork]) => fork!.height)).toEqual([height, height, height]);
+});

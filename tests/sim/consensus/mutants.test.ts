@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { MUTANTS } from './mutants.ts';
 import { runSchedule } from './schedule.ts';
 
-/** A planted bug that is not found within this many schedules would pass unnoticed. */
+/** The simulator must detect each injected bug within this many schedules. */
 const SCHEDULES_MAX = 1_000;
 const SEED = 1;
 
-describe('every planted bug is found', () => {
+describe('the simulator detects each injected consensus bug', () => {
   test.each(MUTANTS)('$name', ({ faults, settings, invariants }) => {
     let found: string | undefined;
     let schedules = 0;

@@ -3,12 +3,14 @@ import type { Rules, SignedVote } from '#consensus/pbft';
 import type { Faults } from './faults.ts';
 import type { Settings } from './settings.ts';
 
-/** One planted bug, and the settings that reveal it (such as the number of validators, for a wrong quorum). */
+/**
+ * One injected bug, and the settings that reveal it (such as the number of validators, for a wrong quorum).
+ */
 export interface Mutant {
   readonly name: string;
   readonly faults: Faults;
   readonly settings?: Partial<Settings>;
-  /** The invariants that it may break. */
+  /** The invariants that this bug may break. */
   readonly invariants: readonly string[];
 }
 

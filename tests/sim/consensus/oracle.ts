@@ -88,7 +88,10 @@ export class Oracle {
       this.#justified.add(`${height}/${round}/${hash}`);
   }
 
-  /** Whether enough validators signed that any two such sets share more than f: 2 size - n > f. */
+  /**
+   * Whether the signers form a quorum: any two sets of this size must share more than f validators (2 * size
+   * - n > f).
+   */
   #isEnough(height: number, votes: readonly SignedVote[]): boolean {
     const members = this.#membersAt(height);
     const genuine = votes.filter((vote) => this.#mint.isSigned(vote, members));

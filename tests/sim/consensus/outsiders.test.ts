@@ -7,7 +7,7 @@ import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? 20_261_123);
 const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(225, 450));
-/** A planted bug that is not found within this many schedules would pass unnoticed. */
+/** The simulator must detect each injected bug within this many schedules. */
 const PLANTED_SCHEDULES_MAX = 300;
 const FOUR = [0, 1, 2, 3];
 const FIVE = [...FOUR, 4];
@@ -16,7 +16,10 @@ const BUSY: Partial<Settings> = { commands: 14, healsAtMs: 14_000 };
 const between = (seed: number, least: number, most: number): number =>
   new Random(Math.imul(seed, 0x85ebca6b) ^ 0x165667b1).between(least, most);
 
-/** Replica 4 is a key without a node. Its signatures must count only at heights where its institution is a member. */
+/**
+ * Replica 4 has a key but no running node. Its signatures must count only at heights where its institution is
+ * a member.
+ */
 const SCENARIOS: Readonly<Record<string, (seed: number) => readonly SimSet[]>> = {
   'that has left': (seed) => [
     { fromHeight: 1, members: FIVE },
@@ -59,8 +62,8 @@ describe('validly signed votes and certificates from an outside institution', ()
 });
 
 /**
- * Two of the four members are honest, so a quorum always depends on the outsider's key. If its institution is a member,
- * blocks continue. If it is not, nothing is ever decided.
+ * Only two of the four members are honest, so every quorum needs the outsider's vote. Blocks are committed
+ * while the outsider's institution is a member, and nothing is decided otherwise.
  */
 describe('a quorum that is one vote short', () => {
   const byzantine = new Map<number, Byzantine>([
@@ -91,22 +94,23 @@ describe('a quorum that is one vote short', () => {
     { fromHeight: LAST + 1, members: WITH },
   ];
 
-  test.each(SEEDS)('is completed by a member’s vote, seed %i', (seed) => {
+  test.each(SEEDS)('a member’s vote completes the quorum (seed %i)', (seed) => {
     const { violation, height, seen } = lacking(seed, [{ fromHeight: 1, members: WITH }]);
     expect(violation?.message).toBeUndefined();
     expect(height).toBeGreaterThan(LAST);
     expect(seen.get('vote of a parrot counted') ?? 0).toBeGreaterThan(0);
   });
 
-  test.each(SEEDS)('is not completed by a former member’s vote, seed %i', (seed) => {
+  test.each(SEEDS)('a former member’s vote does not complete the quorum (seed %i)', (seed) => {
     const { violation, height, seen } = lacking(seed, leaves);
     expect(violation?.invariant).toBe('liveness');
-    // Every height of the leaver's epoch is decided with its vote, and no later height is.
+    // Every height up to the leaving member's last one is decided with its vote, and no later height is
+    // decided.
     expect(height).toBe(LAST);
     expect(seen.get('vote of an outsider refused') ?? 0).toBeGreaterThan(0);
   });
 
-  test.each(SEEDS)('is not completed by a future member’s vote, seed %i', (seed) => {
+  test.each(SEEDS)('a future member’s vote does not complete the quorum (seed %i)', (seed) => {
     const { violation, height, seen } = lacking(seed, joins);
     expect(violation?.invariant).toBe('liveness');
     expect(height).toBe(0);
@@ -155,7 +159,7 @@ const PLANTED: readonly { name: string; scenario: string; faults: Faults }[] = [
   },
 ];
 
-describe('every planted bug in the membership check is found', () => {
+describe('the simulator detects each injected bug in the membership check', () => {
   test.each(PLANTED)('$name', ({ scenario, faults }) => {
     let found: string | undefined;
     let schedules = 0;

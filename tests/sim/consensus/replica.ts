@@ -115,7 +115,7 @@ export class Replica {
     this.#world.send(this, request.validator, { kind: 'sync', from: this.index, height: request.from });
   }
 
-  /** This node's seat in the validator set that it believes applies at a height. */
+  /** Returns this node's position in the validator set that it believes applies at a height. */
   #seatAt(height: number): Seat {
     const members = this.#world.believedAt(height);
     return { self: members.indexOf(this.index), validatorCount: members.length };
@@ -125,7 +125,8 @@ export class Replica {
     if (!this.alive) return;
     switch (payload.kind) {
       case 'message': {
-        // This node does not know the validator set of a height that far ahead.
+        // A message from that far ahead cannot be verified, because this node does not know that height's
+        // validator set yet.
         const { height } = payload.message.vote;
         if (height > this.head.height + 2) return this.#catchUp.claim(from, height - 1);
         const message = this.#world.verify(payload.message);
@@ -178,7 +179,10 @@ export class Replica {
     this.#running = false;
   }
 
-  /** Works like the driver: steps every waiting event, syncs once, and then carries out the visible effects. */
+  /**
+   * Like the real driver, processes every queued event, syncs the journal once, and only then performs the
+   * externally visible effects.
+   */
   #drain(): void {
     const { faults, oracle } = this.#world;
     while (this.alive) {

@@ -38,7 +38,7 @@ class Site {
     await this.cluster.run(this.cluster.random.below(30));
   }
 
-  /** Whether a new transaction is committed at all of these nodes. */
+  /** Submits a new transaction, and returns whether all of these nodes commit it. */
   async decides(nodes: readonly number[], withinMs = 40_000): Promise<boolean> {
     const text = `work ${this.#serial++}`;
     for (const index of nodes) this.cluster.submit(index, text);
@@ -97,7 +97,10 @@ class Site {
     return keyed.toSorted(([a], [b]) => a - b).map(([, item]) => item);
   }
 
-  /** Heights at which commit votes on the wire make certificates for two blocks within one term. */
+  /**
+   * Returns the heights at which the commit votes sent so far could certify two different blocks within one
+   * term.
+   */
   certifiedTwice(): string[] {
     const signers = new Map<string, Set<string>>();
     for (const [slot, values] of this.cluster.said) {
@@ -186,8 +189,8 @@ describe('after more disks are lost than the network tolerates', () => {
       const old = [...site.sent];
       await site.restore(all);
       const from = cluster.heights()[0]!;
-      // The liar proposes first in the new term, hides the restart, and shows the old branch to nodes that have joined
-      // it.
+      // The dishonest node proposes first in the new term, omits the restart, and sends the abandoned branch
+      // to nodes that have joined the new term.
       const liar = (from + 1) % 4;
       const honest = all.filter((index) => index !== liar);
       cluster.node(liar).ledger.hidesRestart = true;
@@ -218,7 +221,7 @@ describe('after more disks are lost than the network tolerates', () => {
   );
 
   test.each(seeds(400))(
-    'old approvals let no node vote again after a second disaster (seed %i)',
+    'replaying old restart approvals does not let a node resume voting after a second data loss (seed %i)',
     async (seed) => {
       const site = new Site(4, seed);
       const { all } = site;

@@ -19,14 +19,14 @@ export interface Settings {
   /** The Byzantine behaviour of each faulty replica. At most f of every validator set are faulty. */
   readonly byzantine: ReadonlyMap<number, Byzantine>;
   readonly delayMaxMs: number;
-  /** Delay after the network healed. */
+  /** The maximum message delay after the network has healed. */
   readonly healedDelayMaxMs: number;
   readonly duplicate: number;
   readonly lossOf: Readonly<Record<VoteKind | 'other', number>>;
   /** Links (from * n + to) that lose everything until the network heals. */
   readonly deadLinks: ReadonlySet<number>;
   readonly partitions: boolean;
-  /** Chance of a crash at each effect boundary. */
+  /** The probability of a crash between any two effects. */
   readonly crashAtEffect: number;
   readonly crashesAtRandom: number;
   readonly allRestart: boolean;

@@ -64,13 +64,13 @@ export class World {
     }
   }
 
-  /** The validators of a height. */
+  /** Returns the validators at a height. */
   membersAt(height: number): readonly number[] {
     const sets = this.settings.sets ?? [];
     return sets.findLast(({ fromHeight }) => fromHeight <= height)?.members ?? this.everybody;
   }
 
-  /** The validators that a node believes a height has, which a planted bug can change. */
+  /** Returns the validators that a node believes apply at a height. An injected bug can make them wrong. */
   believedAt(height: number): readonly number[] {
     return this.membersAt(this.faults.setOf?.(height) ?? height);
   }
@@ -130,7 +130,7 @@ export class World {
     this.at(1_000, () => this.#tick());
   }
 
-  /** A new command reaches one replica, or several. */
+  /** Submits a new command to one or more replicas. */
   #inject(): void {
     const command = this.#commands++;
     const sets = this.settings.sets ?? [];
@@ -260,7 +260,7 @@ export class World {
     );
   }
 
-  /** Whether the member at the vote's index signed it. A planted bug accepts other signers too. */
+  /** Whether the vote was signed by the member at its index. An injected bug can accept other signers too. */
   #counts(vote: SignedVote, members: readonly number[]): boolean {
     if (this.mint.isSigned(vote, members)) return true;
     const signer = this.mint.signerOf(vote);

@@ -1,16 +1,18 @@
 /**
- * The other half of the reference model: which entries a person may be able to open with every key that they
- * ever held. Whoever got a secret can always read that generation and all earlier ones (CARE-TEAMS.md), so
- * for each scope the exposure is all entries up to some number. When access ends, that number is fixed by the
- * next write of somebody with the full scope. Until then devices and summary teams "write under the old keys"
- * (docs/security/CARE.md).
+ * The half of the reference model that tracks which entries a person might decrypt using every key that they
+ * have ever held.
+ *
+ * Anybody who receives a secret can always read its generation and all earlier ones (CARE-TEAMS.md), so for
+ * each scope the exposure is all entries up to some number. When access ends, that number is fixed by the
+ * next write from somebody with the full scope. Until then, devices and summary teams keep writing under the
+ * old keys (docs/security/CARE.md).
  */
 import type { Scope } from './model.ts';
 
 interface Reach {
   /** The number of the last entry that the holder may open. */
   last: number;
-  /** Set once access has ended: the day from which a write must exclude the holder. */
+  /** Set once access has ended. Writes from this day on must use keys that the holder does not have. */
   due?: number | undefined;
 }
 
@@ -18,8 +20,8 @@ const SCOPES = ['full', 'summary'] as const;
 
 export class Exposure {
   /**
-   * Each holder's reach. A holder is a person with one set of personal keys, because a thief may have the
-   * former ones.
+   * The entries that each holder may open. A holder is a person with one particular set of personal keys,
+   * because a thief may have that person's former keys.
    */
   #reach = new Map<string, Record<Scope, Reach>>();
   #keyChanges = new Map<string, number>();
@@ -65,7 +67,10 @@ export class Exposure {
         Object.assign(reach, { last: lastEntry, due: undefined });
   }
 
-  /** A restart restores the keys in the backup, but people keep the keys that they learnt since. */
+  /**
+   * Applies a network restart. It restores the keys in the backup, but people keep any keys that they have
+   * learnt since.
+   */
   restart(backup: Exposure, today: number): void {
     for (const [holder, both] of this.#reach)
       for (const scope of SCOPES) {

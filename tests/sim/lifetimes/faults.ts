@@ -28,9 +28,12 @@ const HOLD_MS_MAX = 2_000;
 /** Which of a step's transactions the fault hits. */
 const NTH = ['1', '1', '2', '2', '3', '4'];
 
-/** Failed key maintenance does not fail the call, and is left to the next writer. */
+/**
+ * Models an interrupted step. A failure in key maintenance does not fail the call; the next writer finishes
+ * the work.
+ */
 function interrupt({ before, after, step }: Transition): boolean {
-  // A sign-in consists only of key maintenance, so it may not have locked anybody out.
+  // A sign-in does nothing but key maintenance, so an interrupted one may not have revoked anybody's keys.
   if (step.name === 'sign-in') after.exposure = before.exposure.clone();
   after.summaryMayLag = after.sharesMayLag = true;
   for (const name of before.behind) after.behind.add(name);
@@ -64,7 +67,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     inject: (world, _transition, nth) => breakConnection(world, nth, 'after'),
   },
 
-  /** The network stops committing at the nth transaction, and still answers reads. */
+  /** From the nth transaction on, the network stops committing but still answers reads. */
   'lose-quorum': {
     args: [NTH],
     apply: interrupt,
@@ -125,7 +128,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       if (!isFree || !before.scopeOf(writer) || after.scopeOf(writer) !== before.scopeOf(writer))
         return false;
       if (writer === 'pat' && step.name === 'correct') return false;
-      // The entry may be written before the step takes effect, so the model assumes that it renews no keys.
+      // The entry may be written before the step takes effect, so the model assumes that this write renews no
+      // keys.
       after.addEntry('allergy');
       after.entries.at(-1)!.author = writer;
       return interrupt(transition);
@@ -134,7 +138,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       let writing: Promise<unknown> | undefined;
       const write = (): Promise<unknown> =>
         (writing ??= world.write(writer, 'allergy', after.entries.at(-1)!.token));
-      // The step reports the failure, if there is one.
+      // Ignore a failure here, because the step awaits the write later and reports it.
       if (nth === '0') write().catch(() => undefined);
       let sent = 0;
       world.wire.intercept = async (path, send) => {
@@ -182,7 +186,8 @@ async function repeatOnce(world: World, call: () => Promise<unknown>, heal: () =
   heal();
   const wasPartlyDone = world.network.height > height;
   return await call().catch((error: unknown) => {
-    // The retry may report that the action is already done. The checks verify that all of it is.
+    // The retry may report that the action is already done. The later checks verify that it was done
+    // completely.
     const isDone =
       error instanceof ClientError && (ledgerRefusalOf(error) !== undefined || error.code === 'not-found');
     if (!wasPartlyDone || !isDone) throw error;

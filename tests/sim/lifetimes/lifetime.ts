@@ -1,4 +1,4 @@
-/** Plays a script in a new world, in step with the model. */
+/** Runs a script in a new world, and applies each step to the model as well. */
 import { ClientError } from '#client/sdk';
 import { ACTS } from './acts/index.ts';
 import { Failure, mustWork } from './checks/failure.ts';
@@ -19,7 +19,7 @@ export interface PlayOptions {
   /** Whether to run `closingSteps` afterwards. */
   readonly isClosing?: boolean;
   readonly onStep?: (step: Step, model: Model) => void;
-  /** Receives the world before the first step, so that a test can plant a fault in it. */
+  /** Called with the world before the first step, so that a test can inject a fault. */
   readonly tamper?: (world: World) => void;
 }
 
@@ -84,7 +84,8 @@ function* closingSteps(current: () => Model): Generator<Step> {
   const check = (name: string, device: string): Step => ({ name: 'check', args: [name, device] });
   const people = [...current().registered];
   for (const name of people) yield check(name, 'new');
-  // An outsider's search with outdated keys tries every month since 1900, so only scripts ask for it.
+  // Repeat the check on existing devices only for people with access. A search by anybody else, with outdated
+  // keys, tries every month since 1900, so it runs only when a script asks for it.
   for (const name of people)
     if (current().scopeOf(name) || current().shares.has(name)) yield check(name, 'warm');
   const behind = people.filter((name) => current().scopeOf(name) && current().isBehind(name));

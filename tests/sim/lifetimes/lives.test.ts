@@ -6,7 +6,7 @@ import { DAY_MS, outcomeOf, World } from './world.ts';
 const everything = (...tokens: string[]) => ({ tokens, complete: true });
 
 describe('a practice', () => {
-  it('keeps its patients when all its original doctors have retired', async () => {
+  it('a practice keeps access to its patients’ records after all its original doctors have retired', async () => {
     using world = await World.open();
     await world.enrol();
     await world.write('gp', 'allergy', 'zqpenicillin');
@@ -19,7 +19,7 @@ describe('a practice', () => {
     expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('restores the keys of a recovered patient', async () => {
+  it('a practice can restore the keys of a patient whose account was recovered', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqpenicillin');
     const team = await world.team('practice');
@@ -29,7 +29,7 @@ describe('a practice', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('can create a share that a nurse in another team later extends to new keys', async () => {
+  it('a share created by a practice is later extended to new keys by a nurse in another team', async () => {
     using world = await World.open();
     await world.enrol();
     const grant = await world.share('gp', 'bob');
@@ -41,7 +41,7 @@ describe('a practice', () => {
 });
 
 describe('a ward', () => {
-  it('keeps working after its only lead’s account was recovered', async () => {
+  it('a ward keeps its access after the account of its only lead is recovered', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -51,7 +51,7 @@ describe('a ward', () => {
     expect(await world.read('chief')).toMatchObject(everything('zqlatex'));
   });
 
-  it('can read the record while the patient is suspended, as can a delegate', async () => {
+  it('a ward and a delegate can read the record while the patient is suspended', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await world.refer('pat', 'ward');
@@ -63,7 +63,7 @@ describe('a ward', () => {
 });
 
 describe('a card', () => {
-  it('still admits the patient after ten years and two membership changes', async () => {
+  it('a card can still be used for admission after ten years and two membership changes', async () => {
     using world = await World.open();
     await world.enrol();
     await world.write('gp', 'file', 'zqletter');
@@ -76,7 +76,7 @@ describe('a card', () => {
     expect(await world.read('pat')).toMatchObject(everything('zqletter'));
   });
 
-  it('stops working when the patient’s death is recorded, as does emergency access', async () => {
+  it('the card and emergency access stop working when the patient’s death is recorded', async () => {
     using world = await World.open();
     await world.enrol();
     await world.close('gp', { reason: 'death', survivor: null });
@@ -98,7 +98,7 @@ describe('a wearable', () => {
   const unassign = async (world: World, doctor: string) =>
     await world.administrator(0).care.endAssignment(world.patient, await world.id(doctor));
 
-  it('alerts a delegate after the doctor who created its keys has left', async () => {
+  it('a wearable’s alert reaches a delegate after the doctor who created the wearable’s keys has left', async () => {
     using world = await World.open();
     const watch = await watchOnKeysOfAlice(world);
     await world.refer('alice', 'ward');
@@ -109,7 +109,7 @@ describe('a wearable', () => {
     expect((await (await world.fresh('bob')).alerts.list({ grant })).alerts).toHaveLength(1);
   });
 
-  it('keeps the alert limits that a ward doctor set, after the discharge and a key change', async () => {
+  it('a wearable keeps the alert limits that a ward doctor set, after the discharge and a key change', async () => {
     using world = await World.open();
     await world.assign('alice');
     const watch = await world.device();
@@ -169,7 +169,7 @@ describe('key changes', () => {
 });
 
 describe('a guardianship', () => {
-  it('can be created again after it has expired', async () => {
+  it('an expired guardianship can be created again', async () => {
     using world = await World.open();
     await world.enrol();
     await world.appoint('dad', 'gp');
@@ -181,7 +181,7 @@ describe('a guardianship', () => {
 });
 
 describe('an erased diagnosis', () => {
-  it('is not written back into the summary by a page that stayed open', async () => {
+  it('a page that stayed open does not write an erased diagnosis back into the summary', async () => {
     using world = await World.open();
     await world.assign('alice');
     const pat = await world.as('pat');

@@ -39,7 +39,10 @@ export interface Appointment {
   readonly role: 'doctor' | 'cover' | 'guardian';
   until: number;
   hasKeys: boolean;
-  /** Cover lasts only while the person who named it still has the right to name it. */
+  /**
+   * The person who appointed this covering doctor. The cover lasts only while that person still has the right
+   * to appoint one.
+   */
   readonly namedBy?: string;
 }
 
@@ -57,7 +60,7 @@ export interface Period {
   readonly team: string;
   readonly scope: Scope;
   readonly until: number;
-  /** Orders periods that end on the same day. */
+  /** The step at which consent was given. It breaks ties between periods that end on the same day. */
   readonly consentStep: number;
   /** The teams whose referrals led to this period. */
   readonly via: readonly string[];
@@ -66,14 +69,20 @@ export interface Period {
 export interface Share {
   readonly by: string;
   readonly until: number;
-  /** Entries of later months are outside the share. */
+  /** The last day that the share covers. Entries from later months are outside the share. */
   readonly lastDay: number;
   /** The teams whose barring would end the share. */
   readonly via: readonly string[];
-  /** The share must cover the entries up to this number. It may miss later ones if it reports that. */
+  /**
+   * The share must cover all entries up to this number. It may miss later entries if it reports itself as
+   * incomplete.
+   */
   promised: number;
   isRevoked?: boolean;
-  /** ACCOUNT.md: after a change of keys, "shares that you received must be given again". */
+  /**
+   * Set when the delegate has changed keys since receiving the share, which must then be given again
+   * (ACCOUNT.md).
+   */
   isForFormerKeys?: boolean;
 }
 
@@ -82,7 +91,10 @@ export class Model {
   day = 0;
   step = 0;
   entriesWritten = 0;
-  /** Institutions in the network: the fifth joins, and later one leaves. */
+  /**
+   * The stage of the network's membership: only the founders, after a fifth institution has joined, or after
+   * one has left.
+   */
   consortium: 'founders' | 'joined' | 'left' = 'founders';
   /** The state that a restart will restore, and the one later revocation that a device will resend. */
   backup: { model: Model; revocation?: string } | undefined;
@@ -104,7 +116,10 @@ export class Model {
   readonly appointments = new Map<string, Appointment>();
   readonly everAppointed = new Set<string>();
   periods: Period[] = [];
-  /** The team that enrolled the patient for one stay. It keeps a box, but has no right to open it. */
+  /**
+   * The team that enrolled the patient for a stay that has ended. It keeps a key box, but has no right to
+   * open it.
+   */
   dormantTeam: string | undefined;
   readonly barred = new Set<string>();
   /** The newest share of each delegate. */
@@ -118,9 +133,15 @@ export class Model {
    * falsely marked complete.
    */
   readonly behind = new Set<string>();
-  /** SDK.md, "The emergency summary": it may lag after an interruption, or a write by somebody who cannot update it. */
+  /**
+   * Whether the emergency summary may be outdated, as it can be after an interruption or a write by somebody
+   * who cannot update it. See "The emergency summary" in SDK.md.
+   */
   summaryMayLag = false;
-  /** SDK.md, "Running shares": after an interruption, "the next of them who writes finishes the job". */
+  /**
+   * Whether running shares may be incomplete, as they can be after an interruption until the next writer
+   * extends them. See "Running shares" in SDK.md.
+   */
   sharesMayLag = false;
   exposure = new Exposure();
 
@@ -170,8 +191,8 @@ export class Model {
   }
 
   /**
-   * While the patient has no home team, the team that enrolled her for a stay counts as one for as long as it
-   * cares for her.
+   * Whether this person is in the patient's home team. If she has none, the team that enrolled her for a stay
+   * counts as her home team while it cares for her.
    */
   isInHomeTeam(name: string): boolean {
     return this.periodsOf(name).some(
@@ -200,7 +221,10 @@ export class Model {
     return members.filter(([, job]) => job !== 'receptionist').map(([name]) => name);
   }
 
-  /** A team's effective period: the widest, and among those the longest. Its other periods end with it. */
+  /**
+   * Returns a team's effective care period: the one with the widest scope, and among those the longest. The
+   * team's other periods end with it.
+   */
   periodOf(team: string): Period | undefined {
     const [period] = this.periods
       .filter((one) => one.team === team)
@@ -227,7 +251,7 @@ export class Model {
     return periods.flatMap(({ team, via }) => [team, ...via]);
   }
 
-  /** The periods through which a person cares for the patient. */
+  /** Returns the care periods that give this person access to the patient. */
   periodsOf(name: string): Period[] {
     return [...this.teams.keys()]
       .filter((team) => ![undefined, 'receptionist'].includes(this.jobOf(name, team)))
@@ -274,8 +298,8 @@ export class Model {
   }
 
   /**
-   * Whether every team and the record still have somebody who holds all their keys. Honest users maintain
-   * this.
+   * Whether, for every team and for the record, at least one person still holds all the keys. Honest users
+   * keep this true.
    */
   get isViable(): boolean {
     const isKept = ([team, { leads, behind }]: [string, Team]): boolean =>
@@ -312,7 +336,8 @@ export class Model {
    * Records that somebody with the full scope has checked the keys, as every client does before it writes.
    */
   keysRenewedBy(name: string): void {
-    // docs/security/CARE.md: "A suspension or a bar changes the keys before the next custodian with the full scope writes".
+    // After a suspension or a bar, the keys change before the next custodian with the full scope writes
+    // (docs/security/CARE.md).
     for (const other of this.suspended) this.exposure.hasten(other, this.day);
     this.exposure.renew(this.day, this.entriesWritten);
     if (this.isBehind(name)) return;
@@ -345,7 +370,7 @@ export class Model {
     this.periods = this.periods.filter(({ team, until }) => until > this.day && this.periodOf(team));
     const isGapPassedOn = participants.some((name) => before.isBehind(name));
     for (const name of this.appointments.keys()) this.everAppointed.add(name);
-    // SDK.md, "Running shares": a client that lacks earlier keys may be unable to extend a share.
+    // A client that lacks earlier keys may be unable to extend a share. See "Running shares" in SDK.md.
     if (isGapPassedOn) this.sharesMayLag = true;
     const isWrittenOn = PEOPLE.some((name) => this.readsAll(name));
     for (const name of PEOPLE) {
@@ -361,12 +386,13 @@ export class Model {
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
     }
-    // docs/security/SHARING.md: "A share stops following the keys when its issuer is no longer in charge".
+    // A share is no longer extended to new keys once its issuer is no longer in charge
+    // (docs/security/SHARING.md).
     for (const [delegate, share] of this.shares)
       if ((share.by !== 'pat' && !this.readsAll(share.by)) || !this.isActive(delegate))
         share.promised = Math.min(share.promised, this.entriesWritten);
-    // SDK.md: the summary is behind if "the keys changed during an emergency", because an emergency locks the
-    // deposit.
+    // The summary can become outdated if the keys change during an emergency, because an open emergency locks
+    // the deposit (SDK.md).
     if (this.emergencyAccess === 'deposit' && this.emergencyDoctor) this.summaryMayLag = true;
   }
 }

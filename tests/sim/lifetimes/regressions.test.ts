@@ -1,4 +1,4 @@
-/** Scripts that fail without the fix of a known fault. */
+/** Regression scripts. Each one fails without the fix for a past bug. */
 import { expect, it } from 'vitest';
 import { play } from './lifetime.ts';
 import { allowedPart, parseScript } from './script.ts';

@@ -1,10 +1,10 @@
 /**
- * A lifetime as text, and what the model makes of it:
+ * The text format of a lifetime script, and its evaluation against the model. For example:
  *
  *     rules 4; register; assign pat alice; write alice allergy ! lose-answer 1; check pat new
  *
- * A step is an act with its arguments, and after `!` a fault. A step that the model does not allow is skipped, so any
- * part of a script is a script.
+ * A step is an act with its arguments, optionally followed by `!` and a fault. A step that the model does not
+ * allow is skipped, so any subset of a script's steps is also a valid script.
  */
 import { ACTS } from './acts/index.ts';
 import { PEOPLE } from './cast.ts';
@@ -73,8 +73,8 @@ export function isInSeason(model: Model, name: string): boolean {
   if (model.patient === 'erased') return name === 'check';
   if (!model.isLiving && !isGeneral) return false;
   if (!model.backup) return true;
-  // RECOVERY.md: a revocation is not repeated "if the access was given again later", which the model does not
-  // track.
+  // A revocation is not resent if the access was granted again later (RECOVERY.md). The model does not track
+  // that case, so only these acts may follow a revocation.
   return model.backup.revocation ? ['write', 'measure', 'check', 'restart'].includes(name) : !!afterRestart;
 }
 

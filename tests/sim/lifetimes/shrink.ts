@@ -10,7 +10,8 @@ export async function shrink(failed: Outcome, options: PlayOptions = {}): Promis
   async function attempt(change: Partial<Script>): Promise<boolean> {
     const script = allowedPart({ ...best.script, ...change });
     const text = formatScript(script);
-    // The model alone rules out most candidates: those in which the failing step can no longer happen.
+    // The model can rule out most candidate scripts without running them, because their failing step is no
+    // longer allowed.
     if (tried.has(text) || script.steps.at(-1)?.name !== best.script.steps.at(-1)!.name) return false;
     tried.add(text);
     const outcome = await play(script, { ...options, isClosing: false });
@@ -22,8 +23,8 @@ export async function shrink(failed: Outcome, options: PlayOptions = {}): Promis
   const steps = () => best.script.steps;
   await attempt({ steps: steps().filter(({ name }, i) => name !== 'check' || i === steps().length - 1) });
   await attempt({ steps: steps().map((step) => ({ ...step, fault: undefined })) });
-  // A seed does not determine the keys, so a failure may not recur. Shrinking such a failure would only waste
-  // time.
+  // Keys are random even for a fixed seed, so a failure may not be reproducible. Shrinking such a failure
+  // would only waste time.
   if (best === failed && !(await attempt({}))) return failed;
   for (
     let size = Math.ceil(steps().length / 4), isShorter = true;

@@ -25,14 +25,14 @@ describe('random lifetimes', () => {
 });
 
 describe('scripts', () => {
-  it('are determined by their seed, and round-trip through printing', () => {
+  it('a script is determined by its seed, and can be printed and parsed back', () => {
     const text = formatScript(drawScript(7));
     expect(formatScript(drawScript(7))).toBe(text);
     expect(formatScript(drawScript(8))).not.toBe(text);
     expect(formatScript(allowedPart(parseScript(text)))).toBe(text);
   });
 
-  it('cover every kind of action and fault', () => {
+  it('generated scripts cover every kind of action and fault', () => {
     const unused = new Set(FEATURES);
     for (let seed = 1; seed < 1000 && unused.size > 0; seed++)
       for (const { name, fault } of drawScript(seed).steps)
@@ -40,7 +40,7 @@ describe('scripts', () => {
     expect([...unused]).toEqual([]);
   });
 
-  it('report what is wrong when they cannot be parsed', () => {
+  it('parsing an invalid script reports what is wrong', () => {
     expect(() => parseScript('register; fly')).toThrow('"fly" is none of');
     expect(() => parseScript('measure loudly')).toThrow('should be: measure pulse|urgent');
   });
@@ -55,7 +55,7 @@ describe('the model', () => {
   });
 });
 
-/** Makes one person's clients get these search results, whatever the network holds. */
+/** Alters the search results of one person's clients, regardless of what the network holds. */
 const distortSearches =
   (name: string, distort: (found: Awaited<ReturnType<World['read']>>) => object) => (world: World) => {
     const read = world.read.bind(world);
@@ -71,29 +71,29 @@ describe('the simulator’s self-checks', () => {
   const CARE = 'register; assign pat alice; write alice allergy';
   const loseEntries = distortSearches('alice', () => ({ tokens: [] }));
 
-  it('report no failure for a correct run', async () => {
+  it('the checks report no failure for a correct run', async () => {
     expect(await failureOf(`${CARE}; unassign office alice; write pat lab`)).toBeUndefined();
   });
 
-  it('detect a search that misses an entry but is marked complete', async () => {
+  it('the checks detect a search that misses an entry but is marked complete', async () => {
     expect(await failureOf(CARE, loseEntries)).toBe('the full record misses entries and says "complete"');
   });
 
-  it('detect a read without an audit line', async () => {
+  it('the checks detect a read without an audit line', async () => {
     const addHit = distortSearches('alice', ({ hits }) => ({
       hits: [...hits, { recordId: new Uint8Array(32) }],
     }));
     expect(await failureOf(CARE, addHit)).toBe('a reading has no audit line');
   });
 
-  it('detect that a dismissed doctor can decrypt a new entry', async () => {
+  it('the checks detect that a dismissed doctor can decrypt a new entry', async () => {
     const ignoreDismissal = (world: World): void =>
       void vi.spyOn(world.administrator(0).care, 'endAssignment').mockResolvedValue(undefined!);
     const script = `${CARE}; unassign office alice; write pat lab; sign-in alice`;
     expect(await failureOf(script, ignoreDismissal)).toBe('kept keys open a new entry');
   });
 
-  it('shrink a failing script to the steps that cause the failure', async () => {
+  it('the shrinker reduces a failing script to the steps that cause the failure', async () => {
     const script = parseScript(
       'register; write pat lab; wait 20; assign pat alice ! lose-answer 1; assign pat carl',
     );

@@ -1,7 +1,7 @@
 /**
- * Draws a script from a seed, using only the model. This is swarm testing (Groce et al., ISSTA 2012): each
- * lifetime uses only some of the acts, faults and people. With all of them, some act nearly always repairs a
- * fault before another can expose it, and the same people seldom meet twice.
+ * Generates a script from a seed, using only the model. This is swarm testing (Groce et al., ISSTA 2012):
+ * each lifetime uses only a subset of the acts, faults and people. If all were enabled, one act would nearly
+ * always repair a fault before another could expose it, and the same people would seldom interact twice.
  */
 import { Random } from '../consensus/random.ts';
 import { ACTS } from './acts/index.ts';
@@ -110,7 +110,7 @@ function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined 
     .filter(({ name }) => isInSeason(model, name))
     .map((act) => ({ ...act, choices: act.choices.filter((args) => ACTS[act.name]!.when(model, ...args)) }))
     .filter(({ choices }) => choices.length > 0);
-  // Older rules may not support the swarm's opening steps.
+  // Older rules may not support the lifetime's chosen first steps, so fall back to a plain registration.
   if (model.patient === 'unknown' && model.rules < swarm.beginsUnderRules)
     return { name: 'register', args: [] };
   let point = random.fraction() * possible.reduce((sum, { weight }) => sum + weight, 0);
@@ -125,7 +125,10 @@ function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined 
   return { name: act.name, args, fault: { name: fault, args: FAULTS[fault]!.args.map(choose) } };
 }
 
-/** Prefers an actor who lacks keys, and then one who hands keys out: a gap matters when somebody can pass it on. */
+/**
+ * Picks an act's arguments. It prefers an actor who lacks some keys, and then one who distributes keys,
+ * because missing keys cause bugs mainly when their absence is passed on to others.
+ */
 function drawArguments(random: Random, model: Model, choices: readonly string[][]): string[] {
   const isLead = (name: string): boolean => [...model.teams.values()].some(({ leads }) => leads.has(name));
   for (const isPreferred of [

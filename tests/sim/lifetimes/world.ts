@@ -1,6 +1,6 @@
 /**
- * People, teams and everyday procedures on the in-memory network, through the real SDK. The simulator of lifetimes
- * plays in this world, and so can any test:
+ * A test fixture with people, teams and everyday procedures on the in-memory network, driven through the real
+ * SDK. The lifetime simulator uses it, and so can any other test:
  *
  *     using world = await World.open();
  *     await world.assign('alice');
@@ -35,14 +35,16 @@ import { Wire } from './wire.ts';
 
 export const DAY_MS = 86_400_000;
 
-/** Why a call failed: the ledger's refusal, the node's, or the client's own code. */
+/**
+ * Returns why a call failed: the ledger's refusal code, the node's error code, or else the client's own code.
+ */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof ClientError)) return String(error);
   const own = [error.code, error.facts?.['what']].filter(Boolean).join(': ');
   return ledgerRefusalOf(error) ?? error.api?.code ?? own;
 }
 
-/** `ok`, or why the call failed. */
+/** Returns `ok` if the call succeeds, or else the reason for its failure. */
 export const outcomeOf = (call: Promise<unknown>): Promise<string> => call.then(() => 'ok', reasonOf);
 
 /** The result of a call, or undefined if the SDK refuses it. Any other error is a bug, and is thrown. */
@@ -61,7 +63,7 @@ export interface Person {
   roots?: Uint8Array[];
   /** The current keys together with the former keys that a sign-in finds. */
   signedInKeys?: PersonKeys | undefined;
-  /** The client that stays open, with all its caches. */
+  /** The person's long-lived client, with all its caches. */
   client?: PhrClient;
 }
 
@@ -71,8 +73,8 @@ let backendLoading: Promise<Backend> | undefined;
 
 type SavedNetwork = ReturnType<FakeNetwork['save']>;
 /**
- * For each version of the rules, a saved network that has just dealt its key, because dealing takes as long
- * as five steps of a lifetime.
+ * A saved network for each rules version, taken just after its network key was created. It is cached because
+ * creating the key takes as long as five steps of a lifetime.
  */
 const foundedNetworks = new Map<number, SavedNetwork>();
 const copyOf = (saved: SavedNetwork): SavedNetwork => ({
@@ -153,7 +155,7 @@ export class World {
     return this.network.clientOver(keys, this.wire.fetchOf(node), node, { members: 'trust-node' });
   }
 
-  /** The client that this person keeps open. */
+  /** Returns this person's long-lived client. */
   async as(name: string): Promise<PhrClient> {
     if (this.people.has(name)) return this.operate(this.person(name).client!);
     const { role, home } = CAST[name]!;
@@ -218,7 +220,7 @@ export class World {
     return this.administrator(this.person(name).home, which);
   }
 
-  /** An administrator of another institution than the patient's. */
+  /** An administrator of an institution other than the patient's. */
   get outsideAdministrator(): PhrClient {
     return this.administrator(this.person('pat').home + 1);
   }
@@ -553,7 +555,7 @@ export class World {
       await unlessRefused(client.restarts.check());
   }
 
-  /** Has all members but one vote for the first administrator's proposal. */
+  /** Makes all members but one vote for the first administrator's proposal. */
   async #decide({ hash }: { hash: Uint8Array }): Promise<void> {
     const members = this.network.members().map((keys) => this.network.nodes.indexOf(keys));
     for (const node of members.slice(0, -1))

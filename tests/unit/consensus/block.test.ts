@@ -91,10 +91,13 @@ describe('a commit certificate', () => {
     ['signatures of another round', certificateOf([0, 1, 2], { round: 1 })],
     ['signatures of another chain', certificateOf([0, 1, 2], { chainId: bytes(9) })],
     ['prepares in place of commits', certificateOf([0, 1, 2], { kind: 'prepare' })],
-    ['one signer shown as three', { ...certificateOf([0, 0, 0]), bitmap: bitmapOf([0, 1, 2], 4) }],
+    ['one signer counted three times', { ...certificateOf([0, 0, 0]), bitmap: bitmapOf([0, 1, 2], 4) }],
     ['signers swapped', { ...certificateOf([0, 1, 2]), bitmap: bitmapOf([1, 2, 3], 4) }],
-    ['a bit outside the set', { ...certificateOf([0, 1, 2, 3]), bitmap: new Uint8Array([0b11110000]) }],
-    ['a longer bitmap', { ...certificateOf([0, 1, 2]), bitmap: new Uint8Array([7, 0]) }],
+    [
+      'a signer bit outside the validator set',
+      { ...certificateOf([0, 1, 2, 3]), bitmap: new Uint8Array([0b11110000]) },
+    ],
+    ['a bitmap that is too long', { ...certificateOf([0, 1, 2]), bitmap: new Uint8Array([7, 0]) }],
     ['fewer signatures than bits', { ...certificateOf([0, 1, 2]), bitmap: bitmapOf([0, 1, 2, 3], 4) }],
   ])('is invalid with %s', (_, certificate) => {
     expect(holds(certificate)).toBe(false);
@@ -104,7 +107,7 @@ describe('a commit certificate', () => {
 describe('canonical encodings', () => {
   const block = blockOf([new Uint8Array([1]), new Uint8Array([2, 3])]);
 
-  test('survive a round trip', () => {
+  test('values survive an encoding round trip', () => {
     expect(decodeHeader(encodeHeader(block.header))).toEqual(block.header);
     expect(decodeBlock(encodeBlock(block))).toEqual(block);
     const certificate = certificateOf([0, 1, 2]);
@@ -112,7 +115,7 @@ describe('canonical encodings', () => {
     expect(encodeCertificate(certificate).length).toBeLessThan(260);
   });
 
-  test('every header field changes the hash', () => {
+  test('changing any header field changes the hash', () => {
     const { header } = block;
     const changed: Header[] = [
       { ...header, chainId: bytes(7) },

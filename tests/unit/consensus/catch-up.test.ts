@@ -79,7 +79,7 @@ test('a clock that was set back does not keep a node waiting for a peer that is 
   expect(catchUp.next(0)).toEqual({ validator: 2, from: 2 });
 });
 
-test('a node that is one block behind waits briefly before requesting it', () => {
+test('a node that is one block behind waits briefly before requesting the missing block', () => {
   const catchUp = new CatchUp(0, FOUR);
   catchUp.reached(7, 100);
   catchUp.claim(1, 8);

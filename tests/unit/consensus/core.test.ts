@@ -100,7 +100,7 @@ describe('invalid messages', () => {
     const mixed = { round: 0, name: 'A', proof: [...prepares(0, 'A', [0, 1]), vote(2, 'prepare', 0, 'B')] };
     for (const claim of [short, twice, later, mixed]) bench.feed(roundChange(2, 1, claim));
     bench.feed(roundChange(0, 1), roundChange(3, 1));
-    expect(bench.core.status().round).toBe(1); // The node followed the two honest round changes.
+    expect(bench.core.status().round).toBe(1); // The node has moved to the new round because of the two honest round changes.
     const built = bench.effects.filter(({ kind }) => kind === 'build');
     expect(built).toHaveLength(1); // The node may build a new block, because no block was proven prepared.
   });
@@ -190,7 +190,7 @@ describe('rounds', () => {
     expect(bench.said()).toEqual(['round-change 1 null']);
   });
 
-  test('a commit quorum of an earlier round still decides', () => {
+  test('a commit quorum from an earlier round still decides the block', () => {
     const bench = new Bench();
     bench.feed(proposal(0, 'A'), timeout(0), commit(0, 0, 'A'), commit(1, 0, 'A'), commit(2, 0, 'A'));
     expect(bench.kinds()).toContain('decided');
@@ -212,7 +212,7 @@ describe('rounds', () => {
     expect(bench.said()).toContain('pre-prepare 1 A');
   });
 
-  test('timeouts double up to the cap', () => {
+  test('round timeouts double until they reach the maximum', () => {
     expect([0, 1, 2, 3, 4, 5, 60].map(RULES.roundTimeoutMs)).toEqual([
       1000, 2000, 4000, 8000, 16000, 30000, 30000,
     ]);
@@ -283,7 +283,7 @@ test('a node answers a peer that is behind, and syncs from one that is ahead', (
   expect(bench.feed(told(ahead))).toEqual([{ kind: 'syncFrom', validator: 1, height: 9 }]);
 });
 
-test('votes for the next height are buffered up to a limit, and count when it begins', () => {
+test('a limited number of votes for the next height are buffered, and are counted when that height begins', () => {
   const bench = new Bench();
   for (let round = 0; round < 100; round++) {
     const made = { ...vote(1, 'commit', round, 'N'), height: HEIGHT + 1 };

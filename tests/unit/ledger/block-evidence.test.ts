@@ -58,14 +58,15 @@ describe('evidence that nodes put into a block', () => {
     const slot = hash(DOMAIN.evidence, encode(['commit', 7, 0]));
     expect(readEvidence(get, node('east').id, slot)).toMatchObject({ kind: 'equivocation', reporter });
     expect(applied.state.root).not.toEqual(chain.state.root);
-    // A transaction with the same evidence comes too late, so a block with both is refused.
+    // The block's own evidence is recorded first, so a transaction with the same evidence is a duplicate and
+    // the block is refused.
     const same = chain.sign('ada', 'evidence.equivocation', {
       votes: encodeEvidence(vote('east', 'a'), vote('east', 'b')),
     });
     expect(apply([item], [same])).toMatchObject({ ok: false, code: 'evidence-known', index: 0 });
   });
 
-  test('makes the block invalid if it proves nothing or repeats a fault', () => {
+  test('a block is invalid if its evidence proves nothing or repeats a known fault', () => {
     expect(
       apply([
         encodeNodeEvidence({
@@ -79,7 +80,7 @@ describe('evidence that nodes put into a block', () => {
     expect(apply([twice('east'), twice('east', 8)]).ok).toBe(true);
   });
 
-  test('gives the same root in the proposer’s selection and in a validator’s execution', () => {
+  test('evidence yields the same state root when the proposer selects it and when a validator executes it', () => {
     const items = [twice('east'), twice('west')];
     const wire = chain.sign('maria', 'emergency.share', chain.deposit('maria'));
     const executed = apply(items, [wire]);
@@ -88,7 +89,7 @@ describe('evidence that nodes put into a block', () => {
     expect(apply(items)).toMatchObject({ ok: true, state: { root: none.state.root } });
   });
 
-  test('is accepted for a false proxy conversion and rejected for an honest one, like an evidence transaction', async () => {
+  test('evidence in a block is accepted for a false proxy conversion and rejected for an honest one, like an evidence transaction', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     const answer = await world.ask('east', access);
@@ -114,7 +115,7 @@ describe('evidence that nodes put into a block', () => {
     expect(early).toEqual({ ok: false, code: 'evidence-invalid' });
   });
 
-  test('must be canonical and have no extra fields', () => {
+  test('evidence must be canonically encoded and have no extra fields', () => {
     const item = twice('east');
     expect(decodeNodeEvidence(item)).toMatchObject({ kind: 'equivocation' });
     const parts = decode(item, item.length) as unknown[];

@@ -121,7 +121,7 @@ export class Story {
     return grantIdOf(idOf(by), this.patient, body.nonce);
   }
 
-  /** Throws unless the person has exactly these grounds. */
+  /** Throws unless the person has exactly these grounds for access to the patient. */
   stands(name, ...grounds) {
     deepStrictEqual(standing(this.chain.get, this.patient, idOf(name), this.chain).grounds, grounds, name);
   }
@@ -256,7 +256,7 @@ export const CARE_STORIES = {
       }
     }
 
-    // A discharge ends every ground, so a later referral has none to fall back on.
+    // A discharge ends all of the team's grounds for access, so nothing remains when a later referral ends.
     const s = outer;
     s.enrol();
     const { patient, teams } = s;

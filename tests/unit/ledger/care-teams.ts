@@ -14,7 +14,7 @@ import {
 import { backend, id32, link, node, person } from './consortium.ts';
 
 const DAY_MS = 86_400_000;
-/** Recorded chains and state roots must be deterministic. */
+/** Use fixed bytes instead of random ones, because recorded chains and state roots must be deterministic. */
 const steady = { ...backend, random: (length) => new Uint8Array(length).fill(1) };
 const cards = new Map();
 export const card = (name) =>

@@ -17,7 +17,7 @@ import {
 import { chainIdOf, type Genesis, type SetChange } from '#consensus/ledger';
 import { backend, node } from './consortium.ts';
 
-/** The names of the institutions that are members from a height on. */
+/** The names of the member institutions, starting at a given height. */
 export interface NamedSet {
   readonly fromHeight: number;
   readonly names: readonly string[];
@@ -63,7 +63,10 @@ export class CertifiedChain {
     };
   }
 
-  /** A head certified by a quorum of its set, or by the `signers` of another set. */
+  /**
+   * Returns a head that is certified by a quorum of its height's validator set, or by the given `signers` and
+   * `set`.
+   */
   head(
     height: number,
     changed: Partial<Header> = {},
@@ -94,7 +97,7 @@ export class CertifiedChain {
     return { header: encodeHeader(header), certificate: encodeCertificate(certificate) };
   }
 
-  /** The change to the set that begins at `fromHeight`. */
+  /** Returns the validator set change that takes effect at `fromHeight`. */
   change(fromHeight: number): SetChange {
     return { ...this.head(fromHeight - 1), validators: setOf(this.namesAt(fromHeight)) };
   }

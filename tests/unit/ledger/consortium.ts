@@ -77,7 +77,10 @@ export function node(name: string): NodeKeys {
 }
 
 export const id32 = (name: string): Uint8Array => sha256(utf8(name));
-/** The id of a record that `anchor` made. The standard records default to their own writers. */
+/**
+ * Returns the id of a record that `anchor` created. For the standard records, `writer` and `patient` default
+ * to the right people.
+ */
 export const recordId = (
   name: string,
   writer = { r2: 'gateway', t1: 'tom' }[name] ?? 'alice',
@@ -303,7 +306,7 @@ export class Consortium {
     return depositBody(person(patient).id, nonce, shares);
   }
 
-  /** A deposit for a recovery: one scalar is shared. */
+  /** A recovery deposit, which secret-shares a single scalar. */
   recoveryDeposit(patient: string, nonce = 1): Bodies['recovery.share'] {
     const body = this.deposit(patient, nonce);
     return { ...body, commitments: body.commitments.slice(0, 1) };
@@ -342,8 +345,8 @@ export class Consortium {
   }
 
   /**
-   * Admits one institution and removes another, with the votes of all the rest. Returns the first height without the
-   * leaver.
+   * Admits one institution and removes another, with the votes of all the remaining members. Returns the
+   * first height at which the removed institution is no longer a member.
    */
   exchange(joiner: string, leaver: InstitutionName): number {
     const voices = INSTITUTIONS.filter((name) => name !== leaver);
@@ -387,7 +390,9 @@ export class Consortium {
     };
   }
 
-  /** A grant that runs from the present generation on, in rounds of `parts` grants. */
+  /**
+   * A running grant that starts at the current key generation. Each round of it consists of `parts` grants.
+   */
   runningGrant(patient: string, delegate: string, nonce: number, parts = 1): Bodies['grant.create'] {
     const serial = readKitSerial(this.get, person(patient).id);
     return {
@@ -424,7 +429,7 @@ export class Consortium {
     };
   }
 
-  /** The patient's keys as a gift to an account that has the keys named `keys`. */
+  /** A `keyring.give` body that seals the patient's keys to the recipient's key set named `keys`. */
   gift(patient: string, recipient: string, keys = recipient): Bodies['keyring.give'] {
     return {
       patient: person(patient).id,
@@ -436,8 +441,8 @@ export class Consortium {
   }
 
   /**
-   * A proof in which the keys named `former` vouch for those named `present` as the keys of the account
-   * `name`.
+   * A `recovery.prove` body for the account `name`, in which the key set `former` signs the key set
+   * `present`.
    */
   recoveryProof(name: string, present: string, former = name): Bodies['recovery.prove'] {
     const { secretKey } = person(former).sign;
@@ -446,7 +451,7 @@ export class Consortium {
     };
   }
 
-  /** Signs for the account `name` with the keys named `keys`, which it got later. */
+  /** Signs a transaction for the account `name` with its replacement key set, named `keys`. */
   signWith<K extends TransactionKind>(keys: string, name: string, kind: K, body: Bodies[K]): Uint8Array {
     return this.sign(keys, kind, body, { sender: person(name).id, nonce: this.nonce(name) });
   }

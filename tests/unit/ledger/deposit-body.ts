@@ -1,7 +1,7 @@
 import { linkOf, nobleBackend, sha256, utf8 } from '#crypto';
 import type { Bodies } from '#consensus/ledger';
 
-/** Commitments to r and b: two polynomials of degree two. */
+/** Commitments to the deposit's two degree-two polynomials, which share the secrets r and b. */
 const COMMITMENTS = [1, 4].map((first) =>
   [0, 1, 2].map((k) => nobleBackend.group.multiplyBase(new Uint8Array(32).fill(first + k, 0, 31))),
 );

@@ -272,7 +272,7 @@ describe('cached state entries', () => {
     return STATE.person.encode({ ...maria, id: new Uint8Array(32).fill(id), approvals });
   };
 
-  test('match uncached decoding, and share one object only when their bytes are equal', () => {
+  test('cached entries match uncached decoding, and share one object only when their bytes are equal', () => {
     const bytes = entryOf(1);
     const first = STATE.person.decode(bytes);
     expect(STATE.person.decode(bytes.slice())).toBe(first);
@@ -282,14 +282,14 @@ describe('cached state entries', () => {
     expect(() => STATE.person.decode(bytes.subarray(1))).toThrow(LedgerError);
   });
 
-  test('cannot be modified by a caller', () => {
+  test('a caller cannot modify a cached entry', () => {
     const entry = STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)]));
     expect(() => (entry.status = 'revoked')).toThrow(TypeError);
     expect(() => entry.approvals.push(new Uint8Array(32))).toThrow(TypeError);
     expect(STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)])).approvals).toHaveLength(1);
   });
 
-  test('are limited in number, and the oldest are evicted first', () => {
+  test('the cache holds a limited number of entries, and evicts the oldest first', () => {
     let decoded = 0;
     const codec = remembering(
       {

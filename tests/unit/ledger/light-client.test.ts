@@ -78,7 +78,7 @@ function certify(chain: Consortium, header: Header, signers = 3): CommitCertific
 }
 
 describe('a certified head', () => {
-  test('is verified with nothing but the genesis', () => {
+  test('a certified head can be verified using only the genesis', () => {
     const chain = standardConsortium();
     const header = headerOf(chain, []);
     const bytes = [encodeHeader(header), encodeCertificate(certify(chain, header))] as const;

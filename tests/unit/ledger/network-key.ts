@@ -51,7 +51,8 @@ export function dealerOf({ chainId, height }: Chain, keys: NodeKeys): NetworkKey
 }
 
 /**
- * Lets these nodes take turns until none has anything to send. `send` returns 'ok' or the ledger's refusal.
+ * Runs each node's dealer in turn until none has anything left to send. `send` returns 'ok' or the ledger's
+ * refusal code.
  */
 export function runDealers(
   chain: Chain,

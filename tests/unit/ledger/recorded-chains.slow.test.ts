@@ -21,8 +21,9 @@ import {
 import { decodeChain } from '../../vectors/chains/recorded-chain.ts';
 
 /**
- * Released versions of the ledger's rules are frozen: every recorded block must give the same state, and every recorded
- * refusal the same code. If this test fails, a rule changed without a new version. Never record a chain again.
+ * Released versions of the ledger's rules are frozen: every recorded block must give the same state, and
+ * every recorded refusal the same code. If this test fails, a rule was changed without a new version. Never
+ * re-record a chain to make it pass.
  */
 const FOLDER = new URL('../../vectors/chains/', import.meta.url);
 
@@ -200,7 +201,7 @@ describe('chains recorded with earlier releases', () => {
     const chain = chainOf('rules-1.chain');
     const blocks = chain.blocks.map(({ block }) => decodeBlock(block));
     const at = blocks.findIndex(({ transactions }) => transactions.length > 0);
-    // The blocks before it are empty, so the state is still that of the genesis.
+    // The earlier blocks are empty, so this block's parent state is the genesis state.
     const before = genesisState(chain.genesis);
     const block = blocks[at]!;
     const rootOf = (transactions: readonly Uint8Array[]): string => {

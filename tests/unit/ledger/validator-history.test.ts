@@ -21,7 +21,7 @@ function followed(changes: readonly SetChange[] = chain.changes()): ValidatorHis
   return history;
 }
 
-/** The field on which a head or change fails; undefined if it is valid. */
+/** Returns the field for which a head or a membership change is rejected, or undefined if it is valid. */
 function faultOf(act: () => unknown): unknown {
   try {
     act();
@@ -97,7 +97,7 @@ describe('a chain forged by validators that were removed', () => {
    */
   const forged = new CertifiedChain(genesis, [{ fromHeight: 1, names: FIRST }], 'forged');
 
-  test('is refused at every height after their removal by a verifier that followed the changes', () => {
+  test('a verifier that followed the membership changes rejects the forged chain at every height after the removal', () => {
     const history = followed();
     for (const height of [10, 15, 25, 41, 1000]) {
       const head = forged.head(height, {}, { signers: ['west', 'south', 'north'] });
@@ -105,7 +105,7 @@ describe('a chain forged by validators that were removed', () => {
     }
   });
 
-  test('is refused from the announced height on, even before the verifier has seen the change itself', () => {
+  test('a verifier rejects the forged chain from the announced removal height, even before it has seen the change itself', () => {
     const history = new ValidatorHistory(backend, genesis);
     history.verifyHead(...bytesOf(chain.head(9)));
     expect(headFault(history, forged.head(10))).toBe('validatorsHash');
@@ -113,7 +113,7 @@ describe('a chain forged by validators that were removed', () => {
     expect(headFault(history, chain.head(8))).toBeUndefined();
   });
 
-  test('cannot introduce a different validator set once the verifier knows one real change', () => {
+  test('the forged chain cannot introduce a different validator set once the verifier knows one real change', () => {
     const own = new CertifiedChain(
       genesis,
       [
@@ -126,7 +126,7 @@ describe('a chain forged by validators that were removed', () => {
     expect(faultOf(() => followed([chain.change(10), own.change(50)]))).toBe('validatorsHash');
   });
 
-  test('is accepted by a verifier that knows only the genesis, which is why clients remember sets and compare fingerprints', () => {
+  test('a verifier that knows only the genesis accepts the forged chain, which is why clients remember validator sets and compare fingerprints', () => {
     const history = new ValidatorHistory(backend, genesis);
     expect(headFault(history, forged.head(1000))).toBeUndefined();
     // The real changes are still accepted afterwards, and then the forged heads are not.

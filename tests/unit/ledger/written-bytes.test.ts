@@ -21,7 +21,7 @@ import { unlockEvidence } from './network-key.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 
-/** The state root after each kind, sent by the first actor who is allowed to. */
+/** Returns the state root after each transaction kind, sent by the first actor who is allowed to send it. */
 function rowsOf(played: MatrixFixture, kinds: readonly TransactionKind[]): string[] {
   return kinds.flatMap((kind) => {
     for (const name of Object.values(ACTORS)) {
@@ -137,7 +137,7 @@ test('the transaction kinds added in version 4 still write the same state bytes'
   chain.must('alice', 'login.link', { login: patient });
   chain.must('north-admin-1', 'login.unlink', { person: person('alice').id });
   rows.push(rowOf('login.unlink', chain));
-  // The fixture itself commits the network key's kinds.
+  // The network key's transaction kinds are already committed by the fixture's setup.
   const together = [...Object.keys(careBodies(chain, patient)), 'evidence.unlock', 'key.deal', 'key.confirm'];
   expect(
     added.filter((kind) => !together.includes(kind) && !rows.some((row) => row.startsWith(`${kind} `))),

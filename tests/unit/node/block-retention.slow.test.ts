@@ -257,7 +257,7 @@ describe('block retention', () => {
     expect(await node.holds(second)).toBe(false);
   });
 
-  test('catches up to the newest block even if every time slice expires before its work starts', async () => {
+  test('retention catches up to the newest block even if every time slice expires before its work starts', async () => {
     const node = await openNode(clinic);
     await upload();
     let nowMs = performance.now();
@@ -499,7 +499,7 @@ test('unread headers are checked in batches once after a crash, and not again fo
   };
   await retention.stop();
   expect(await lookedAtBy(1)).toBe(1);
-  // That instance was not stopped, which simulates a crash.
+  // The previous instance was never stopped, which simulates a crash.
   expect(await lookedAtBy(2)).toBe(records);
   await retention.stop();
   store.close();

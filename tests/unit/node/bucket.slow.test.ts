@@ -32,7 +32,7 @@ describe('the S3 client', () => {
     expect(link.requests).toBe(attempts);
   });
 
-  test('lists a server without versioning, and refuses a truncated listing', async () => {
+  test('lists objects on a server without versioning, and rejects a truncated listing', async () => {
     const { link, client } = await createTestBucket(mockS3());
     let second = page('p/b', LAST);
     link.fault = ({ url = '' }) => {

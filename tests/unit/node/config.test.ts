@@ -84,18 +84,22 @@ describe('config', () => {
       /publicOrigin.*https:\/\/host/,
     ]),
     [
-      'TLS without a name',
+      'TLS without a public origin',
       { ...sound, api: { port: 7401, tls: PAIR } },
       /publicOrigin: is required with tls/,
     ],
     [
-      'TLS on the port of the API',
+      'TLS on the same port as the API',
       { ...sound, api: { port: 7401, publicOrigin: 'https://x.example', tls: { ...PAIR, port: 7401 } } },
       /tls\.port/,
     ],
-    ['one port for peers and API', { ...sound, api: { port: 7400 } }, /listen port/],
-    ['an address twice', { ...sound, listen: ['/ip4/10.0.0.1/tcp/7400', '/ip4/10.0.0.1/tcp/7400'] }, /twice/],
-    ['a devnet beyond loopback', { ...sound, devnet: true }, /loopback/],
+    ['the same port for peers and the API', { ...sound, api: { port: 7400 } }, /listen port/],
+    [
+      'a duplicate listen address',
+      { ...sound, listen: ['/ip4/10.0.0.1/tcp/7400', '/ip4/10.0.0.1/tcp/7400'] },
+      /twice/,
+    ],
+    ['a devnet that listens on a non-loopback address', { ...sound, devnet: true }, /loopback/],
   ])('refuses %s', (_, value, issue) => {
     expect(issuesOf(value).join('; ')).toMatch(issue);
   });

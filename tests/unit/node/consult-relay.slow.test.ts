@@ -93,7 +93,7 @@ const posted = (grant: Uint8Array, name: string) => ({
   note: sha256(utf8(name)),
   box: utf8(name),
 });
-/** North's response to a request from the node `from`. */
+/** Returns north's response to a request from the node `from`. */
 const northSays = (from: number, request: Uint8Array): unknown =>
   (decode(posts[0]!.answer(clinic.network.nodes[from]!.id, request), 64) as { refused: unknown }).refused;
 
@@ -114,7 +114,7 @@ describe('notes under a grant', () => {
     grant = await share(alice, bob);
   });
 
-  it('reach the other party encrypted, and add nothing to the patient’s access history', async () => {
+  it('a note reaches the other party encrypted, and adds nothing to the patient’s access history', async () => {
     const { network } = clinic;
     const lines = (): number => readAuditCount((key) => network.state.get(key), maria.keys.id);
     const before = lines();
@@ -132,7 +132,7 @@ describe('notes under a grant', () => {
     expect(await failureCode(maria.advice.read(grant))).toBe('not-found');
   });
 
-  it('cannot be moved, attributed to the other party or duplicated by a node', async () => {
+  it('a node cannot move a note, attribute it to the other party or duplicate it', async () => {
     handOut = (notes) => notes.map((one) => ({ ...one, isOwn: !one.isOwn }));
     expect((await alice.advice.read(grant)).map(({ said }) => said)).toEqual([null, null]);
     let kept: Note[] = [];
@@ -143,7 +143,7 @@ describe('notes under a grant', () => {
     handOut = (notes) => notes;
   });
 
-  it('are delivered once even if resent, and are marked as sent only after delivery', async () => {
+  it('a resent note is delivered only once, and is marked as sent only after delivery', async () => {
     const note = { grant, text: 'Once.' };
     told.length = 0;
     for (const state of ['dead', 'loses the answer'] as const) {
@@ -158,7 +158,7 @@ describe('notes under a grant', () => {
     expect((await textsOf(bob, grant)).slice(2)).toEqual(['I: Once.']);
   });
 
-  it('can have the maximum text length, but no more', async () => {
+  it('a note of the maximum length is accepted, and a longer one is refused', async () => {
     const text = '語'.repeat(ADVICE_LENGTH_MAX);
     await bob.advice.send({ grant, text });
     handOut = (notes) => {
@@ -170,7 +170,7 @@ describe('notes under a grant', () => {
     expect(await failureCode(bob.advice.send({ grant, text: `${text}.` }))).toBe('input-invalid');
   });
 
-  it("are accepted only from the writer's home node, well formed and within the limits", async () => {
+  it("a note is accepted only if it comes from the writer's home node, is well formed and is within the limits", async () => {
     const other = await share(alice, bob);
     const note = posted(other, 'first');
     expect(northSays(2, encode(note))).toBe('forbidden');
@@ -192,7 +192,7 @@ describe('notes under a grant', () => {
     expect(toHex(posts[0].read(alice.keys.id, other)[0]!.box)).toBe(toHex(utf8('note 0')));
   });
 
-  it('can be sent to a patient who gave the grant, but not by a researcher or after a revocation', async () => {
+  it('a delegate can send a note to the patient who gave the grant, unless he is a researcher or the grant is revoked', async () => {
     const hers = await share(maria, bob);
     await bob.advice.send({ grant: hers, text: 'Nothing to worry about.' });
     await maria.sharing.revoke(hers);
@@ -204,7 +204,7 @@ describe('notes under a grant', () => {
     );
   });
 
-  it('are deleted a year after their grant ends, and scrubbed from the disks when the patient is erased', async () => {
+  it('notes are deleted a year after their grant ends, and are scrubbed from the disks when the patient is erased', async () => {
     const { network } = clinic;
     const sweep = (kind: 'person.erase' | 'record.anchor'): void => {
       for (const post of posts) post.committed([{ kind }]);

@@ -126,7 +126,7 @@ const propose = ({ application }: Peer): Block => {
 };
 
 describe('evidence of equivocation that a node detects', () => {
-  test('reaches every ledger in the next block, whoever proposes it, and is removed from the pools', async () => {
+  test('evidence is committed in the next block, whoever proposes it, and is then removed from the evidence pools', async () => {
     finder.relay.equivocation(votesOf(5));
     expect([finder.sent.length, finder.work, finder.application.hasWork()]).toEqual([1, 1, true]);
     expect(other.relay.receive(finder.sent[0]!)).toBe('accept');
@@ -144,7 +144,7 @@ describe('evidence of equivocation that a node detects', () => {
     expect([finder.sent.length, finder.application.evidence.size]).toEqual([1, 0]);
   });
 
-  test('survives a crash until a block includes it, and is deleted from the disk once it is obsolete', async () => {
+  test('pending evidence survives a crash, and is deleted from the disk once it is obsolete', async () => {
     const directory = scratchDirectory();
     const before = peer(directory);
     before.relay.equivocation(votesOf(5));
@@ -175,7 +175,7 @@ describe('evidence of equivocation that a node detects', () => {
     expect(onDisk()).toEqual([]);
   });
 
-  test('causes a block to be refused if it is invalid or does not match the header', () => {
+  test('a block is refused if its evidence is invalid or does not match the header', () => {
     finder.relay.equivocation(votesOf(5));
     const good = propose(finder);
     const refused = (block: Block): unknown => other.application.validate(block);
@@ -192,13 +192,13 @@ describe('evidence of equivocation that a node detects', () => {
     expect(refused(good)).toEqual({ ok: true });
   });
 
-  test('is limited to four items per accused node, so that one node cannot fill its peers’ memory', () => {
+  test('the pool holds at most four items per accused node, so that one node cannot fill its peers’ memory', () => {
     for (let height = 1; height <= 20; height += 1) finder.relay.equivocation(votesOf(height));
     expect(finder.application.evidence.size).toBe(EVIDENCE_PER_NODE_MAX);
     expect(finder.sent).toHaveLength(EVIDENCE_PER_NODE_MAX);
   });
 
-  test('is rejected if malformed, and ignored without penalising the sender if the data that it refers to has not arrived', () => {
+  test('malformed evidence is rejected, while evidence about data that has not arrived is ignored without penalising the sender', () => {
     for (const bad of [
       new Uint8Array(),
       encode(1),
@@ -232,7 +232,7 @@ describe('two certificates for one height', () => {
     return { own: certified(block), other: certified(twin) };
   };
 
-  test('raise an alarm at every node that receives them, with a log entry, a stored proof and an event', () => {
+  test('every node that receives conflicting certificates raises an alarm, with a log entry, a stored proof and an event', () => {
     const directory = scratchDirectory();
     const third = peer(directory);
     finder.relay.forked({ height: 1, ...heads() });
@@ -248,7 +248,7 @@ describe('two certificates for one height', () => {
     expect(other.relay.fork).toBeUndefined();
   });
 
-  test('raise no alarm if both certify the same block, or if a bit of the proof is changed', () => {
+  test('no alarm is raised if both certificates are for the same block, or if a bit of the proof is flipped', () => {
     const { own } = heads();
     expect(() => finder.relay.forked({ height: 1, own, other: own })).toThrow(
       expect.objectContaining({ code: 'proof-invalid' }),

@@ -61,7 +61,7 @@ describe('blocks of unfinished uploads', () => {
     uploads = open();
   });
 
-  it('are deleted after a day, and not before', async () => {
+  it('uploaded blocks are deleted after a day, and not before', async () => {
     const block = blockOf('one');
     expect(uploads.stage([block], maria)).toBe(true);
     nowMs += PENDING_UPLOAD_TTL_MS - 1;
@@ -72,7 +72,7 @@ describe('blocks of unfinished uploads', () => {
     expect(await uploads.sweep()).toBe(0);
   });
 
-  it('are kept if a committed record links them, they were uploaded again, or a receipt was signed', async () => {
+  it('blocks are kept if a committed record links them, they were uploaded again, or a receipt was signed for them', async () => {
     const [named, again, promised, left] = ['a', 'b', 'c', 'd'].map((name) => blockOf(name));
     uploads.stage([named!, again!, promised!, left!], maria);
     commit(maria, named!);
@@ -88,7 +88,7 @@ describe('blocks of unfinished uploads', () => {
     expect(deleted).toEqual([digestOf(left!), digestOf(again!)]);
   });
 
-  it('are kept until this node has processed all committed blocks', async () => {
+  it('expired blocks are not deleted until this node has processed the whole chain', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += 2 * PENDING_UPLOAD_TTL_MS;
     isSettled = false;
@@ -97,7 +97,7 @@ describe('blocks of unfinished uploads', () => {
     expect(await uploads.sweep()).toBe(1);
   });
 
-  it('are limited by a separate quota for each person', () => {
+  it('each person has a separate quota for pending blocks', () => {
     const mine = Array.from({ length: 10 }, (_, i) => blockOf(`mine ${i}`));
     expect(uploads.stage(mine, maria)).toBe(true);
     expect(uploads.stage([blockOf('one more', 10)], maria)).toBe(false);
@@ -114,7 +114,7 @@ describe('blocks of unfinished uploads', () => {
     expect(uploads.stage([blockOf('and more', 1_000)], maria)).toBe(false);
   });
 
-  it('survive a power cut once a receipt is signed, and signing waits for an fsync only if their pending rows are on disk', async () => {
+  it('blocks survive a power cut once a receipt is signed, and signing waits for an fsync only if their pending rows are on disk', async () => {
     const afterCut = (): LedgerStore => openLedgerStore(join(directory, 'ledger'));
     const roomsOf = ({ cid }: { cid: CID }): string[] => {
       const left = afterCut();
@@ -146,7 +146,7 @@ describe('blocks of unfinished uploads', () => {
     expect(roomsOf(back)).toEqual(['unfinished-blocks', 'promised-blocks']);
   });
 
-  it('leave no rows once a committed record links them', async () => {
+  it('a block’s pending row is removed once a committed record links the block', async () => {
     const [named, other] = [blockOf('a'), blockOf('b')];
     const rows = (room: string): string[] => [...store.list(room)].map(([digest]) => toHex(digest));
     uploads.stage([named, other]);
@@ -157,7 +157,7 @@ describe('blocks of unfinished uploads', () => {
       expect(rows(room)).toEqual([digestOf(other)]);
   });
 
-  it('are not tracked if a committed record already links them', async () => {
+  it('a block is not tracked as pending if a committed record already links it', async () => {
     const block = blockOf('known');
     commit(tom, block);
     uploads.stage([block], maria);
@@ -165,7 +165,7 @@ describe('blocks of unfinished uploads', () => {
     expect(await uploads.sweep()).toBe(0);
   });
 
-  it('are not deleted while a receipt is being signed, and a receipt waits for a running deletion', async () => {
+  it('no block is deleted while a receipt is being signed, and signing waits for a running deletion', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     const looking = Promise.withResolvers<void>();
@@ -188,7 +188,7 @@ describe('blocks of unfinished uploads', () => {
     expect(seen).toBe(1);
   });
 
-  it('are deleted by a later sweep if a deletion fails', async () => {
+  it('a failed deletion is retried by a later sweep', async () => {
     uploads.stage([blockOf('one')], maria);
     nowMs += PENDING_UPLOAD_TTL_MS;
     deletion = Promise.reject(new Error('busy'));

@@ -95,7 +95,7 @@ export class TestChain {
     });
   }
 
-  /** Proposes a rules version and votes it through. */
+  /** Proposes a rules version and commits the votes that adopt it. */
   async adopt(version = 2): Promise<void> {
     this.say(version, ...INSTITUTIONS);
     await this.decide(this.propose(version));

@@ -51,7 +51,7 @@ const labResult = (more: object) => ({
 });
 
 describe('an urgent value', () => {
-  it('raises one alert for consecutive readings, showing the worst value, which stays until a doctor acknowledges it', async () => {
+  it('consecutive urgent readings raise one alert, which shows the worst value and stays until a doctor acknowledges it', async () => {
     const { network, maria, alice, patient, pulse } = await ward();
     const records = [72, 140, 192, 150].map((value) => resourceRecord(pulse(value)));
     await maria.records.upload({ patient, records });
@@ -72,7 +72,7 @@ describe('an urgent value', () => {
     expect((await maria.audit.whoHasSeen(patient)).lines.at(-1)).toMatchObject({ kind: 'alert.acknowledge' });
   });
 
-  it('includes text results that a laboratory flagged as critical, but not historical values or other people’s', async () => {
+  it('text results that a laboratory flagged as critical raise an alert, but historical values and other people’s values do not', async () => {
     const { maria, alice, patient, pulse, context } = await ward();
     const culture = labResult({
       code: { text: 'Blood culture' },
@@ -101,7 +101,7 @@ describe('an urgent value', () => {
     expect(alerts.map(({ resource }) => resource)).toEqual(expect.arrayContaining([culture, potassium]));
   });
 
-  it('is checked against the doctor’s limits by every writer, including a device that is enrolled later', async () => {
+  it('every writer checks values against the doctor’s limits, including a device that is enrolled later', async () => {
     const clinic = await ward();
     const { maria, alice, patient, pulse } = clinic;
     const early = await enrol(clinic, 'early watch');
@@ -119,7 +119,7 @@ describe('an urgent value', () => {
     expect((await maria.alerts.limits(patient)).unreached).toEqual([]);
   });
 
-  it('is checked against the limits for a child’s age, and the size of a device’s box reveals neither age nor limits', async () => {
+  it('a child’s values are checked against the limits for her age, and the size of a device’s box reveals neither age nor limits', async () => {
     const clinic = await ward();
     const { network, maria, alice, patient, pulse, get } = clinic;
     const boxBytes = (): number =>
@@ -133,7 +133,7 @@ describe('an urgent value', () => {
     expect(await valuesOf(alice, { patient })).toEqual([55]);
   });
 
-  it('is listed even under rules versions without alerts, and no new transaction kind is sent', async () => {
+  it('urgent values are listed even under rules versions without alerts, and no new transaction kind is sent', async () => {
     const clinic = await ward(3);
     const { alice, patient, pulse } = clinic;
     await (await enrol(clinic, 'watch')).createResource(pulse(192), { patient });
@@ -163,7 +163,7 @@ describe('an alert notice', () => {
     expect(readNotices(get, patient).open).toEqual([]);
   });
 
-  it('is emailed by each doctor’s own node until it is acknowledged or erased, and the patient sees the node’s report', async () => {
+  it('each doctor’s own node emails the alert until it is acknowledged or erased, and the patient sees the node’s report', async () => {
     const { network, maria, alice, bob, patient, pulse, get, share } = await ward();
     await share(bob);
     await share(await registerAndApprove(network, 'rita', 'researcher', 1));
@@ -229,7 +229,7 @@ describe('an alert', () => {
     expect(await maria.alerts.acknowledgements([recordId])).toMatchObject([{ doctor: bob.keys.id }]);
   });
 
-  it('has limits that only a doctor with the keys can change, and that cannot be rolled back', async () => {
+  it('only a doctor with the keys can change the alert limits, and the limits cannot be rolled back', async () => {
     const { maria, alice, bob, patient, get } = await ward();
     const limits = { '8867-4': { low: 50, high: 100 } };
     for (const who of [maria, bob])
@@ -252,7 +252,7 @@ describe('an alert', () => {
 });
 
 describe('a silent device', () => {
-  it('is listed until it is acknowledged or writes again, unless it is a laboratory', async () => {
+  it('a device that stops writing is listed until the warning is acknowledged or it writes again, but a laboratory is not', async () => {
     const clinic = await ward();
     const { network, alice, bob, patient, pulse, share } = clinic;
     const [watch, laboratory] = [

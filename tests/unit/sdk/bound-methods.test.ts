@@ -7,14 +7,14 @@ describe('the methods of a client’s sub-APIs', () => {
     clinic = await openClinic();
   });
 
-  it('work when detached from their object, including inherited methods', async () => {
+  it('methods work when detached from their object, including inherited methods', async () => {
     const { myself } = clinic.maria.people;
     const { block } = clinic.maria.chain;
     expect((await myself())?.role).toBe('patient');
     expect((await block(1)).header.height).toBe(1);
   });
 
-  it('reject a bad argument instead of throwing', async () => {
+  it('a bad argument rejects the returned promise instead of throwing synchronously', async () => {
     const uploading = clinic.maria.records.upload(undefined as never);
     await expect(uploading).rejects.toThrow(TypeError);
   });

@@ -119,7 +119,7 @@ describe('the end-to-end journey of a patient and her doctor', () => {
     expect(opened.map(({ resource }) => resource)).toEqual([text(1), text(2)]);
   });
 
-  it('lets a device write only to its own months, and neither search nor open', async () => {
+  it('lets a device write only to the months that it was enrolled for, and does not let it search or open records', async () => {
     const { network, maria, alice } = clinic;
     const keys = derivePersonKeys(network.backend, new Uint8Array(32).fill(77));
     const plan = { categories: ['vital-signs'], months: [NOVEMBER] };
@@ -286,7 +286,7 @@ describe('the end-to-end journey of a patient and her doctor', () => {
     ).toHaveLength(1);
   });
 
-  it('logs a delegate’s searches once an hour, starting before the first, and refuses them after the grant has ended', async () => {
+  it('audits a delegate’s searches once an hour, before the first search runs, and refuses searches after the grant has ended', async () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const terms = {

@@ -71,8 +71,9 @@ async function expectAllRead(
 }
 
 /**
- * Writers of the two releases take turns without renewing each other's keys at every write. An old client renews keys that are
- * a day old if they have a box for a reader whom it does not know, such as a dormant team.
+ * Checks that writers of the two releases can alternate without renewing the keys at every write. An old
+ * client does renew keys that are a day old if they include a box for a reader that it does not know, such as
+ * a dormant team.
  */
 async function expectStableKeys(world: World, oldWriter: string, newWriter: string): Promise<void> {
   const client = await old(world, oldWriter);
@@ -89,7 +90,8 @@ async function expectStableKeys(world: World, oldWriter: string, newWriter: stri
 }
 
 /**
- * The real actions in the patient's audit log, after checking that each release verifies the other's file.
+ * Checks that each release verifies the other's audit file, and returns the real actions in the patient's
+ * audit log.
  */
 async function auditedActs(world: World, reader: string): Promise<string[]> {
   const { patient, network } = world;
@@ -157,7 +159,7 @@ describe('a patient who was enrolled for one stay', () => {
     expect(await auditedActs(world, 'gp')).toEqual(['person.enrol-stay']);
   });
 
-  it('can be read by the reactivated team, which is told if an old client’s latest records are missing', async () => {
+  it('a reactivated team can read the record, and is told if an old client’s latest records are missing', async () => {
     using world = await openStay();
     const [{ patient, card }, ward, practice] = [
       world,
@@ -240,7 +242,7 @@ describe('a home team’s new rights', () => {
 });
 
 describe('a suspended patient', () => {
-  it('is treated and found in an emergency by old clients, and reads everything once she is reinstated', async () => {
+  it('old clients can treat a suspended patient and reach her record in an emergency, and she can read everything once reinstated', async () => {
     using world = await World.open();
     await world.write('pat', 'allergy', 'zqlatex');
     await (await world.as('pat')).emergencies.allow(world.patient);
@@ -259,7 +261,8 @@ describe('a suspended patient', () => {
     await world.reinstate('pat');
     const early = await world.read(await old(world, 'pat'));
     expect(early.complete).toBe(early.tokens.length === 3);
-    // Only an updated client notices that she lacks the keys that were started while she was suspended.
+    // Only an updated client notices that the patient lacks the key generations that began while she was
+    // suspended.
     await world.write('nurse', 'lab', 'zqresult');
     await expectAllRead(world, ['pat'], [...tokens, 'zqresult']);
   });
@@ -402,7 +405,8 @@ describe('a block that also contains new transaction kinds', () => {
     await expectAllRead(world, ['gp'], ['zqlatex', 'zqnickel', 'zqiodine']);
     expect([...kinds]).toEqual(expect.arrayContaining(['access.request', 'grant.revoke', 'keyring.start']));
 
-    // A program that reads whole blocks stops, and must be updated before the vote.
+    // An old program that reads whole blocks fails, so it must be updated before the members vote for the new
+    // rules.
     await expect(gp.chain.events()).rejects.toThrow('proof-invalid');
     expect((await (await world.as('gp')).chain.events()).entries[0]).toMatchObject({ kind: 'roster.set' });
   });

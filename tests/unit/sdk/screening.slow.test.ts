@@ -47,7 +47,7 @@ const bundleFile = (...resources: object[]): File =>
   );
 
 describe("a doctor's lists", () => {
-  it('include every urgent value, however it is written', async () => {
+  it('the lists include every urgent value, however it is written', async () => {
     const { write, alerts } = await ward();
     const urgent = [
       result('777-3', [8, 'x10E3/uL']),
@@ -63,7 +63,7 @@ describe("a doctor's lists", () => {
     expect(new Set(await alerts())).toEqual(new Set(urgent));
   });
 
-  it('include notable results that could not be checked, until a doctor has reviewed them', async () => {
+  it('the lists include notable results that could not be checked, until a doctor has reviewed them', async () => {
     const { alice, patient, write, alerts, toReview } = await ward();
     const [, ...notable] = await write([
       result('Ammonia', [30, 'umol/L'], range('10-50')),
@@ -78,7 +78,7 @@ describe("a doctor's lists", () => {
     expect(await toReview()).toEqual([]);
   });
 
-  it('include a value that a correction made urgent, and do not repeat it when a label is added', async () => {
+  it('a value that a correction makes urgent raises an alert, and adding a label later does not raise it again', async () => {
     const { maria, alice, patient, write, alerts } = await ward();
     const [first] = await write([result('2823-3', [4.5, 'mmol/L'])]);
     await maria.records.upload({
@@ -92,7 +92,7 @@ describe("a doctor's lists", () => {
     expect(await alerts()).toEqual([]);
   });
 
-  it('use the age of a newborn whose Patient resource arrives with the values', async () => {
+  it('screening uses the age of a newborn whose Patient resource arrives together with the values', async () => {
     const { write, alerts } = await ward();
     await write([
       { resourceType: 'Patient', birthDate: '2026-11-20' },
@@ -130,7 +130,7 @@ it("reports an import's alerts and unchecked results, and raises none for an und
 });
 
 describe('local codes', () => {
-  it('are interpreted the same way by a reader without the mapping file, and survive that reader’s correction', async () => {
+  it('a reader without the mapping file interprets local codes the same way, and keeps them when correcting the entry', async () => {
     const { network, maria, alice, patient, write, alerts } = await ward();
     const unmapped: UnmappedCode[] = [];
     const laboratory = network.client(maria.keys, {
@@ -167,7 +167,7 @@ describe('local codes', () => {
     expect((await alerts()).map((one) => at(one, 'valueQuantity', 'value'))).toContain(2.1);
   });
 
-  it('do not make an import store its records again', async () => {
+  it('mapping local codes does not make an import store its records again', async () => {
     const { network, maria } = await ward();
     const file = bundleFile(result(northCode('KS'), [4.5], { id: 'k' }));
     await network.client(maria.keys, { localCodes: sampleCodes() }).chart().import(file);
@@ -175,7 +175,7 @@ describe('local codes', () => {
   });
 });
 
-it('keeps alerts working for programs of release 0.3.0, and the patient’s limits for their devices', async () => {
+it('alerts keep working for programs of release 0.3.0, and their devices keep the patient’s limits', async () => {
   const { network, maria, alice, patient, write } = await ward();
   const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -259,7 +259,7 @@ describe('a node that lies', () => {
     expect(await failureCode(maria.records.report(maria.keys.id, [], 'export'))).toBe('proof-invalid');
   });
 
-  it('cannot claim an empty chain to a new client that has already seen a block', async () => {
+  it('cannot claim that the chain is empty to a client that has already seen a block', async () => {
     const { network } = clinic;
     const client = newcomer();
     await client.people.myself();

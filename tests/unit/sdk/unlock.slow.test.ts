@@ -211,7 +211,7 @@ describe('a client that unlocks key boxes', () => {
 });
 
 describe('a node that is asked to unlock', () => {
-  /** Timers fire at once and advance the time. */
+  /** Creates a proxy's dependencies with a fake clock, whose timers fire immediately and advance the time. */
   function nodeOf(network: FakeNetwork, change: Partial<ReencryptionProxyInit> = {}): ReencryptionProxyInit {
     let nowMs = 0;
     const setTimeout = (run: () => void, ms: number) => {

@@ -30,7 +30,7 @@ it('resumes an interrupted copy, and stores no block twice', async () => {
   expect(to.packs().map(({ bytes }) => bytes)).toEqual(from.packs().map(({ bytes }) => bytes));
 });
 
-it('shares the intact packs of an earlier copy, and never changes them', async () => {
+it('hard-links the intact packs of an earlier backup, and never modifies them', async () => {
   const [first, second] = [scratchDirectory(), scratchDirectory()];
   await using earlier = await open(first);
   await earlier.putBatch(blocksOf(12));

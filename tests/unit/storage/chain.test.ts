@@ -124,7 +124,7 @@ describe('a ledger', () => {
     const store = openLedgerStore(directory);
     const { ino } = fs.statSync(chainIn(directory));
     const isSynced = sync.mock.calls.some(([fd]) => fs.fstatSync(fd).ino === ino);
-    // Writing a row also writes the positions of the blocks that were found.
+    // Writing any row also saves the positions of the blocks that were found when the store opened.
     store.put('room', Uint8Array.of(1), Uint8Array.of(1));
     await store.allSynced();
     const afterPowerCut = (isLastBlockOnDisk: boolean): string => {

@@ -3,7 +3,7 @@ import { InlineSyncBudget } from '../../../storage/files/inline-sync.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** How many of 1,000 syncs the process waits for, on a disk with the given sync times. */
+/** Returns how many of 1,000 fsyncs block the process, on a disk with the given fsync times. */
 function waitedFor(syncMs: (count: number) => number): number {
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);

@@ -41,7 +41,10 @@ function reopened(directory: string): string[] {
   return texts(openJournal(directory).replay());
 }
 
-/** Every byte of a group's header and first records, and some of the padding after them. */
+/**
+ * Returns the offsets of every byte of a group's header and first records, and of some of the padding after
+ * them.
+ */
 function placesIn(start: number, end: number): number[] {
   const places = Array.from({ length: end - start }, (_, index) => start + index);
   return places.filter((at) => at < start + 64 || (at - start) % 251 === 0 || at === end - 1);
@@ -138,7 +141,7 @@ describe('journal', () => {
     expect([disk.writes, disk.syncs]).toEqual([1, 1]);
   });
 
-  // On Linux a write returns when its bytes are on disk, so no sync follows it.
+  // On Linux a write returns only when its bytes are on disk, so no separate fsync follows it.
   it.runIf(process.platform === 'linux')(
     'opens its file for durable writes, including after a rewrite',
     async () => {
@@ -258,7 +261,7 @@ describe('journal', () => {
   });
 
   it.each([0, 8192])(
-    'refuses a damaged last group followed by %i zeros, since truncating it would forget a vote',
+    'refuses to open when a damaged last group is followed by %i zeros, since truncating it would lose a vote',
     async (room) => {
       const directory = scratchDirectory();
       const [first, second] = (await written(directory, [['a'], [randomBytes(300).toString('hex')]])) as [

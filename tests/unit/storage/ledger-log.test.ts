@@ -22,13 +22,13 @@ function commit(store: LedgerStore, height: number): void {
 }
 
 describe('the write-ahead log', () => {
-  it('is checkpointed concurrently with writes, and then restarts', async () => {
+  it('the log is checkpointed concurrently with writes, and then reused from its start', async () => {
     const directory = scratchDirectory();
     const logBytesMax = 500_000;
     const store = openLedgerStore(directory, { logBytesMax });
     const reader = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });
     const length = () => reader.prepare('PRAGMA wal_checkpoint(NOOP)').get() ?? {};
-    // Use hashes as values, because rows are compressed.
+    // Use hashes as values, so that the store's compression cannot shrink the rows.
     const fill = (number: number): void =>
       store.put(
         'room',
@@ -53,7 +53,7 @@ describe('a block on a fast disk', () => {
     syncBuiltinESMExports();
   });
 
-  it('is synced at once, and never reported as durable after a failed sync', async () => {
+  it('a block is synced immediately, and is never reported as durable after a failed fsync', async () => {
     const store = openLedgerStore(scratchDirectory());
     commit(store, 1);
     const sync = vi.fn(() => {
@@ -83,7 +83,7 @@ describe('a block on a slow disk', () => {
     syncBuiltinESMExports();
   });
 
-  it('delays only the callers that need it on disk, and blocks that arrive meanwhile share a sync', async () => {
+  it('only callers that need a block on disk wait for it, and blocks that arrive meanwhile share one fsync', async () => {
     const store = openLedgerStore(scratchDirectory());
     const done: number[] = [];
     const synced = [1, 2, 3].map(async (height) => {
@@ -100,7 +100,7 @@ describe('a block on a slow disk', () => {
     store.close();
   });
 
-  it('batches the writes that arrive while the disk is busy, and each is on disk when its promise resolves', async () => {
+  it('writes that arrive while the disk is busy are batched, and each is on disk when its promise resolves', async () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     const file = new DatabaseSync(join(directory, 'ledger.sqlite'), { readOnly: true });

@@ -33,7 +33,7 @@ function codeOf(action: () => unknown): unknown {
 }
 
 describe('deferred rows', () => {
-  it('are flushed at the same block heights on every node, regardless of the node’s other writes', () => {
+  it('deferred rows are flushed at the same block heights on every node, regardless of the node’s other writes', () => {
     for (const between of [18, 23, 29]) {
       const store = openLedgerStore(scratchDirectory());
       const heights: number[] = [];
@@ -49,7 +49,7 @@ describe('deferred rows', () => {
     }
   });
 
-  it('can be read back at once, and reach the disk with the next write', () => {
+  it('deferred rows can be read back immediately, and reach the disk with the next write', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let height = 1; height <= 16; height += 1) commit(store, height);
@@ -78,7 +78,7 @@ describe('deferred rows', () => {
     expect(inFile('three')).toBe(1);
   });
 
-  it('are lost in a crash, but transaction locations are not', () => {
+  it('a crash loses deferred rows, but not transaction locations', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let height = 1; height <= 20; height += 1) {
@@ -93,7 +93,7 @@ describe('deferred rows', () => {
     store.close();
   });
 
-  it('are not deferred indefinitely', () => {
+  it('rows are not deferred indefinitely', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     for (let i = 0; i < 20; i += 1) store.writeSoon([['one', key(i), new Uint8Array(100_000)]]);
@@ -276,7 +276,7 @@ describe('deleted data', () => {
   const inFiles = (directory: string): string[] =>
     readdirSync(directory).filter((name) => readFileSync(join(directory, name)).includes(secret));
 
-  it('is removed from the disk by a scrub, which returns immediately if a reader blocks it', () => {
+  it('a scrub removes deleted data from the disk, and returns immediately if a reader blocks it', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
     store.put('one', key(1), secret);

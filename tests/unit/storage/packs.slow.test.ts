@@ -31,7 +31,7 @@ import {
 } from './pack-fixture.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
-/** Five blocks fill a pack. */
+/** Opens a store with packs so small that five blocks fill one. */
 const open = (directory: string, options: BlockstoreOptions = {}) =>
   openBlockstore(directory, { packBytesMax: 1000, disk: steppedDisk(), ...options });
 const cidsOf = (numbers: readonly number[]) => numbers.map((seed) => blockOf(seed).cid);
@@ -142,7 +142,7 @@ describe('writing', () => {
       await using again = await open(copy);
       const missing = await missingFrom(again, 7);
       expect([...kept, ...gone].filter((seed) => missing.includes(seed))).toEqual(gone);
-      // No duplicate may outlive a deletion.
+      // Deleting a block must also remove any duplicate copy that the crash left behind.
       await again.deleteBatch(cidsOf(seeds(7)));
       await again.compact();
       expect([onDisk(copy, 7), again.quarantined]).toEqual([[], 0]);
@@ -370,7 +370,7 @@ describe('the store of an earlier release', () => {
     await (await open(directory, { disk: steppedDisk(kill), onMigration: kill })).close();
     expect(kills).toHaveLength(7);
     for (const copy of [...kills, directory]) {
-      // Both releases do this when they open the store.
+      // Both earlier releases create this directory when they open the store, so they now fail.
       expect(() => mkdirSync(join(copy, 'blocks'), { recursive: true })).toThrow('EEXIST');
       for (const mode of ['read', 'live'] as const) {
         await using store = await open(copy, { mode });

@@ -110,7 +110,7 @@ it('keeps its log bounded by gradually moving rows to their tables', () => {
   store.close();
 });
 
-it('has a log that does not grow over many rounds, since the whole log is held in memory', () => {
+it('the row log, which is held entirely in memory, does not grow over many rounds of writes', () => {
   const directory = scratchDirectory();
   const store = open(directory);
   const lengths = Array.from({ length: 30 }, (_, turn) => {

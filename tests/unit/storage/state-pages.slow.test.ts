@@ -62,8 +62,8 @@ it('reuses bundled pages without overwriting a saved one, across crashes', () =>
       expect(saved.numbers.filter((number) => pages.read(number, saved.mark)[0] !== saved.mark)).toEqual([]);
     }
     pages.close();
-    // The file holds at most three states with their lists: the one being written, the saved one and its
-    // predecessor.
+    // The file holds at most three states with their page lists: the state being written, the saved state and
+    // its predecessor.
     expect(statSync(join(directory, PAGES_FILE)).size / 4096).toBeLessThan(3 * 600 + 30);
   });
   fc.assert(property, { numRuns: 4 });

@@ -6,7 +6,8 @@ import type { World } from '../world.ts';
  */
 export interface Act {
   /**
-   * The relative frequency with which this act is drawn when allowed, before the swarm applies its own bias.
+   * The relative frequency with which this act is drawn when it is allowed. Each lifetime also applies its
+   * own random bias.
    */
   readonly weight: number;
   /** The possible values of each argument. */
@@ -17,7 +18,7 @@ export interface Act {
   apply(model: Model, ...args: string[]): void;
   /** Performs the act through the SDK. `model` is the state before the step. */
   run(world: World, model: Model, ...args: string[]): unknown;
-  /** Acts that are added to every swarm that includes this one. */
+  /** Other acts that must be enabled in any lifetime that enables this one. */
   readonly needs?: readonly string[];
   /** Set if the act concerns no patient, and so can happen before the patient exists. */
   readonly isGeneral?: true;

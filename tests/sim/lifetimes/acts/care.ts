@@ -10,8 +10,8 @@ function enrol(model: Model, by: string): void {
   Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
   model.registered.add(by);
   model.enrolledBy = by;
-  // CARE-TEAMS.md, "Who can read what": the desk can read the generation in which it wrote the patient's
-  // name.
+  // The front desk can read the key generation in which it wrote the patient's name. See "Who can read what"
+  // in CARE-TEAMS.md.
   model.exposure.follow(by, 'full', model.day);
 }
 
@@ -20,7 +20,10 @@ const takesPatients = (model: Model, team: string): boolean =>
 
 const isHomeTeam = (model: Model, team: string): boolean => model.periodOf(team)?.until === Infinity;
 
-/** Whether this doctor decides for the patient, which applies while she has no keys or is suspended. */
+/**
+ * Whether this doctor can decide on the patient's behalf, as is the case while the patient has no keys or is
+ * suspended.
+ */
 const standsIn = (model: Model, name: string): boolean =>
   model.rules >= 5 && !model.isKeyHolder('pat') && model.isHerDoctor(name);
 
@@ -266,7 +269,8 @@ export const CARE_ACTS: Acts = {
     when: (model, by) => model.rules >= 4 && model.readsAll(by) && !model.isClosed,
     apply(model) {
       Object.assign(model, { isClosed: true, hasCard: false });
-      // Before version 5 a deposit outlives the patient (consensus/ledger/spec/VERSIONS.md).
+      // Before version 5, an emergency deposit stays usable after the patient's death
+      // (consensus/ledger/spec/VERSIONS.md).
       if (model.rules < 5 && model.emergencyAccess === 'deposit') return;
       Object.assign(model, { emergencyAccess: 'off', emergency: undefined });
     },

@@ -20,7 +20,7 @@ export const NETWORK_ACTS: Acts = {
     weight: 4,
     when: (model) => model.rules < NEWEST_RULES,
     apply(model) {
-      // SDK.md: before version 4 nobody confirms the summary.
+      // Before version 4, nobody confirms that the emergency summary is up to date (SDK.md).
       model.summaryMayLag ||= model.rules < 4;
       model.rules += 1;
     },

@@ -22,7 +22,7 @@ const isProgram = (model: Model, name: string): boolean =>
 const openAlerts = (model: Model): Entry[] =>
   model.currentEntries.filter(({ kind, isAcknowledged }) => kind === 'urgent' && !isAcknowledged);
 
-/** The records with this token, as a user finds them. A write that was repeated may have made two. */
+/** Finds the records with this token by searching as a user would. A retried write may have created two. */
 async function recordsOf(world: World, by: string, { token }: Entry) {
   const client = await world.as(by);
   const { hits } = await world.read(client, { patient: world.patient, text: token });

@@ -1,7 +1,8 @@
 import { reasonOf } from '../world.ts';
 
 /**
- * A violated promise of the manual. The shrinker preserves `kind`, so `kind` must not name a person or entry.
+ * A violation of behaviour that the manual promises. The shrinker compares failures by `kind`, so `kind` must
+ * not name a person or entry.
  */
 export class Failure extends Error {
   readonly kind: string;

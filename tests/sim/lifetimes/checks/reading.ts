@@ -57,7 +57,7 @@ function compare(what: string, found: Found, allowed: readonly Entry[], promised
   must(!missing(promised), `${what} misses entries`, `${missing(promised)} (${found.gap})`);
 }
 
-/** Searches, and requires an audit line by the reader for each record that she gets. */
+/** Runs a search, and checks that each record that it returns has an audit line naming the reader. */
 async function auditedSearch({ world, name, client }: Reader, query: object, alsoLogged?: string) {
   const get = (key: Uint8Array) => world.network.state.get(key);
   const first = readAuditCount(get, world.patient);
@@ -224,7 +224,7 @@ async function checkEmergency({ world, model, name, client }: Reader): Promise<v
   // SDK.md: `devices` means that "only devices have written since it was last checked".
   const mayLag = model.summaryMayLag || model.rules < 4 || found.summary === 'devices';
   must(mayLag, `${what} is incomplete`, found.summary);
-  // An outdated summary may quote entries that have since been corrected. A box also opens the entries
-  // themselves.
+  // An outdated summary may quote entries that have since been corrected. Emergency access through a key box
+  // also opens the current entries themselves.
   compare(what, found, model.entries, model.emergencyAccess === 'box' ? current : []);
 }

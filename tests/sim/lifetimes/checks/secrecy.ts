@@ -53,8 +53,8 @@ export class Hoards {
   }
 
   /**
-   * Has everybody without a right to the newest entry try their own keys on every box that was ever addressed
-   * to them.
+   * Makes everybody who has no right to the newest entry try their own keys on every box that was ever
+   * addressed to them.
    */
   async pryBoxes(model: Model): Promise<void> {
     const { network, patient } = this.#world;

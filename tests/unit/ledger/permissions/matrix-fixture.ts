@@ -52,7 +52,10 @@ export interface MatrixFixture {
   emergencies: Record<Patient, { waiting: Uint8Array; over: Uint8Array }>;
   /** Open admission proposals: one from another institution, and one from this administrator. */
   proposals: Record<Patient, Uint8Array>;
-  /** Updates of each patient's home that are ready to be finished; unknown ids before version 4. */
+  /**
+   * For each patient's home institution, a member update that is ready to be finished. Before version 4,
+   * these ids refer to nothing.
+   */
   updates: Record<Patient, Uint8Array>;
 }
 

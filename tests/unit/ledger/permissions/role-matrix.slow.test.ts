@@ -11,9 +11,9 @@ import {
 } from './matrix-fixture.ts';
 
 /**
- * Sends every kind from every role, about the sender's own patient (maria, north) and about another (tom, east). The
- * bodies are otherwise valid, so a change to any right shows as a changed cell. The delegate holds a grant for both
- * patients.
+ * Sends every transaction kind from every role, once about the sender's own patient (maria, north) and once
+ * about another (tom, east). The bodies are otherwise valid, so any change to a permission changes a cell of
+ * the matrix. The delegate holds a grant for both patients.
  */
 /**
  * The matrix's abbreviations. `+` means that the transaction applies, and every other word stands for one refusal code.

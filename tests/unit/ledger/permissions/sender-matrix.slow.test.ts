@@ -210,7 +210,7 @@ test.each([1, RULES_KNOWN])(
           inactive,
           asSuspended,
         ]);
-        // An active sender is stopped only by the role check or by the rule.
+        // An active sender can be refused only by the role check or by the transaction's own rule.
         const isAddedLater =
           ['emergency.share', 'emergency.unshare'].includes(kind) &&
           role === 'doctor' &&

@@ -5,12 +5,12 @@ import { person, type Consortium } from '../consortium.ts';
 import { ACTORS, bodyOf, createMatrixFixture, newestScene, type MatrixFixture } from './matrix-fixture.ts';
 
 /**
- * Sends every kind about a patient in each status, and lists the roles that succeed. A right that survives a suspension
- * or an erasure, or precedes an approval, shows as a changed cell. `-` marks a body that names no person, and so cannot
- * be about somebody who was never active.
+ * Sends every transaction kind about a patient in each status, and lists the roles that succeed. If a
+ * permission wrongly survives a suspension or an erasure, or applies before approval, a cell of the matrix
+ * changes. `-` marks a body that names no person, and so cannot be about somebody who was never active.
  */
 const MARIA = person('maria').id;
-/** Replaces Maria for the statuses of a person who was never active. */
+/** The patient who is used instead of Maria for the statuses of a person who was never active. */
 const PIA = 'pia';
 
 const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
@@ -62,7 +62,7 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
 }
 
 function matrixOf(played: MatrixFixture): string {
-  // Veto Maria's open recovery, which would otherwise hide who may start one.
+  // Veto Maria's open recovery, because it would make every attempt to start a recovery fail.
   played.chain.must('gwen', 'recovery.veto', { person: MARIA });
   const chains = Object.values(STATES).map((enter) => {
     const chain = played.chain.fork();

@@ -131,14 +131,14 @@ describe('keyring', () => {
     entries: recipients.map((name) => ({ recipient: person(name).id, box: link(`box for ${name}`) })),
   });
 
-  /** The sealer of the box in each of the recipient's three slots. */
+  /** Returns who sealed the box in each of the recipient's three slots. */
   const placesOf = (chain: Consortium, recipient: string): (string | undefined)[] =>
     KEYRING_PLACES.map((place) => {
       const by = readKeyring(chain.get, person('maria').id, person(recipient).id, place)?.by;
       return ['maria', 'alice', 'carol'].find((name) => by?.join() === person(name).id.join());
     });
 
-  test('delivers keys to the patient, custodians and devices, and the newest entry takes precedence', () => {
+  test('a keyring update delivers keys to the patient, custodians and devices, and the newest entry takes precedence', () => {
     const chain = standardConsortium();
     chain.must('maria', 'keyring.update', { ...update(['maria', 'alice', 'gateway']), kitSerial: 1 });
     expect(placesOf(chain, 'alice')).toEqual([undefined, 'maria', undefined]);

@@ -66,13 +66,13 @@ test.each([
 );
 
 describe('a team', () => {
-  test('cannot be given a new lead or member by its administrators', () => {
+  test('administrators cannot add a lead or a member to an existing team', () => {
     expect(chain.send('north-admin-1', 'team.set', teamSettings('practice', 'alice'))).toBe('not-in-team');
     for (const sender of ['alice', 'practice nurse'])
       expect(chain.send(sender, 'team.change', teamChange(chain, practice, [sender]))).toBe('not-a-lead');
   });
 
-  test('loses a lead whose account the administrators recover', () => {
+  test('a team lead is removed from the role when administrators recover her account', () => {
     chain.recover('gp', 'stolen');
     const send = (kind, body) => chain.apply(chain.signWith('stolen', 'gp', kind, body));
     expect(send('key.request', keyRequest(chain, practice))).toBe('not-in-care');
@@ -80,7 +80,7 @@ describe('a team', () => {
     expect(send('care.open', referral(chain, ward))).toBe('not-permitted');
   });
 
-  test('must keep at least two members, and its members cannot deposit a root key', () => {
+  test('a team must keep at least two members, and its members cannot deposit a root key', () => {
     expect(chain.send('north-admin-1', 'team.remove', { team: practice, person: person('gp').id })).toBe(
       'team-too-small',
     );
@@ -92,7 +92,7 @@ describe('a team', () => {
     );
   });
 
-  test('locks a removed nurse out at once, even if her key request is already committed', () => {
+  test('a nurse who is removed from a team loses access immediately, even if her key request is already committed', () => {
     refer();
     const id = chain.must('night nurse', 'key.request', keyRequest(chain, ward));
     const isAnswered = () => isUnlockable(chain.get, readKeyRequest(chain.get, id), chain);
@@ -115,7 +115,7 @@ describe('a team', () => {
 });
 
 describe('consent given with a card', () => {
-  test('is valid once, for one sender and one transaction body, and only for the sender’s own team', () => {
+  test('a card consent is valid once, for one sender and one transaction body, and only for the sender’s own team', () => {
     const body = admission(chain, 'day nurse', ward);
     expect(chain.send('night nurse', 'care.open', body)).toBe('consent-invalid');
     expect(chain.send('day nurse', 'care.open', { ...body, untilMs: body.untilMs + 1 })).toBe(
@@ -125,7 +125,7 @@ describe('consent given with a card', () => {
     expect([1, 2].map(() => chain.send('day nurse', 'care.open', body))).toEqual(['ok', 'consent-invalid']);
   });
 
-  test('grants access for at most 92 days, and never makes the team a home team', () => {
+  test('a card consent grants access for at most 92 days, and never makes the team a home team', () => {
     expect(
       chain.send(
         'day nurse',
@@ -147,7 +147,7 @@ describe('consent given with a card', () => {
     ]);
   });
 
-  test('unlocks only the scope that it names, and nothing once the card is blocked', () => {
+  test('a card consent unlocks only the scope that it names, and nothing once the card is blocked', () => {
     admit({ scope: 'summary' });
     expect([
       unlock('day nurse', CARD, 'full'),
@@ -163,7 +163,7 @@ describe('consent given with a card', () => {
     ]).toEqual(['not-in-care', 'card-blocked']);
   });
 
-  test('is required to claim an account or appoint a guardian, and lapses when the card is no longer valid', () => {
+  test('a card consent is required to claim an account or appoint a guardian, and lapses when the card is no longer valid', () => {
     const { publicKeys: keys, sign } = person('claimant');
     chain.must('north-admin-1', 'recovery.start', {
       person: patient,
@@ -197,7 +197,7 @@ describe('a referral', () => {
     expect(chain.send('gp', 'care.open', referral(chain, ward, { locked: [] }))).toBe('readers-changed');
   });
 
-  test('cannot be extended beyond the consent by circular referrals, and ends when the referring team is barred', () => {
+  test('circular referrals cannot extend access beyond the consent, and a referral ends when the referring team is barred', () => {
     admit({ untilMs: chain.timeMs + 90 * DAY_MS });
     chain.timeMs += 60 * DAY_MS;
     chain.must('consultant', 'care.open', referral(chain, clinic));
@@ -210,7 +210,7 @@ describe('a referral', () => {
 });
 
 describe('key boxes', () => {
-  test('cannot be moved to another reader or scope, or sealed to a team that does not care for the patient', () => {
+  test('a key box cannot be moved to another reader or scope, or sealed to a team that does not care for the patient', () => {
     expect(chain.send('gp', 'keyring.seal', sealing(chain, ward))).toBe('readers-changed');
     admit({ scope: 'summary' });
     const own = sealing(chain, ward, 'summary');
@@ -244,7 +244,7 @@ describe('key boxes', () => {
   });
 });
 
-test('the front desk can start only one key generation, and care teams only a limited number per day', () => {
+test('the front desk can start only one key generation, and care teams can start only a limited number per day', () => {
   const start = (sender) => chain.send(sender, 'keyring.start', teamStart(chain, sender, undefined, []));
   expect([start('desk'), unlock('desk', CARD)]).toEqual(['not-permitted', 'not-in-care']);
   for (let i = 0; i < TEAM_STARTS_MAX; i++) expect(start(i % 2 ? 'gp' : 'practice nurse')).toBe('ok');
@@ -274,7 +274,7 @@ test('two administrators cannot replace a card or close a record without the pat
   expect(readCare(chain.get, patient)).toMatchObject({ card: null, emergency: null });
 });
 
-test('a recovered patient can neither restart her keys while she has a team, nor grant access', () => {
+test('after an account recovery, a patient with a care team can neither restart her keys nor grant access', () => {
   const maria = person('maria').id;
   chain.must('maria', 'keyring.start', chain.generation('maria', 'maria'));
   chain.must('maria', 'care.open', referral(chain, ward, { patient: maria }));

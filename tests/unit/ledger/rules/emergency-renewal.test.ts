@@ -55,7 +55,7 @@ const request = (chain: Consortium, doctor = 'bob'): Uint8Array =>
   chain.must(doctor, 'emergency.request', chain.emergency('maria'));
 
 describe('a doctor in charge', () => {
-  test('can renew a deposit, but can neither create one nor revive a withdrawn one', () => {
+  test('a doctor in charge can renew a deposit, but can neither create one nor restore a withdrawn one', () => {
     expect(renew(world())).toBe('sharing-off');
     const chain = turnedOn();
     expect(renew(chain)).toBe('ok');
@@ -124,7 +124,7 @@ describe('renewing an emergency deposit', () => {
     );
   });
 
-  test('is refused while an emergency is pending or open', () => {
+  test('a deposit cannot be renewed while an emergency is pending or open', () => {
     const chain = turnedOn();
     const emergency = request(chain);
     expect(renew(chain)).toBe('emergency-open');
@@ -137,7 +137,7 @@ describe('renewing an emergency deposit', () => {
     expect(renew(chain)).toBe('ok');
   });
 
-  test('is blocked by an open emergency, however many newer requests there are', () => {
+  test('an open emergency blocks renewal, however many newer emergency requests there are', () => {
     const chain = turnedOn();
     const long = chain.must('bob', 'emergency.request', { ...chain.emergency('maria'), lifetimeMs: DAY_MS });
     chain.must('east-admin-1', 'emergency.countersign', { emergency: long });
@@ -147,7 +147,7 @@ describe('renewing an emergency deposit', () => {
     expect(renew(chain)).toBe('emergency-open');
   });
 
-  test('is blocked by an emergency that began before version 4', () => {
+  test('an emergency that began before version 4 blocks renewal', () => {
     const chain = turnedOn(3, 3);
     const emergency = request(chain);
     chain.must('east-admin-1', 'emergency.countersign', { emergency });
@@ -161,7 +161,7 @@ describe('renewing an emergency deposit', () => {
     expect(renew(chain)).toBe('emergency-open');
   });
 
-  test('is blocked for one hour by requests that nobody countersigns, which then move to the new deposit', () => {
+  test('emergency requests that nobody countersigns block renewal for one hour, and then move to the new deposit', () => {
     const chain = turnedOn();
     request(chain);
     chain.timeMs += COUNTERSIGN_WINDOW_MS / 2;

@@ -46,7 +46,7 @@ const isOpen = (chain: Consortium, emergency: Uint8Array, timeMs = chain.timeMs)
   readReleasable(chain.get, emergency, { timeMs, height: chain.height }) !== undefined;
 
 describe('emergency deposits', () => {
-  test('are stored with their id, and a new one replaces the old', () => {
+  test('a deposit is stored with its id, and a new deposit replaces the old one', () => {
     const chain = shared();
     const first = readSharing(chain.get, maria);
     expect(first).toMatchObject({ issuer: maria, threshold: 3, endedHeight: null });
@@ -57,7 +57,7 @@ describe('emergency deposits', () => {
     );
   });
 
-  test('need a share for every institution, in order, and a valid threshold', () => {
+  test('a deposit needs a valid threshold and a share for every institution, in order', () => {
     const chain = standardConsortium();
     const deposit = chain.deposit('maria');
     const share = (changed: object): string =>
@@ -86,7 +86,7 @@ describe('emergency deposits', () => {
     expect(chain.send('tom', 'emergency.unshare', { patient: maria })).toBe('not-permitted');
   });
 
-  test('grant no access once withdrawn, even to emergencies in progress', () => {
+  test('a withdrawn deposit grants no access, even to an emergency in progress', () => {
     const { chain, emergency } = opened();
     const waiting = asked();
     chain.must('maria', 'emergency.unshare', { patient: maria });
@@ -110,7 +110,7 @@ describe('emergency deposits', () => {
 });
 
 describe('emergencies', () => {
-  test('grant no access until the doctor’s institution has countersigned', () => {
+  test('an emergency grants no access until the doctor’s institution has countersigned it', () => {
     const { chain, emergency } = asked();
     expect(isOpen(chain, emergency)).toBe(false);
     expect(chain.send('north-admin-1', 'emergency.countersign', { emergency })).toBe('other-institution');
@@ -122,7 +122,7 @@ describe('emergencies', () => {
     expect(readCount(chain.get, 'emergencies-of', maria)).toBe(1);
   });
 
-  test('lapse if they are not countersigned in time, and can be requested again', () => {
+  test('an emergency request lapses if it is not countersigned in time, and can then be made again', () => {
     const { chain, emergency } = asked();
     const requestedMs = chain.timeMs;
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('emergency-open');
@@ -138,7 +138,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('expire according to block time, measured from the countersignature', () => {
+  test('an emergency expires according to block time, measured from the countersignature', () => {
     const { chain, emergency } = opened();
     const expiresAtMs = chain.timeMs + HOUR_MS;
     expect(readEmergency(chain.get, emergency)).toMatchObject({ expiresAtMs });
@@ -150,7 +150,7 @@ describe('emergencies', () => {
     expect(chain.send('bob', 'emergency.request', chain.emergency('maria'))).toBe('ok');
   });
 
-  test('apply to one patient and one doctor, who must both be active', () => {
+  test('an emergency applies to one patient and one doctor, who must both be active', () => {
     const { chain, emergency } = opened();
     expect(readReleasable(chain.get, emergency, chain)).toMatchObject({
       patient: maria,
@@ -167,7 +167,7 @@ describe('emergencies', () => {
     }
   });
 
-  test('are refused for a patient who did not opt in, a non-patient or an inactive patient', () => {
+  test('an emergency request is refused for a patient who did not opt in, a non-patient or an inactive patient', () => {
     const chain = shared();
     const request = (patient: string): string =>
       chain.send('bob', 'emergency.request', chain.emergency(patient));
@@ -184,7 +184,7 @@ describe('emergencies', () => {
     expect(request('maria')).toBe('person-not-active');
   });
 
-  test('cannot be countersigned if the doctor or the patient has been suspended since the request', () => {
+  test('an emergency cannot be countersigned if the doctor or the patient has been suspended since the request', () => {
     for (const [name, admin] of [
       ['bob', 'east-admin-2'],
       ['maria', 'north-admin-1'],
@@ -195,7 +195,7 @@ describe('emergencies', () => {
     }
   });
 
-  test('can be ended immediately by the requester, the patient, her doctor, or an administrator of either institution', () => {
+  test('the requester, the patient, her doctor or an administrator of either institution can end an emergency immediately', () => {
     for (const name of ['bob', 'maria', 'alice', 'north-admin-1', 'east-admin-2']) {
       const { chain, emergency } = opened();
       chain.must(name, 'emergency.end', { emergency });
@@ -219,7 +219,7 @@ describe('emergencies', () => {
     (by: string, verdict: 'justified' | 'not-justified' = 'justified'): string =>
       chain.send(by, 'emergency.review', { emergency, verdict, text: null });
 
-  test('can be reviewed after they end, by the patient and by institutions other than the one that countersigned', () => {
+  test('an ended emergency can be reviewed by the patient and by institutions other than the one that countersigned it', () => {
     const { chain, emergency } = opened();
     const review = reviewing(chain, emergency);
     expect(review('ada')).toBe('wrong-status');
@@ -244,7 +244,7 @@ describe('emergencies', () => {
     expect([verdictOf(reviews.slice(0, 2)), verdictOf([])]).toEqual(['justified', null]);
   });
 
-  test('can be reviewed by a guardian, and reserve some review slots for the patient and her representatives', () => {
+  test('a guardian can review an emergency, and some review slots are reserved for the patient and her representatives', () => {
     const { chain, emergency } = opened();
     chain.admit('gwen', 'patient', 'south');
     const guardianship = { patient: maria, guardian: person('gwen').id };
@@ -283,7 +283,7 @@ describe('emergencies', () => {
     expect(review('west-admin-1')).toBe('ok');
   });
 
-  test('grant no access once the doctor’s institution has been removed', () => {
+  test('an emergency grants no access once the doctor’s institution has been removed', () => {
     const { chain, emergency } = opened();
     const end = chain.exchange('fifth', 'east');
     const at = (height: number) => readReleasable(chain.get, emergency, { timeMs: chain.timeMs, height });
@@ -304,7 +304,7 @@ describe('emergencies', () => {
     expect(chain.send('ada', 'emergency.review', review)).toBe('emergency-unknown');
   });
 
-  test('record an audit line at every step, and notify the people in charge of the patient', () => {
+  test('every step of an emergency adds an audit line and notifies the people in charge of the patient', () => {
     const { chain, emergency } = opened();
     expect(chain.last?.events[0]?.persons.map(toHex)).toEqual(
       expect.arrayContaining([maria, person('bob').id, person('alice').id].map(toHex)),

@@ -61,7 +61,7 @@ describe('erasure', () => {
     expect(chain.send('alice', 'access.report', report)).toBe('ok');
   });
 
-  test('is atomic, can be sent only by the patient or her representative, and must name distinct records of that patient', () => {
+  test('an erasure is atomic, can be sent only by the patient or her representative, and must name distinct records of that patient', () => {
     const chain = standardConsortium();
     expect(chain.send('tom', 'record.erase', erase('r1'))).toBe('not-permitted');
     expect(chain.send('alice', 'record.erase', erase('r1'))).toBe('role-not-allowed');

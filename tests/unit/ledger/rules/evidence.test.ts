@@ -42,7 +42,7 @@ const report = (chain: Consortium, first: SignedVote, second: SignedVote, by = '
   chain.send(by, 'evidence.equivocation', { votes: encodeEvidence(first, second) });
 
 describe('evidence of equivocation', () => {
-  test('consists of two conflicting votes of one validator', () => {
+  test('two conflicting votes from one validator are accepted as evidence', () => {
     const chain = standardConsortium();
     expect(report(chain, vote(chain, 'east'), vote(chain, 'east', { hash: id32('another') }))).toBe('ok');
     expect(readCount(chain.get, 'evidence-of', node('east').id)).toBe(1);
@@ -53,7 +53,7 @@ describe('evidence of equivocation', () => {
       expect(readCount(chain.get, 'evidence-of', node(name).id)).toBe(0);
   });
 
-  test('is recorded once for a height and round, whoever submits it and in whichever order', () => {
+  test('evidence is recorded only once per height and round, regardless of the submitter and the order of the votes', () => {
     const chain = standardConsortium();
     const [a, b] = [vote(chain, 'east'), vote(chain, 'east', { hash: id32('another') })];
     expect(report(chain, a, b)).toBe('ok');
@@ -76,7 +76,7 @@ describe('evidence of equivocation', () => {
     expect(report(chain, vote(chain, 'east', first), vote(chain, 'east', second))).toBe('evidence-invalid');
   });
 
-  test('refuses votes of two validators, of another chain, or with somebody else’s signature', () => {
+  test('refuses votes that come from two validators, belong to another chain or have somebody else’s signature', () => {
     const chain = standardConsortium();
     const another = { hash: id32('another') };
     expect(report(chain, vote(chain, 'east'), vote(chain, 'west', another))).toBe('evidence-invalid');
@@ -93,7 +93,7 @@ describe('evidence of equivocation', () => {
     expect(chain.send('ada', 'evidence.equivocation', { votes: new Uint8Array(1025) })).toBe('malformed');
   });
 
-  test('can also consist of two round changes with different prepared rounds', () => {
+  test('two round changes with different prepared rounds are accepted as evidence', () => {
     const chain = standardConsortium();
     const changed = (prepared: number | null): SignedVote =>
       vote(chain, 'west', {
@@ -140,7 +140,7 @@ describe('evidence against a proxy', () => {
     expect(chain.send('bob', 'evidence.proxy', { ...bodyOf(answer), item: 1 })).toBe('evidence-invalid');
   });
 
-  test('consists of a signed conversion that contradicts the grant’s commitments', async () => {
+  test('a signed conversion that contradicts the grant’s commitments is accepted as evidence', async () => {
     const { chain, answer } = await world();
     const [item] = answer.items;
     const false1 = { proof: item?.proof.toReversed() };
@@ -150,7 +150,7 @@ describe('evidence against a proxy', () => {
     expect(chain.send('ada', 'evidence.proxy', lie(answer, false1))).toBe('evidence-known');
   });
 
-  test('is refused unless the accused node signed the answer, and it is well formed and for a known request', async () => {
+  test('evidence is refused unless the answer is well formed, signed by the accused node and for a known request', async () => {
     const { chain, answer } = await world();
     const wrong = { proof: new Uint8Array(64) };
     const send = (body: ReturnType<typeof bodyOf>): string => chain.send('bob', 'evidence.proxy', body);

@@ -31,7 +31,7 @@ const access = (...names: string[]) => ({ grant: GRANT, items: items(...names), 
 const request = { patient: maria, to: person('alice').id, message: null };
 
 describe('requests for a grant', () => {
-  test('a sender has one open request for each patient, until it is refused or granted', () => {
+  test('a sender can have only one open request per patient, and can send another once it is refused or granted', () => {
     const chain = standardConsortium();
     const first = chain.must('rita', 'grant.request', request);
     expect(chain.send('rita', 'grant.request', request)).toBe('request-open');
@@ -45,7 +45,7 @@ describe('requests for a grant', () => {
     expect(readCount(chain.get, 'requests-from', person('rita').id)).toBe(3);
   });
 
-  test('are addressed to the patient or a custodian, and nobody else can decline them', () => {
+  test('a grant request must be addressed to the patient or a custodian, and nobody else can decline it', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'grant.request', { ...request, to: person('carol').id })).toBe(
       'recipient-not-allowed',
@@ -161,7 +161,7 @@ describe('grants', () => {
 });
 
 describe('access requests', () => {
-  test('are stored with their items, and appear in the audit list', () => {
+  test('an access request is stored with its items, and appears in the audit list', () => {
     const chain = standardConsortium();
     const before = readAuditCount(chain.get, maria);
     const hash = chain.must('bob', 'access.request', access('r1', 'r2'));
@@ -191,7 +191,7 @@ describe('access requests', () => {
     expect(chain.apply(revoke, chain.sign('bob', 'access.request', access('r1')))).toBe('grant-revoked');
   });
 
-  test('are refused from the moment the grant expires', () => {
+  test('an access request is refused from the moment the grant expires', () => {
     const chain = standardConsortium();
     const { expiresAtMs } = readGrant(chain.get, GRANT) ?? { expiresAtMs: 0 };
     const at = (timeMs: number): string => {
@@ -203,13 +203,13 @@ describe('access requests', () => {
     expect(at(expiresAtMs)).toBe('grant-expired');
   });
 
-  test('are refused from a suspended delegate', () => {
+  test('an access request from a suspended delegate is refused', () => {
     const chain = standardConsortium();
     chain.must('east-admin-1', 'person.suspend', { person: person('bob').id, reason: null });
     expect(chain.send('bob', 'access.request', access('r1'))).toBe('sender-not-active');
   });
 
-  test('must come from the delegate, for the patient’s records and within the grant', () => {
+  test('an access request must come from the delegate, name the patient’s records and stay within the grant', () => {
     const chain = standardConsortium();
     expect(chain.send('bob', 'access.request', access('t1'))).toBe('other-patient');
     expect(chain.send('bob', 'access.request', access('r1', 't1'))).toBe('other-patient');
@@ -231,7 +231,7 @@ describe('access requests', () => {
 });
 
 describe('announced searches', () => {
-  test('leave one audit line that names the grant but no search term', () => {
+  test('announcing a search adds one audit line that names the grant but no search term', () => {
     const chain = standardConsortium();
     const before = readAuditCount(chain.get, maria);
     const hash = chain.must('bob', 'access.search', { grant: GRANT });
@@ -246,7 +246,7 @@ describe('announced searches', () => {
     expect(readAccess(chain.get, hash)).toBeUndefined();
   });
 
-  test('must come from the delegate, and are refused once the grant has ended', () => {
+  test('only the delegate can announce a search, and only until the grant ends', () => {
     const chain = standardConsortium();
     expect(chain.send('rita', 'access.search', { grant: GRANT })).toBe('not-permitted');
     expect(chain.send('bob', 'access.search', { grant: id32('none') })).toBe('grant-unknown');
@@ -259,7 +259,7 @@ describe('announced searches', () => {
 });
 
 describe('access reports', () => {
-  test('must list distinct records that belong to the patient', () => {
+  test('an access report must list distinct records that belong to the patient', () => {
     const chain = standardConsortium();
     const report = (...names: string[]) => ({
       patient: maria,
@@ -276,7 +276,7 @@ describe('access reports', () => {
     expect(readAudit(chain.get, maria, last)).toMatchObject({ kind: 'access.report', action: 'open' });
   });
 
-  test('are accepted late only from somebody who held the patient’s keys', () => {
+  test('a late access report is accepted only from somebody who held the patient’s keys', () => {
     const chain = addStandardActors(new Consortium({ ...genesisOf(), version: RULES.lateReports }));
     const alice = person('alice').id;
     chain.must('maria', 'keyring.update', {

@@ -41,7 +41,7 @@ describe('guardianship', () => {
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('wrong-status');
   });
 
-  test('cannot be confirmed once its proposer is suspended, until another administrator proposes it', () => {
+  test('a guardianship whose proposer is suspended cannot be confirmed until another administrator proposes it again', () => {
     const chain = proposed();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.must('north-admin-3', 'person.suspend', { person: person('north-admin-1').id, reason: null });
@@ -85,7 +85,7 @@ describe('guardianship', () => {
     expect(chain.send('north-admin-2', 'guardianship.confirm', pair())).toBe('expiry-wrong');
   });
 
-  test('the patient can object only while it is proposed, but the guardian and the home institution can always end it', () => {
+  test('the patient can object to a guardianship only while it is proposed, but the guardian and the home institution can always end it', () => {
     const objected = proposed();
     objected.must('maria', 'guardianship.end', pair());
     expect(objected.send('north-admin-2', 'guardianship.confirm', pair())).toBe('wrong-status');
@@ -106,7 +106,7 @@ describe('guardianship', () => {
     expect(chain.send('gwen', 'emergency.share', chain.deposit('maria'))).toBe('sender-not-active');
   });
 
-  test('refuses a non-patient, the ward herself, an inactive person, a duplicate and an invalid end time', () => {
+  test('refuses a guardianship for a non-patient, for oneself, with an inactive person, as a duplicate or with an invalid end time', () => {
     const chain = proposed();
     const create = (guardian: string, days = 300): string =>
       chain.send('north-admin-1', 'guardianship.create', proposal(chain, guardian, days));

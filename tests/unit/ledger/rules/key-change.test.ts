@@ -50,7 +50,8 @@ describe('key rotation', () => {
     const late = signedBy(chain, 'maria', 'maria');
     expect(chain.apply(rotate)).toBe('ok');
     expect(chain.check(late, verified)).not.toBe('ok');
-    // Reset the nonce so that the same transaction is next. Its earlier verification must not count under the new key.
+    // Reset the nonce so that the earlier transaction is next in order again. Its cached verification must
+    // not be accepted under the new key.
     const state = chain.state.with([[stateKeys.nonce(maria), encode([chain.nonce('maria') - 1])]]);
     chain.state = state;
     expect(chain.check(early, verified)).toBe('signature-invalid');
@@ -144,7 +145,7 @@ describe('recovery', () => {
     expect(chain.send('north-admin-1', 'recovery.start', start(chain))).toBe('ok');
   });
 
-  test('cannot be finished if the administrator who started it is suspended, until another administrator starts it again', () => {
+  test('a recovery whose initiating administrator is suspended cannot be finished until another administrator starts it again', () => {
     const chain = started();
     chain.admit('north-admin-3', 'administrator', 'north');
     chain.must('north-admin-3', 'person.suspend', { person: person('north-admin-1').id, reason: null });
@@ -162,14 +163,14 @@ describe('recovery', () => {
     }
   });
 
-  test('a person who still has the old key can cancel it by rotating keys', () => {
+  test('a person who still has the old key can cancel a recovery by rotating keys', () => {
     const chain = started();
     chain.must('maria', 'person.rotate-keys', chain.keyChange('maria', 'maria 2'));
     chain.timeMs += RECOVERY_WINDOW_MS;
     expect(chain.send('north-admin-2', 'recovery.finish', { person: maria })).toBe('wrong-status');
   });
 
-  test('can be started only by the home institution, one at a time, for a known person who is neither the sender nor refused', () => {
+  test('only the home institution can start a recovery, one at a time, and not for the sender or an unknown or refused person', () => {
     const chain = started();
     const begin = (by: string, name: string): string => chain.send(by, 'recovery.start', start(chain, name));
     expect(begin('north-admin-2', 'maria')).toBe('recovery-open');

@@ -111,18 +111,21 @@ describe('a member update', () => {
   test.each([
     [appointment(['new']), APPOINTMENT_WINDOW_MS],
     [ADDRESSES, NODE_UPDATE_WINDOW_MS],
-  ])('waits for objections, expires, and can be finished only once (%#)', (change, windowMs) => {
-    const chain = newChain();
-    const body = propose(chain, 'east', change, both('east', 'north', 'south'));
-    chain.timeMs += windowMs - 60_000;
-    expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('window-open');
-    const late = chain.fork();
-    late.timeMs += PROPOSAL_LIFETIME_MS;
-    expect(late.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
-    chain.timeMs += 60_000;
-    expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('ok');
-    expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
-  });
+  ])(
+    'an update waits out the objection period, expires, and can be finished only once (%#)',
+    (change, windowMs) => {
+      const chain = newChain();
+      const body = propose(chain, 'east', change, both('east', 'north', 'south'));
+      chain.timeMs += windowMs - 60_000;
+      expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('window-open');
+      const late = chain.fork();
+      late.timeMs += PROPOSAL_LIFETIME_MS;
+      expect(late.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
+      chain.timeMs += 60_000;
+      expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('ok');
+      expect(chain.send('east-admin-1', 'membership.finish', body)).toBe('proposal-over');
+    },
+  );
 
   test('can be vetoed by one of the member’s administrators, even if all other members agree', () => {
     const chain = newChain();
@@ -201,13 +204,13 @@ describe('a new node key', () => {
     expect(update(chain, 'south', newKey(chain, 'south'), voters.toReversed())).toBe('other-institution');
   });
 
-  test('is refused until the re-sharing for the previous change has finished', () => {
+  test('a new node key is refused until the re-sharing for the previous change has finished', () => {
     const chain = newChain();
     update(chain, 'south', newKey(chain, 'south'), voters);
     expect(update(chain, 'east', newKey(chain, 'east'), voters.toReversed())).toBe('shares-waiting');
   });
 
-  test('must be unused, usable, and signed for this member', () => {
+  test('a new node key must be unused, usable and signed for this member', () => {
     const chain = newChain();
     update(chain, 'south', newKey(chain, 'south'), voters);
     const send = (change: MemberChange) =>
@@ -225,7 +228,7 @@ describe('a new node key', () => {
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('new south'))).toBe('keys-used');
   });
 
-  test('invalidates receipts signed with the old key, even at a node that has already verified them', () => {
+  test('replacing a node key invalidates receipts signed with the old key, even at a node that has already verified them', () => {
     const chain = newChain();
     chain.admit('maria', 'patient', 'north');
     const anchor = chain.sign('maria', 'record.anchor', chain.anchor('maria', 'maria', { r: ['a'] }));

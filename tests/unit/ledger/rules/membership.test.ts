@@ -42,7 +42,7 @@ function admitted(fromHeight = 60): { chain: Consortium; proposal: Uint8Array } 
 }
 
 describe('admitting an institution', () => {
-  test('takes effect exactly when more than two thirds of the institutions agree, each through two administrators', () => {
+  test('an admission is decided exactly when more than two thirds of the institutions agree, each through two administrators', () => {
     const chain = standardConsortium();
     const body = chain.application('fifth', 60);
     const proposal = chain.must('north-admin-1', 'membership.admit', body);
@@ -57,7 +57,7 @@ describe('admitting an institution', () => {
     expect(chain.send('south-admin-2', 'membership.vote', { proposal })).toBe('proposal-over');
   });
 
-  test('applies exactly at the stated height, with fixed validator sets and share indices for every height', () => {
+  test('an admission takes effect exactly at the stated height, and every height has a fixed validator set and share indices', () => {
     const { chain } = admitted();
     const before = ['east', 'north', 'south', 'west'];
     expect(namesAt(chain, 59)).toEqual(before);
@@ -72,7 +72,7 @@ describe('admitting an institution', () => {
     expect(readInstitution(chain.get, node('fifth').id)).toMatchObject({ index: 5, fromHeight: 60 });
   });
 
-  test('applies at least two blocks after the decision, so that no header contradicts its parent’s next validators', () => {
+  test('an admission takes effect at least two blocks after the decision, so that no header contradicts its parent’s next validators', () => {
     const chain = standardConsortium();
     const proposal = chain.must(
       'north-admin-1',
@@ -136,7 +136,7 @@ describe('admitting an institution', () => {
     expect(chain.send('north-admin-1', 'membership.admit', body)).toBe(outcome);
   });
 
-  test('never accepts the same keys twice, even after a departure, or an administrator who is already registered', () => {
+  test('refuses an application that reuses an institution’s keys, even after it has left, or names an already registered administrator', () => {
     const { chain } = admitted(60);
     chain.advance(60);
     expect(chain.send('north-admin-1', 'membership.admit', chain.application('fifth'))).toBe(
@@ -160,13 +160,13 @@ describe('admitting an institution', () => {
 });
 
 describe('removing an institution', () => {
-  test('never leaves fewer than four members, unless the consortium began with fewer', () => {
+  test('refuses a removal that would leave fewer than four members, unless the consortium began with fewer', () => {
     const chain = standardConsortium();
     const body = { institution: node('west').id, fromHeight: chain.height + 20 };
     expect(chain.send('north-admin-1', 'membership.remove', body)).toBe('too-few-members');
   });
 
-  test('stops its staff from acting but not its patients, and keeps its signatures verifiable', () => {
+  test('a removed institution’s staff can no longer act, its patients still can, and its signatures stay verifiable', () => {
     const { chain } = admitted(60);
     chain.admit('peter', 'patient', 'west');
     const { index } = readInstitution(chain.get, node('west').id)!;
@@ -254,7 +254,7 @@ describe('removing an institution', () => {
 });
 
 describe('proposals and votes', () => {
-  test('allow one vote for each person, one open proposal for each proposer and subject, and one scheduled change at a time', () => {
+  test('each person has one vote, each proposer has one open proposal per subject, and only one change is scheduled at a time', () => {
     const chain = standardConsortium();
     const proposal = chain.must('north-admin-1', 'membership.admit', chain.application('fifth', 80));
     expect(chain.send('north-admin-1', 'membership.vote', { proposal })).toBe('already-decided-by-sender');

@@ -84,7 +84,7 @@ function diagnosis(chain: Consortium): string {
 }
 
 describe('creating a network key', () => {
-  test('any three of four members can use the key and two cannot, even if every node restarts after every step', () => {
+  test('any three of four members can use the network key and two cannot, even if every node restarts after every step', () => {
     const chain = newChain();
     for (const name of [...INSTITUTIONS, ...INSTITUTIONS]) expect(send(chain, name)).toBe('ok');
     for (const absent of INSTITUTIONS)
@@ -118,7 +118,7 @@ describe('creating a network key', () => {
       ...[0, 1].map((i) => ({ coefficient: -numerators[i]! * inverse, point: deals[i]!.commitments[0]! })),
     ]);
     const rogue = { ...deals[2]!, commitments: deals[2]!.commitments.with(0, constant) };
-    // If the ledger took this deal, k would be 1.
+    // If the ledger accepted this deal, the network's secret key would be 1.
     const subs = deals
       .with(2, rogue)
       .map(({ commitments }, i) => ({ from: indices[i]!, commitments: [commitments] }));
@@ -167,7 +167,8 @@ describe('creating a network key', () => {
       kind: 'key.deal',
       body: { ...body, boxes: body.boxes.with(victim, body.boxes[victim]!.toReversed()) },
     });
-    // A quorum has confirmed, but only two of them would answer.
+    // A quorum has confirmed, but only two of those members are honest and would answer, so the key is not
+    // ready yet.
     expect(settleNetworkKey(chain, ['north', 'east', 'west'])).toBeUndefined();
     settleNetworkKey(chain);
     expectUsable(chain, THREE);
@@ -228,7 +229,7 @@ describe('the network key with one member down', () => {
 describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j without a share', (victims) => {
   const honest = [...THREE, ...victims];
 
-  test('must be removed before any other member can be, after which the cheated members receive their shares', () => {
+  test('the dealer must be removed before any other member can be, after which the cheated members receive their shares', () => {
     const chain = newChain([...INSTITUTIONS, ...victims]);
     const body = dealOf(chain, 'west');
     const boxes = epochAt(chain.get, 1).members.map(({ id }, i) =>
@@ -239,7 +240,8 @@ describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j witho
     send(chain, 'west', { kind: 'key.deal', body: { ...body, boxes } });
     settleNetworkKey(chain, INSTITUTIONS);
     expect(shareOf(chain, node('fifth'))).toBeUndefined();
-    // A holder's complaint would not show that one of the f faulty members is outside the remaining holders.
+    // A complaint from a member that holds a share is refused: it would not prove that one of the f faulty
+    // members is outside the remaining holders.
     const complaint = { number: 1, epoch: 0, deals: keyOf(chain).deals.slice(1), newKey: null };
     expect(send(chain, 'north', { kind: 'key.confirm', body: complaint })).not.toBe('ok');
     expect(() => remove(chain.fork(), 'west', honest)).toThrow('holders-too-few');
@@ -253,7 +255,7 @@ describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j witho
 });
 
 describe('former holders', () => {
-  test('three former holders know the first key, but have no share of the newest', () => {
+  test('three former holders can reconstruct the first network key, but have no share of the newest key', () => {
     const chain = withKey(FIVE);
     const kept = THREE.map((name) => shareOf(chain, node(name)));
     let members = FIVE;

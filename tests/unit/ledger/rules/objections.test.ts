@@ -110,7 +110,7 @@ function amendment(chain: Consortium, sender: string): Bodies['record.anchor'] {
 }
 
 describe('a guardianship', () => {
-  test('starts seven days after its confirmation, or immediately under the earlier rules', () => {
+  test('a guardianship starts seven days after its confirmation, or immediately under the earlier rules', () => {
     const chain = after(OBJECTION_WINDOW_MS - 1, appoint());
     expect(guardians(chain)).toEqual([]);
     expect(guardians(after(1, chain))).toEqual([pair.guardian]);
@@ -127,13 +127,13 @@ describe('a guardianship', () => {
     expect(chain.send('maria', 'guardianship.end', pair)).toBe('ok');
   });
 
-  test('starts immediately when the patient, or a doctor who holds her keys, agrees', () => {
+  test('a guardianship starts immediately if the patient, or a doctor who holds her keys, accepts it', () => {
     const chain = appoint();
     expect(whoMay(chain, 'guardianship.accept', consent(chain))).toEqual(['maria', 'alice']);
     expect(guardians(agreedBy('alice'))).toEqual([pair.guardian]);
   });
 
-  test('cannot be accepted from a patient account that administrators recovered', () => {
+  test('a patient account that administrators recovered cannot accept a guardianship', () => {
     const chain = startRecovery(clinic());
     expect(finish(chain)).toBe('ok');
     expect(asRecovered(appoint(chain), 'guardianship.accept', consent(chain))).toBe('not-a-reader');
@@ -152,13 +152,13 @@ describe('a guardianship', () => {
     expect(chain.send('maria', 'guardianship.accept', held)).toBe('keys-invalid');
   });
 
-  test('restarts its waiting period when it is proposed again', () => {
+  test('proposing a guardianship again restarts its waiting period', () => {
     const chain = agreedBy('alice');
     chain.must('gwen', 'guardianship.end', pair);
     expect(guardians(appoint(chain))).toEqual([]);
   });
 
-  test('can be ended by the patient or her doctor, but not by one of them if only the other accepted it', () => {
+  test('the patient or her doctor can end a guardianship, unless only the other of the two accepted it', () => {
     const enders = (chain: Consortium): string => whoMay(chain, 'guardianship.end', pair).join(' ');
     expect(enders(appoint())).toBe('maria gwen alice carol north-admin-2');
     expect(enders(unopposed())).toBe('maria gwen alice north-admin-2');
@@ -166,7 +166,7 @@ describe('a guardianship', () => {
     expect(enders(agreedBy('alice'))).toBe('gwen alice north-admin-2');
   });
 
-  test('is cancelled by an objection from a suspended patient, a suspended doctor or a dismissed doctor', () => {
+  test('an objection from a suspended patient, a suspended doctor or a dismissed doctor cancels a guardianship', () => {
     expect(suspend(appoint(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(unopposed(), 'maria').send('maria', 'guardianship.end', pair)).toBe('ok');
     expect(suspend(appoint(), 'alice').send('alice', 'guardianship.end', pair)).toBe('ok');
@@ -176,7 +176,7 @@ describe('a guardianship', () => {
     expect(office.send('north-admin-2', 'guardianship.end', pair)).toBe('sender-not-active');
   });
 
-  test('does not let the guardian change anything until he has been given the keys', () => {
+  test('a guardian cannot change anything until he has been given the keys', () => {
     const attempts = (chain: Consortium): string[] => {
       const bob = { patient, doctor: idOf('bob') };
       chain.must('north-admin-1', 'assignment.create', bob);
@@ -235,7 +235,7 @@ describe('an erasure', () => {
     );
   });
 
-  test('is cancelled by the patient or her doctors, suspended or not, and by the end of the guardianship', () => {
+  test('an erasure request can be cancelled by the patient or her doctors, even if suspended, and is cancelled when the guardianship ends', () => {
     const chain = unopposed();
     expect(whoMay(chain, 'erasure.request', r1)).toEqual(['maria', 'gwen']);
     expect(chain.send('maria', 'erasure.cancel', { patient })).toBe('erasure-not-requested');
@@ -310,11 +310,11 @@ describe('an account that restarted its keys after a recovery', () => {
     expect(chain.send('alice', 'erasure.cancel', { patient })).toBe('ok');
   }
 
-  test('does not stop a dismissed doctor who had the earlier keys from objecting', () => {
+  test('a dismissed doctor who held the earlier keys can still object', () => {
     expectAliceToObject(dismiss(restarted(), 'alice'));
   });
 
-  test('cannot remove a dismissed doctor’s right to object by reassigning her and ending the assignment', () => {
+  test('the account cannot remove a dismissed doctor’s right to object by reassigning her and ending the assignment', () => {
     const chain = dismiss(clinic(), 'alice');
     expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
     assign(chain, 'alice');
@@ -322,7 +322,7 @@ describe('an account that restarted its keys after a recovery', () => {
     expectAliceToObject(chain);
   });
 
-  test('cannot evict a doctor from the list of dismissed doctors by filling the list', () => {
+  test('the account cannot evict a doctor from the list of dismissed doctors by filling the list', () => {
     const chain = restarted();
     const untilMs = chain.timeMs + DAY_MS;
     const doctors = Array.from({ length: CUSTODIANS_MAX }, (_, i) => ({ doctor: id32(`${i}`), untilMs }));
@@ -335,7 +335,7 @@ describe('an account that restarted its keys after a recovery', () => {
     expect(after(DAY_MS, chain).send('north-admin-1', 'assignment.end', ending)).toBe('ok');
   });
 
-  test('can neither immediately erase nor amend records that an earlier device still writes under the earlier keys', () => {
+  test('the account cannot immediately erase or amend records that an existing device still writes under the earlier keys', () => {
     const chain = restarted();
     expect(asRecovered(chain, 'device.enrol', chain.device('maria', 'band'))).toBe('ok');
     const attempts = (device: string): string[] => {
@@ -392,7 +392,7 @@ describe('a recovery', () => {
     ]);
   });
 
-  test('can be put on hold by a doctor whom administrators suspended or dismissed first', () => {
+  test('a doctor can put a recovery on hold even if administrators suspended or dismissed her first', () => {
     for (const chain of [suspend(clinic(), 'alice'), dismiss(clinic(), 'alice')]) {
       startRecovery(chain).must('alice', 'recovery.veto', veto);
       expect(readRecovery(chain.get, patient)?.status).toBe('open');
@@ -401,7 +401,7 @@ describe('a recovery', () => {
     }
   });
 
-  test('cannot be put on hold by a doctor whom the patient removed, who had no keys, or who left long ago', () => {
+  test('a doctor cannot put a recovery on hold if the patient removed her, she never had the keys, or she left long ago', () => {
     const cases = [
       ['alice', dismiss(clinic(), 'alice', 'maria')],
       ['carol', dismiss(clinic(), 'carol')],

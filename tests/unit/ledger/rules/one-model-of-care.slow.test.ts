@@ -40,7 +40,7 @@ describe('transaction kinds that release 0.3.0 cannot decode', () => {
   );
   const other = phone('surgeon', chain.nonce('surgeon'));
 
-  test('are each presented as a kind that the release knows', () => {
+  test('each new transaction kind is presented as a kind that release 0.3.0 knows', () => {
     const sinceOf = (kind) => KINDS[kind].since ?? 1;
     for (const kind of TRANSACTION_KINDS) {
       const { shownAs } = KINDS[kind];
@@ -52,12 +52,12 @@ describe('transaction kinds that release 0.3.0 cannot decode', () => {
     }
   });
 
-  test('must come last in a block for the block to be valid', () => {
+  test('a block is valid only if its transactions of new kinds come last', () => {
     expect(chain.fork().apply(job, other)).toBe('malformed');
     expect(chain.fork().apply(other, job)).toBe('ok');
   });
 
-  test('are moved to the end of the block by the proposer, which defers the same sender’s next transaction to the next block', () => {
+  test('the proposer moves transactions of new kinds to the end of the block, and defers the same sender’s next transaction to the next block', () => {
     const candidates = [phone('gp', next + 1), job, other].map((wire) => decodeTransaction(wire));
     const { chosen, refused } = selectTransactions(backend, chain.state, chain.context(), candidates);
     expect(chosen.map(({ wire }) => wire)).toEqual([other, job]);

@@ -34,7 +34,7 @@ beforeEach(() => {
 });
 
 describe('provisional records of a device', () => {
-  test('are stored like other records, and leave no state behind when the device’s next anchor replaces them', () => {
+  test('provisional records are stored like other records, and leave no state behind when the device’s next anchor replaces them', () => {
     expect(send(anchor(['p1', 'p2'], { provisional: true }))).toBe('ok');
     expect(send(anchor(['p3'], { provisional: true }))).toBe('ok');
     expect(readRecord(chain.get, recordId('p3', 'gateway'))).toMatchObject({ sequence: 3 });
@@ -52,7 +52,7 @@ describe('provisional records of a device', () => {
     expect(readStanding(chain.get, maria, gateway)).toBe(2);
   });
 
-  test('are replaced atomically, without removing any other record', () => {
+  test('provisional records are replaced atomically, without removing any other record', () => {
     send(anchor(['p1', 'p2'], { provisional: true }));
     const kept = { record: recordId('r2', 'gateway'), tag: tag16('a') };
     const [p1, p2] = [named('p1'), named('p2')].flat() as [ReplacedRecord, ReplacedRecord];
@@ -72,7 +72,7 @@ describe('provisional records of a device', () => {
     expect(readRecord(chain.get, recordId('r2', 'gateway'))).toBeDefined();
   });
 
-  test('become permanent when the next anchor replaces nothing', () => {
+  test('provisional records become permanent if the device’s next anchor does not replace them', () => {
     send(anchor(['p1', 'p2'], { provisional: true }));
     expect(send(anchor(['more']))).toBe('ok');
     expect(readProvisional(chain.get, maria, gateway)).toEqual({ from: null, replaced: 0 });
@@ -80,7 +80,7 @@ describe('provisional records of a device', () => {
     expect(readRecord(chain.get, recordId('p1', 'gateway'))).toBeDefined();
   });
 
-  test('must come from a device, amend nothing, have one index entry each, and stay within the limit', () => {
+  test('provisional records must come from a device, amend nothing, have one index entry each and stay within the limit', () => {
     const provisional = true as const;
     expect(send(anchor(['p1'], { provisional }, 'alice'), 'alice')).toBe('role-not-allowed');
     expect(chain.send('alice', 'record.anchor', anchor(['x'], { replaces: named('p1') }, 'alice'))).toBe(
@@ -103,7 +103,7 @@ describe('provisional records of a device', () => {
     expect(send(anchor(['one more'], { provisional }))).toBe('provisional-wrong');
   });
 
-  test('are refused under earlier rules', () => {
+  test('provisional records are refused under earlier rules', () => {
     const older = standardConsortium();
     for (const more of [{ provisional: true } as const, { replaces: named('r2') }]) {
       const body = { ...older.anchor('gateway', 'maria', { p1: ['*p1'] }), ...more };
@@ -111,7 +111,7 @@ describe('provisional records of a device', () => {
     }
   });
 
-  test('keep their state entries if they were amended or erased, and accesses to them can still be reported after removal', () => {
+  test('amended or erased provisional records keep their state entries, and accesses can still be reported after a record is removed', () => {
     send(anchor(['p1', 'p2', 'p3'], { provisional: true }));
     const body = anchor(['struck'], {}, 'alice');
     const records = body.records.map((record) => ({ ...record, previous: recordId('p1', 'gateway') }));

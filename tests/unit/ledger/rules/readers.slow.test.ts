@@ -60,13 +60,13 @@ function recovered(name: string): Consortium {
 }
 
 describe('a reader', () => {
-  test('is a person in charge who was given the keys', () => {
+  test('a person in charge becomes a reader only after being given the keys', () => {
     expect(inCharge(clinic)).toEqual(['maria', 'alice', 'carol', 'gwen']);
     expect(readers(clinic)).toEqual(['maria', 'alice']);
     expect(needingGifts(clinic)).toEqual(['gwen']);
   });
 
-  test('can be identified using only the state keys that a client requests', () => {
+  test('a client can identify the readers using only the state keys that it requests', () => {
     const chain = recovered('alice');
     for (const id of PEOPLE.map(idOf)) {
       const asked = [...inChargeKeys(patient), ...readerKeys(patient, id)];
@@ -80,7 +80,7 @@ describe('a reader', () => {
     }
   });
 
-  test('must be given the keys again after being reappointed', () => {
+  test('a reappointed person must be given the keys again to become a reader', () => {
     const chain = clinic.fork();
     chain.must('maria', 'keyring.give', chain.gift('maria', 'gwen'));
     chain.must('north-admin-1', 'guardianship.end', { patient, guardian: idOf('gwen') });
@@ -102,7 +102,7 @@ describe('a reader', () => {
     expect(inCharge(chain)).not.toContain('bob');
   });
 
-  test('remains a reader after a key rotation, but not after a recovery', () => {
+  test('reader status survives a key rotation, but not an account recovery', () => {
     const rotated = clinic.fork();
     rotated.must('alice', 'person.rotate-keys', rotated.keyChange('alice', 'new keys'));
     expect(readers(rotated)).toEqual(['maria', 'alice']);

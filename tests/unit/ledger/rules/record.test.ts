@@ -172,7 +172,7 @@ describe('records', () => {
     );
   });
 
-  test('honest receipts bind a header to its own record, so nobody else can anchor it', () => {
+  test('receipts from honest nodes bind a header to its record, so no other writer can anchor that header', () => {
     const chain = standardConsortium();
     const own = chain.anchor('alice', 'maria', { r9: [] });
     for (const [sender, patient] of [
@@ -235,7 +235,7 @@ describe('records', () => {
 });
 
 describe('storage receipts', () => {
-  test('require f+1 institutions to hold the batch', () => {
+  test('an anchor needs storage receipts for its batch from f+1 institutions', () => {
     const chain = standardConsortium();
     const body = chain.anchor('alice', 'maria', { r5: [] });
     const stored = storedOf(body.records, 'alice', 'maria');

@@ -35,7 +35,7 @@ test('a person can deposit only for herself, and a new recovery deposit replaces
   expect(chain.send('maria', 'recovery.unshare', {})).toBe('sharing-off');
   chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria'));
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria'))).toBe('sharing-exists');
-  // A recovery deposit also cannot have the same id as an emergency deposit.
+  // A recovery deposit cannot reuse the id of an emergency deposit either.
   expect(chain.send('maria', 'emergency.share', chain.deposit('maria', 2))).toBe('ok');
   expect(chain.send('maria', 'recovery.share', chain.recoveryDeposit('maria', 2))).toBe('sharing-exists');
   const few = { ...chain.recoveryDeposit('maria', 3), threshold: 1 };
@@ -53,7 +53,7 @@ test('a deposit is released to the new keys once the waiting period has passed a
   const open = started();
   expect(isReleasable(open)).toBe(false);
   open.timeMs += 8 * DAY_MS;
-  // The end of the window does not finish the recovery by itself.
+  // The recovery does not finish automatically when the waiting period ends.
   expect(isReleasable(open)).toBe(false);
   const found = readRecoverable(finished().get, maria);
   expect(found?.person.keys.seal).toEqual(person('maria on a new phone').publicKeys.seal);
@@ -110,7 +110,7 @@ test('a deposit is released only to the keys that the recovery installed, not to
   expect(isReleasable(chain)).toBe(false);
 });
 
-test('an erasure is permanent, and no administrator can reverse it', () => {
+test('erasing a patient is permanent, and no administrator can reverse it', () => {
   const chain = standardConsortium();
   expect(chain.send('alice', 'person.erase', { patient: maria })).toBe('role-not-allowed');
   expect(chain.send('tom', 'person.erase', { patient: maria })).toBe('not-permitted');

@@ -38,7 +38,7 @@ function startGeneration(chain: Consortium): Consortium {
   return chain;
 }
 
-/** A running grant of Alice to Bob, and a generation that it does not cover yet. */
+/** Sets up a running grant from Alice to Bob, and a key generation that the grant does not cover yet. */
 function due(changed: Partial<Bodies['grant.create']> = {}, parts = 1): Consortium {
   const chain = clinic.fork();
   chain.must('alice', 'grant.create', { ...chain.runningGrant('maria', 'bob', NONCE, parts), ...changed });
@@ -101,7 +101,7 @@ describe('a running grant', () => {
   });
 
   test.each(['the grant', 'an extension'])(
-    'ends, together with all its extensions, in the block that revokes %s',
+    'a running grant and all its extensions end in the block that revokes %s',
     (named) => {
       const chain = startGeneration(due());
       expect([extend(chain), extend(chain, {}, 'alice')]).toEqual(['ok', 'ok']);
@@ -124,7 +124,7 @@ describe('a running grant', () => {
 });
 
 describe('a grant extension', () => {
-  test('can be sent only by a reader', () => {
+  test('only a reader can extend a grant', () => {
     const senders = ['maria', 'alice', 'carol', 'bob', 'tom', 'north-admin-1'];
     const chain = due();
     expect(senders.map((name) => extend(chain.fork(), {}, name))).toEqual([
@@ -137,7 +137,7 @@ describe('a grant extension', () => {
     ]);
   });
 
-  test('needs a running grant of this patient', () => {
+  test('an extension must refer to a running grant of the same patient', () => {
     const chain = due();
     expect(extend(chain, { grant: idOfGrant('alice', 1) })).toBe('grant-unknown');
     expect(extend(chain, { patient: person('tom').id }, 'tom')).toBe('other-patient');
@@ -162,7 +162,7 @@ describe('a grant extension', () => {
     expect(attemptsAt(expiresAtMs)).toEqual(['grant-expired', 'grant-expired']);
   });
 
-  test('must keep the delegate and the number of rekeys, and cannot lower the threshold', () => {
+  test('an extension must keep the delegate and the number of rekeys, and cannot lower the threshold', () => {
     const chain = due(atThreshold(4));
     const same = atThreshold(4);
     expect(extend(chain, { ...same, delegate: person('rita').id })).toBe('delegate-not-allowed');
@@ -171,14 +171,14 @@ describe('a grant extension', () => {
     expect(extend(chain, same)).toBe('ok');
   });
 
-  test('is refused once the issuer is no longer a reader', () => {
+  test('rejects an extension once the grant’s issuer is no longer a reader', () => {
     const [dismissed, recovered] = [due(), due()];
     dismissed.must('maria', 'assignment.end', { patient, doctor: person('alice').id });
     recovered.recover('alice', 'new keys');
     expect([extend(dismissed), extend(recovered)]).toEqual(['not-permitted', 'not-permitted']);
   });
 
-  test('is refused for a suspended delegate, and for keys that administrators installed', () => {
+  test('rejects an extension for a suspended delegate, or for keys that administrators installed', () => {
     const [suspended, recovered] = [due(), due()];
     suspended.must('east-admin-1', 'person.suspend', { person: person('bob').id, reason: null });
     recovered.recover('bob', 'new keys', 'east');
@@ -188,7 +188,7 @@ describe('a grant extension', () => {
     expect(extend(recovered)).toBe('ok');
   });
 
-  test('is refused if it skips or repeats a position or its generation has not begun, and each round adds one audit line', () => {
+  test('rejects an extension that skips or repeats a position or whose generation has not begun, and adds one audit line per round', () => {
     const chain = due({}, 2);
     const lines = (): number => readCount(chain.get, 'audit', patient);
     const before = lines();
@@ -199,7 +199,7 @@ describe('a grant extension', () => {
     expect(extend(chain)).toBe('kit-serial-wrong');
   });
 
-  test('is refused beyond the extension limit, and a grant at the limit can still be revoked', () => {
+  test('rejects an extension beyond the limit, and still allows a grant at the limit to be revoked', () => {
     const chain = due({}, GRANT_PARTS_MAX);
     for (let round = 0; round < GRANT_EXTENSIONS_MAX / GRANT_PARTS_MAX; round++) startGeneration(chain);
     for (let i = 0; i < GRANT_EXTENSIONS_MAX; i++) expect(extend(chain)).toBe('ok');
@@ -209,7 +209,7 @@ describe('a grant extension', () => {
     expect(revoked).toEqual(Array.from({ length: GRANT_EXTENSIONS_MAX + 1 }, () => chain.height));
   });
 
-  test('can exceed the per-grant limit from version 5, until the patient’s running grants reach their combined limit', () => {
+  test('from version 5, extensions can exceed the per-grant limit until the patient’s running grants reach their combined limit', () => {
     const chain = clinicUnder(RULES.lifetimeBounds);
     const other = idOfGrant('alice', NONCE + 1);
     for (const nonce of [NONCE, NONCE + 1])

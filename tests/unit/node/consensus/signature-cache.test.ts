@@ -48,7 +48,7 @@ test('a signature is evicted only by another one that maps to its slot', () => {
   expect(memory.checks).toBe(SIGNATURE_CACHE_SIZE + 2);
 });
 
-test('an empty slot matches nothing, and a used slot does not match if any byte differs', () => {
+test('an empty cache slot matches nothing, and a used slot does not match if any byte differs', () => {
   const zeros = (length: number): Uint8Array => new Uint8Array(length);
   expect(counted().verify(zeros(64), zeros(32), zeros(32))).toBe(false);
   const memory = counted(true);

@@ -10,7 +10,7 @@ const BLOCKS = 40;
 const ARRAYS_OF_TRANSACTION = 15;
 
 type Constructor = abstract new (...args: never[]) => object;
-/** The number of live objects of a class after a garbage collection. */
+/** Returns the number of live objects of a class after a garbage collection. */
 const alive = (kind: Constructor): number => queryObjects(kind as never, { format: 'count' });
 
 test('a node keeps the current state in memory, but not earlier states or blocks', async () => {

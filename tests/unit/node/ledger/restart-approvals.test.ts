@@ -22,7 +22,7 @@ function approve(chain: TestChain, sender: string, change: Partial<Bodies['netwo
 const restartsOf = ({ application: { state } }: TestChain) => readNetworkRestarts((key) => state.get(key));
 
 describe('approvals of a network restart', () => {
-  test('reach agreement only when more than two thirds of the members name the same term and the current head', async () => {
+  test('a restart is agreed only when more than two thirds of the members approve the same term and the current head', async () => {
     const chain = await stopped();
     approve(chain, 'north-admin-1');
     approve(chain, 'north-admin-2');
@@ -34,7 +34,7 @@ describe('approvals of a network restart', () => {
     expect(chain.application.agreedRestart().map(({ term }) => term)).toEqual([5, 5, 5, 5]);
   });
 
-  test('are committed in the next block, even if their senders have other transactions pending', async () => {
+  test('approvals are committed in the next block, even if their senders have other transactions pending', async () => {
     const chain = await stopped();
     const { height } = chain.application;
     for (const name of INSTITUTIONS) approve(chain, `${name}-admin-1`, { term: 4 });
@@ -50,7 +50,7 @@ describe('approvals of a network restart', () => {
       });
   });
 
-  test('do not record a restart when a working network commits them one by one', async () => {
+  test('no restart is recorded when a working network commits the approvals one by one', async () => {
     const chain = await stopped();
     for (const name of INSTITUTIONS) {
       expect(approve(chain, `${name}-admin-1`).kind).toBe('new');

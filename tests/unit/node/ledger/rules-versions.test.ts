@@ -9,7 +9,7 @@ import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.
 import { TestChain } from '../test-chain.ts';
 
 describe('a proposal of newer rules', () => {
-  test('is refused under version 1 until every node supports the rules, and names the nodes that do not', async () => {
+  test('under version 1, a proposal is refused until every node supports the new rules, and the refusal names the nodes that do not', async () => {
     const chain = new TestChain();
     await chain.commit();
     chain.say(2, 'north', 'east', 'south');
@@ -22,7 +22,7 @@ describe('a proposal of newer rules', () => {
     expect(chain.application.mempool.admit(chain.propose(), true).kind).toBe('new');
   });
 
-  test('is refused in a new block that comes too early, but accepted in one that a quorum has committed', async () => {
+  test('a premature proposal is refused in a new block, but accepted in a block that a quorum has already committed', async () => {
     const chain = new TestChain();
     await chain.commit();
     chain.say(2, ...INSTITUTIONS);
@@ -32,7 +32,7 @@ describe('a proposal of newer rules', () => {
     chain.said.delete(toHex(node('west').id));
     expect(chain.application.validate(block)).toEqual({ ok: false, code: 'rules-not-ready' });
     expect(chain.application.validate(block, true)).toEqual({ ok: true });
-    // The proposer leaves it out too, and tells the sender.
+    // The proposer also leaves the proposal out of its block, and notifies the sender.
     expect(chain.build().transactions).toHaveLength(0);
     expect(chain.application.mempool.hasReady).toBe(false);
   });
@@ -138,7 +138,7 @@ describe('the version that a node reports', () => {
     return talk;
   }
 
-  test('is remembered if it is well formed, and is absent for an older release', async () => {
+  test('a well-formed version is stored, and an older release reports no version', async () => {
     const refused = Object.assign(new Error('refused'), { code: 'refused' });
     const talk = await asked({
       east: () => Promise.resolve(encode([3, '0.3.0'])),
@@ -150,7 +150,7 @@ describe('the version that a node reports', () => {
       expect((await asked({ east: () => Promise.resolve(bytes) })).heard(idOf('east'))).toBeUndefined();
   });
 
-  test('is used in the status to show which nodes are not ready, and when this node must be upgraded', async () => {
+  test('the status uses the reported versions to show which nodes are not ready, and when this node must be upgraded', async () => {
     const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
     const status = (inForce: number) =>
       buildNodeStatus({

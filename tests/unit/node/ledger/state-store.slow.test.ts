@@ -68,7 +68,7 @@ function watchPages(store: LedgerStore, every: number, moment: () => void): void
   });
 }
 
-/** Copies the files, which gives what a kill at this moment would leave. */
+/** Copies the files, to capture what would be on disk if the process were killed now. */
 function copyOf(directory: string): string {
   const copy = scratchDirectory();
   cpSync(directory, copy, { recursive: true });
@@ -108,7 +108,7 @@ it('a store of the first release is migrated to pages, and the migration resumes
   const store = openLedgerStore(newer);
   for (let height = 1; height <= BLOCKS; height++) commit(store, height);
   store.close();
-  // A copy has its blocks in the database, as the first release had them.
+  // `copyLedger` puts the blocks into the database, which is where the first release stored them.
   await copyLedger(join(newer, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`DELETE FROM changes WHERE height < ${BLOCKS}`);
@@ -180,7 +180,7 @@ function large(weight: number, changedBytesMax: number) {
   const stateStore = () => new StateStore({ store, limits: { heldBytesMax: 0, changedBytesMax } });
   return { store, stateStore, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
 }
-/** The cost of one block's changes in a state of a million keys. */
+/** The memory that one block's changes take in a state of a million keys. */
 const BLOCK_BYTES = 1_900_000;
 
 it.each([

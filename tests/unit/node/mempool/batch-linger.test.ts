@@ -25,7 +25,7 @@ function proposer() {
     hasSender: (name) => node.waiting.some(({ sender }) => toHex(sender) === name),
     notifyWork: () => void (node.works += 1),
   });
-  /** Commits each block, and returns whether the one after it is delayed. */
+  /** Commits each block, and returns for each whether the next block is delayed. */
   const waitsAfter = (...blocks: ReturnType<typeof senders>[]): boolean[] =>
     blocks.map((block) => {
       linger.committed(block);

@@ -95,8 +95,8 @@ describe('the mempool', () => {
   });
 
   test.each([
-    ['came from elsewhere', false],
-    ['was submitted here', true],
+    ['the transaction came from a peer', false],
+    ['the transaction was submitted locally', true],
   ])(
     'makes room for a ready transaction when the pool is full of transactions with future nonces and %s',
     (_where, own) => {

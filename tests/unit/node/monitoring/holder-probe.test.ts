@@ -23,7 +23,7 @@ function setUp(error?: Error) {
 }
 
 it.each(['disk-full', 'write-failed'])(
-  'reports a member that answers %s, until it can store again',
+  'reports a member that answers a write with %s as failing, until a write succeeds again',
   async (code) => {
     const { member, holders, probed } = setUp(remote(code));
     expect(await probed()).toBe(code);

@@ -99,7 +99,7 @@ describe('a node that collects conversions', () => {
       await expect(release('emergency', emergency, requester)).rejects.toThrow(ServiceError);
     await expect(release('recovery', person('maria').id, 'alice')).rejects.toThrow(ServiceError);
     expect(asked).toEqual([]);
-    // The authorized requesters get each node's own reason for refusing.
+    // An authorized requester receives each node's own reason for refusing.
     for (const [ground, id, requester, code] of [
       ['emergency', emergency, 'carol', 'not-countersigned'],
       ['recovery', person('maria').id, 'maria', 'not-recoverable'],

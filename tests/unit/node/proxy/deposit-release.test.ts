@@ -89,13 +89,17 @@ describe('a node asked to release its share', () => {
   );
 
   test.each([
-    ['an end', 'emergency-over', () => world.chain.must('maria', 'emergency.end', { emergency })],
+    [
+      'the end of the emergency',
+      'emergency-over',
+      () => world.chain.must('maria', 'emergency.end', { emergency }),
+    ],
     [
       'an opt-out',
       'sharing-off',
       () => world.chain.must('maria', 'emergency.unshare', { patient: person('maria').id }),
     ],
-    ['another deposit', 'sharing-off', () => deposit(4)],
+    ['a replacement deposit', 'sharing-off', () => deposit(4)],
     [
       'the doctor’s suspension',
       'delegate-not-active',

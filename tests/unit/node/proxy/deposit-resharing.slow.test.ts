@@ -90,7 +90,9 @@ function held(kind: 'emergency' | 'recovery'): EmergencySharing {
   return found;
 }
 
-/** A node's release, opened against the current or the given deposit; or the code of its refusal. */
+/**
+ * Returns a node's release, opened against the current or the given deposit, or else the node's refusal code.
+ */
 async function released(
   name: string,
   kind: 'emergency' | 'recovery',

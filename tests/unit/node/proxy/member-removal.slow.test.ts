@@ -56,7 +56,7 @@ describe('a member’s removal waits for its shares to be re-shared', () => {
 
   test('invalid shares delay a removal for at most a week', async () => {
     const scene = await grown();
-    // No holder can open what it was given.
+    // Delete the share boxes, so that no holder can open its share.
     for (const { boxes } of scene.grant.shares)
       for (const box of boxes) scene.world.blocks.delete(box.toString());
     await scene.settle(...FIVE);

@@ -31,7 +31,10 @@ export const NONCE = new Uint8Array(16).fill(9);
 
 const nonceOf = (name: string): Uint8Array => sha256(utf8(`record ${name}`));
 
-/** A consortium with real sealed records of Maria and Tom, a real grant of Alice to Bob, and every node's proxy. */
+/**
+ * A consortium with real sealed records for Maria and Tom, a real grant from Alice to Bob, and every node's
+ * proxy.
+ */
 export class ProxyFixture {
   readonly chain: Consortium = standardConsortium();
   readonly blocks = new Map<string, Uint8Array>();
@@ -102,7 +105,7 @@ export class ProxyFixture {
     });
   }
 
-  /** Seals and anchors; `header` may be replaced, as an attacker would. */
+  /** Seals a record and anchors it. `header` can replace the header, as an attacker would. */
   async anchor(
     writer: string,
     patient: string,

@@ -64,7 +64,7 @@ describe('a proxy', () => {
 });
 
 describe('a proxy’s authorization checks', () => {
-  test('refuse an access request that is not committed, so that every conversion is audited', async () => {
+  test('refuses an access request that is not committed, so that every conversion is audited', async () => {
     const world = await ProxyFixture.create();
     for (const name of INSTITUTIONS) {
       expect(await world.ask(name, new Uint8Array(32).fill(7))).toBe('access-unknown');
@@ -72,7 +72,7 @@ describe('a proxy’s authorization checks', () => {
     expect(world.fetched).toEqual([]);
   });
 
-  test('refuse a request that was committed before its grant was revoked', async () => {
+  test('refuses a request that was committed before its grant was revoked', async () => {
     const world = await ProxyFixture.create();
     const banked = world.access(['vital']);
     const unsent = world.requestFor(['vital']);
@@ -82,7 +82,7 @@ describe('a proxy’s authorization checks', () => {
     expect(world.chain.apply(unsent)).toBe('grant-revoked');
   });
 
-  test('refuse a request whose grant is revoked during the conversion', async () => {
+  test('refuses a request whose grant is revoked during the conversion', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     let revoked = false;
@@ -93,7 +93,7 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('north', access)).toBe('grant-revoked');
   });
 
-  test('refuse a delegate of a removed institution, from that institution’s last block on', async () => {
+  test('refuses a delegate of a removed institution, starting at that institution’s last block', async () => {
     const world = await ProxyFixture.create();
     const end = world.chain.exchange('fifth', 'east');
     const access = world.access(['vital']);
@@ -103,7 +103,7 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('north', access)).toBe('delegate-not-active');
   });
 
-  test('refuse an old access request, an expired grant and a suspended delegate', async () => {
+  test('refuses an old access request, an expired grant and a suspended delegate', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.chain.height += world.chain.genesis.parameters.accessWindowHeights;
@@ -118,14 +118,14 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('east', access)).toBe('delegate-not-active');
   });
 
-  test('refuse requests while the node’s view is not confirmed by a quorum', async () => {
+  test('refuses requests while the node’s view of the chain is not confirmed by a quorum', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     world.fresh = false;
     expect(await world.ask('south', access)).toBe('stale-view');
   });
 
-  test('refuse all requests once two blocks were certified at one height', async () => {
+  test('refuses all requests once two blocks have been certified at one height', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
     expect(typeof (await world.ask('east', access))).toBe('object');
@@ -133,17 +133,17 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('east', access)).toBe('ledger-forked');
   });
 
-  test('refuse an unknown slot', async () => {
+  test('refuses an unknown slot', async () => {
     const world = await ProxyFixture.create();
     expect(await world.ask('south', world.access(['vital'], { slot: 5 }))).toBe('slot-unknown');
   });
 
-  test('refuse another patient’s record, for which the ledger already refuses the request', async () => {
+  test('the ledger refuses an access request for another patient’s record before it can reach a proxy', async () => {
     const world = await ProxyFixture.create();
     expect(world.chain.apply(world.requestFor(['toms']))).toBe('other-patient');
   });
 
-  test("refuse a forged record that reuses another record's capsule, and a header re-anchored under another name", async () => {
+  test("refuses a forged record that reuses another record's capsule, and a header re-anchored under another name", async () => {
     const world = await ProxyFixture.create();
     const target = readRecord(world.chain.get, world.recordId('vital'))!;
     const stolen = decodeRecordHeader(world.blocks.get(target.header.toString())!).slots[0]!;
@@ -159,7 +159,7 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('north', world.access(['renamed']))).toBe('header-mismatch');
   });
 
-  test('refuse a validly signed header that its writer made for another chain, record, patient or writer', async () => {
+  test('refuses a validly signed header that its writer made for another chain, record, patient or writer', async () => {
     const world = await ProxyFixture.create();
     const alice = person('alice');
     const own = {
@@ -184,7 +184,7 @@ describe('a proxy’s authorization checks', () => {
     }
   });
 
-  test('refuse an erased record, even though its header was verified only once and cached', async () => {
+  test('refuses an erased record even if its verified header is cached', async () => {
     const world = await ProxyFixture.create();
     let verified = 0;
     const verify: Backend['signatures']['verify'] = (signature, message, publicKey) => {
@@ -213,7 +213,7 @@ describe('a proxy’s authorization checks', () => {
     expect(reply).toEqual({ refused: 'record-unknown' });
   });
 
-  test('cache neither a failed verification nor more headers than the limit', () => {
+  test('does not cache failed verifications, and limits the number of cached headers', () => {
     const known = new VerifiedHeaderCache(2);
     let asked = 0;
     const check = (name: string, holds = true): boolean =>
@@ -229,7 +229,7 @@ describe('a proxy’s authorization checks', () => {
     expect(asked).toBe(6);
   });
 
-  test('refuse every kind of malformed request with the same error', async () => {
+  test('refuses every kind of malformed request with the same error', async () => {
     const world = await ProxyFixture.create();
     const proxy = world.proxy('north');
     const signal = new AbortController().signal;

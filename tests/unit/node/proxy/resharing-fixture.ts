@@ -25,7 +25,10 @@ import { Resharer } from '../../../../node/proxy/resharer.ts';
 import { backend, node, person } from '../../ledger/consortium.ts';
 import { ProxyFixture } from './proxy-fixture.ts';
 
-/** A grant of Alice to Bob among four institutions, a fifth that joins, and every node's resharer on one chain. */
+/**
+ * A fixture with a grant from Alice to Bob among four institutions, a fifth institution that joins, and every
+ * node's resharer on one chain.
+ */
 export class ResharingFixture {
   readonly world: ProxyFixture;
   /** The ledger's result for every transaction that a node sent. */

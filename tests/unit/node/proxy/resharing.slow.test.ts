@@ -25,7 +25,7 @@ async function grown(): Promise<ResharingFixture> {
 }
 
 describe('after a fifth institution has joined', () => {
-  test('the new member serves an earlier grant under the new threshold, and the constant commitments are unchanged', async () => {
+  test('the new member serves an existing grant under the new threshold, and the commitments’ constant terms are unchanged', async () => {
     const scene = await grown();
     const before = scene.grant;
     expect(await scene.open('north', 'east', 'south')).toBe(OPENED);
@@ -164,7 +164,7 @@ describe('after a fifth institution has joined', () => {
 });
 
 describe('the ledger', () => {
-  test('refuses a deal of the wrong shares, a second deal, and a deal by a non-holder, for another epoch or without a change', async () => {
+  test('refuses a deal that has the wrong shares, is a repeat, comes from a non-holder, names another epoch or follows no membership change', async () => {
     const still = await ResharingFixture.create();
     const early = {
       owner: still.grant.id,
@@ -194,7 +194,7 @@ describe('the ledger', () => {
     expect(scene.send('east', 'reshare.deal', scene.deal('east', others))).toBe('reshare-not-due');
   });
 
-  test('refuses a confirmation with the wrong number of deals, unknown or unordered deals, or repeated within the window', async () => {
+  test('refuses a confirmation that lists the wrong number of deals, lists unknown or unordered deals, or repeats an earlier one', async () => {
     const scene = await grown();
     const grant = scene.grant.id;
     const say = (deals: Uint8Array[]): string =>

@@ -116,7 +116,7 @@ describe('a grant that exceeds its issuer’s own access', () => {
 });
 
 describe('two grants with different conditions', () => {
-  test('have transactions of the same size, and audit entries that differ only in their ids', () => {
+  test('both grants have transactions of the same size, and audit entries that differ only in their ids', () => {
     const one = world.grantOf('alice', world.vitals, { nonce: new Uint8Array(16).fill(50) });
     const other = world.grantOf('alice', world.labs, { nonce: new Uint8Array(16).fill(51) });
     expect(one.wire.length).toBe(other.wire.length);

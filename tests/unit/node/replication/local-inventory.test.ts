@@ -39,7 +39,7 @@ function diskOf(count: number) {
 
 const never = (): boolean => false;
 
-test('after a crash, a node reports its saved inventory and new records first, and then checks everything again', async () => {
+test('after a crash, a node first reports its saved inventory plus its new records, and then rechecks every record', async () => {
   const disk = diskOf(1_000);
   const first = await disk.start();
   await first.examine(never);

@@ -183,7 +183,7 @@ it('e-mail addresses are restored after a disk loss, except those that were remo
   await world.close();
 });
 
-it('a damaged e-mail address is replaced, and one that no other member has yet is kept', async () => {
+it('a damaged e-mail address is restored from the other members, and an address that is not backed up yet is kept', async () => {
   const world = new Houses();
   await world.clock.pass(5 * SECOND_MS);
   const [bob, wish] = [

@@ -51,7 +51,7 @@ describe('record numbers', () => {
     for (const store of stores) store.close();
   });
 
-  it('are the same at every node, whatever its batch size, and can be looked up by record id', () => {
+  it('every node assigns the same record numbers, whatever its batch size, and can look them up by record id', () => {
     const [first, second] = [open(), open()];
     first.follow();
     all(first);
@@ -66,7 +66,7 @@ describe('record numbers', () => {
     expect(first.numbering.numberOf(new Uint8Array(32))).toBeUndefined();
   });
 
-  it('continue after a restart', () => {
+  it('numbering continues after a restart', () => {
     const { directory, numbering, follow, store } = open();
     follow();
     numbering.advance(clinic.network.height - 1);
@@ -78,7 +78,7 @@ describe('record numbers', () => {
     expect(again.numbering.count).toBe(uploaded.length);
   });
 
-  it('do not change when a record is erased, although that record is no longer retained', async () => {
+  it('erasing a record changes no numbers, although the record is no longer retained', async () => {
     const node = open();
     const { recordId } = uploaded[1]!;
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);

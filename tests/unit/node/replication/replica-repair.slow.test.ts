@@ -14,7 +14,7 @@ const status = (disk: Disk) => disk.repair.status;
 afterEach(async () => world.close());
 
 describe('record replicas', () => {
-  it.each([4, 7])('are all restored after each of %i disks is lost in turn', async (size) => {
+  it.each([4, 7])('all replicas are restored when each of %i disks is lost in turn', async (size) => {
     open(size);
     await world.clock.pass(MINUTE_MS);
     for (const disk of world.disks) {
@@ -28,7 +28,7 @@ describe('record replicas', () => {
     }
   });
 
-  it('are reported as under-replicated while they cannot be replaced', async () => {
+  it('records are reported as under-replicated while their lost replicas cannot be replaced', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [first, second] = world.disks as [Disk, Disk];
@@ -42,7 +42,7 @@ describe('record replicas', () => {
       expect(status(disk)).toMatchObject({ short, away: 0, lost: 0, secondsLeft: null });
   });
 
-  it('are not reported as missing while the last copies of new records are still in transit', async () => {
+  it('new records are not reported as missing while their last replicas are still in transit', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [late] = world.disks as [Disk];
@@ -58,7 +58,7 @@ describe('record replicas', () => {
     }
   });
 
-  it('are not replaced during a short outage of an institution, but are after a long one', async () => {
+  it('an institution’s replicas are recreated elsewhere after a long outage, but not during a short one', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
@@ -71,7 +71,7 @@ describe('record replicas', () => {
     expect(others.map((disk) => status(disk)?.short)).toEqual(others.map(() => 0));
   });
 
-  it('are replaced after the same outage duration even if the other members restart meanwhile', async () => {
+  it('restarting the other members does not delay the replacement of an offline member’s replicas', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [gone, ...others] = world.disks as [Disk, ...Disk[]];
@@ -89,7 +89,7 @@ describe('record replicas', () => {
     ).toBe(true);
   });
 
-  it('are not all rechecked after a restart, unless some were lost meanwhile or the node was killed', async () => {
+  it('a restarted node skips the full recheck of its replicas, unless some were lost meanwhile or the node was killed', async () => {
     open(4, 2_000);
     await world.clock.pass(MINUTE_MS);
     const [disk] = world.disks as [Disk];
@@ -113,7 +113,7 @@ describe('record replicas', () => {
     expect(await restart(lose)).toBeGreaterThanOrEqual(2_000);
   });
 
-  it('are placed on another node when a disk is full', async () => {
+  it('a replica is placed on another node when a disk is full', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [lost, full] = world.disks as [Disk, Disk];
@@ -126,7 +126,7 @@ describe('record replicas', () => {
     expect(full.blocks.size).toBe(before);
   });
 
-  it('are replaced when a holder falsely claims to have them', async () => {
+  it('a replica is replaced when its holder falsely claims to have it', async () => {
     open(7);
     await world.clock.pass(MINUTE_MS);
     const [liar] = world.disks as [Disk];
@@ -136,7 +136,7 @@ describe('record replicas', () => {
     expect(world.fewestCopies()).toBe(world.copies);
   });
 
-  it("are restored when other members' challenges find that they have vanished from a running node", async () => {
+  it("replicas are restored when other members' challenges show that they have vanished from a running node", async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [emptied] = world.disks as [Disk];
@@ -145,7 +145,7 @@ describe('record replicas', () => {
     expect(world.fewestCopies()).toBe(world.copies);
   });
 
-  it('are repaired to and from members of a release without the repair protocol', async () => {
+  it('repair works in both directions with members whose release lacks the repair protocol', async () => {
     open(4);
     const [old, other] = world.disks as [Disk, Disk];
     old.isOld = true;
@@ -159,7 +159,7 @@ describe('record replicas', () => {
     }
   });
 
-  it('are neither reported as missing nor created for erased records', async () => {
+  it('erased records are neither reported as missing nor replicated', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [lost] = world.disks as [Disk];
@@ -179,7 +179,7 @@ describe('record replicas', () => {
       expect(status(disk)).toEqual({ records: 40, short: 0, away: 0, lost: 0, secondsLeft: 0 });
   });
 
-  it('are reported as lost only after every institution was asked', async () => {
+  it('a record is reported as lost only after every institution has been asked for it', async () => {
     open(4);
     await world.clock.pass(MINUTE_MS);
     const [witness, ...others] = world.disks as [Disk, ...Disk[]];

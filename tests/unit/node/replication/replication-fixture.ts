@@ -68,12 +68,12 @@ interface Written {
   isErased: boolean;
 }
 
-/** Institutions with disks that can be lost, and a ledger that all of them know. */
+/** A fixture of institutions that share one ledger and whose disks can be lost. */
 export class ReplicationFixture {
   readonly clock = new TestClock();
   readonly disks: Disk[] = [];
   readonly records: Written[] = [];
-  /** Bytes of blocks that were sent to make copies. */
+  /** The number of block bytes that were sent for replication. */
   sent = 0;
 
   constructor(size: number) {
@@ -118,7 +118,7 @@ export class ReplicationFixture {
     for (const { repair, isUp } of this.disks) if (isUp) repair.wake();
   }
 
-  /** Disks that have all of a record. */
+  /** Returns the disks that hold every block of a record. */
   holders({ blocks }: Written): Disk[] {
     return this.disks.filter((disk) => blocks.every(({ cid }) => disk.blocks.has(cid.toString())));
   }

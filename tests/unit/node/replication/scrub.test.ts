@@ -66,7 +66,7 @@ function openKeeper(count: number, store: LedgerStore = openLedgerStore(scratchD
 const isWhole = ({ cids, here }: { cids: CID[]; here: Map<string, Uint8Array> }): boolean =>
   cids.every((cid) => (here.get(cid.toString())?.[0] ?? 0) !== 0);
 
-it('fetches every keyring and key share again when the blocks are gone and the ledger is not', async () => {
+it('fetches every keyring and key share again when the block store is lost but the ledger is intact', async () => {
   const node = openKeeper(700);
   node.here.clear();
   node.start();
@@ -75,7 +75,7 @@ it('fetches every keyring and key share again when the blocks are gone and the l
   expect(node.attachments.missing()).toBe(0);
 });
 
-it('is not blocked by attachments that no member has any more', async () => {
+it('keeps restoring other attachments when some are missing from every member', async () => {
   const node = openKeeper(300);
   node.here.clear();
   for (const cid of node.cids.slice(0, 100)) node.elsewhere.delete(cid.toString());

@@ -42,7 +42,7 @@ beforeAll(async () => {
 
 afterAll(() => source.store.close());
 
-/** A member that has only the first blocks, with a private row and its state in pages. */
+/** Creates a lagging member that has only the first blocks, plus one private row and a paged state. */
 async function absent(): Promise<TestChain> {
   const chain = new TestChain();
   await follow(chain, LEFT_AT);
@@ -184,12 +184,18 @@ describe('a member after a long outage', () => {
 
   let slowMs = 0;
   test.each<[string, Parameters<typeof syncInto>[1]]>([
-    ['the blocks are quicker to fetch', { costs: { blocksMin: 2, installMs: 0, stateByteMs: 0.04 } }],
-    ['it missed few', { costs: { blocksMin: 64, installMs: 0, stateByteMs: 0 } }],
-    ['the disk is full', { requireDisk: () => Promise.reject(new Error('full')) }],
-    ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
-      'a peer serves other blocks than the missed ones',
+      'fetching the blocks is faster than installing a snapshot',
+      { costs: { blocksMin: 2, installMs: 0, stateByteMs: 0.04 } },
+    ],
+    ['the node missed only a few blocks', { costs: { blocksMin: 64, installMs: 0, stateByteMs: 0 } }],
+    ['the disk is full', { requireDisk: () => Promise.reject(new Error('full')) }],
+    [
+      'the snapshot pieces arrive too slowly',
+      { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) },
+    ],
+    [
+      'a peer serves blocks other than the missed ones',
       { tellPast: () => serveBackfill(source.application, encode(2)) },
     ],
   ])('replays block by block when %s', async (_name, init) => {

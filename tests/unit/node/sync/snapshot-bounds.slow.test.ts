@@ -57,7 +57,8 @@ test('a state with any number of pieces is transferred in small messages', async
   expect(await download(({ length }) => sizes.push(length))).toBe(pieces);
   expect(sizes.length).toBeGreaterThan(pieces);
   expect(sizes.filter((size) => size > 73_000)).toEqual([]);
-  // An older release is offered only a state that fits its flat outline.
+  // A node of an older release is offered a snapshot only if the state's pieces fit in that release's flat
+  // outline format.
   expect(answer() === null).toBe(pieces > FLAT_PIECES_MAX);
 });
 
@@ -78,7 +79,7 @@ test('a peer that keeps requesting pieces pins an old state only until its deadl
   expect(time.nowMs).toBeLessThan(transferMsMax(weight) + 120_000);
 });
 
-test('a range that covers too many staged rows is not read into memory', () => {
+test('a staged snapshot range that exceeds the size limit is not read into memory', () => {
   const store = openLedgerStore(scratchDirectory());
   store.stagedSnapshot.replace(NONE, undefined, stateOf(100).entries());
   expect(store.stagedSnapshot.between(NONE, undefined, 3_600)).toHaveLength(100);

@@ -90,14 +90,17 @@ describe('a node that is far behind', () => {
 
   const other = new Uint8Array(32).fill(7);
   test.each<[string, (told: Told) => unknown]>([
-    ['a row less', (told) => told.map((rows) => rows.slice(2))],
-    ['a row more', (told) => told.map((rows) => [...rows, new Uint8Array(32).fill(255), other])],
-    ['a row twice', (told) => told.map((rows) => [...rows.slice(0, 2), ...rows])],
-    ['another value', (told) => told.map(([key, , ...rows]) => [key, other, ...rows])],
-    ['a row removed', (told) => told.map(([key, , ...rows]) => [key, null, ...rows])],
-    ['rows of another block', (told) => told.toReversed()],
+    ['a diff with a missing row', (told) => told.map((rows) => rows.slice(2))],
+    [
+      'a diff with an extra row',
+      (told) => told.map((rows) => [...rows, new Uint8Array(32).fill(255), other]),
+    ],
+    ['a diff with a duplicate row', (told) => told.map((rows) => [...rows.slice(0, 2), ...rows])],
+    ['a diff with a changed value', (told) => told.map(([key, , ...rows]) => [key, other, ...rows])],
+    ['a diff that wrongly deletes a row', (told) => told.map(([key, , ...rows]) => [key, null, ...rows])],
+    ['a diff from another block', (told) => told.toReversed()],
     ['a key without a value', (told) => told.map((rows) => rows.slice(0, -1))],
-    ['something else', () => 'rows'],
+    ['a malformed diff', () => 'rows'],
   ])('is not misled by %s, and asks the next peer', async (_name, lie) => {
     const tell = (peer: Uint8Array, told: Told): unknown => (peer === LIAR ? lie(told) : told);
     const { chain, asked, executed } = await join(tell, { peers: [HONEST, LIAR] });

@@ -130,7 +130,10 @@ export async function restartsAfterEachCrashPoint(
 export const isOffer = (request: readonly unknown[]): boolean => request.length < 2;
 export const isOutline = (said: DecodedResponse): boolean => typeof said[0] === 'number';
 
-/** An older release reads `[0]` as a piece of a state that it does not have, and refuses longer requests. */
+/**
+ * Simulates a peer of an older release, which treats the request `[0]` as one for a piece that it does not
+ * have, and refuses requests with more than two elements.
+ */
 export function asOlderRelease(said: DecodedResponse, request: readonly unknown[]): DecodedResponse {
   if (request.length > 2) throw new Error('malformed');
   return request.length === 1 ? null : said;

@@ -1,6 +1,6 @@
 /**
- * Each role goes through every kind of key change. Helpers then complete the remaining tasks, and the role's
- * everyday work must succeed.
+ * Each role goes through every kind of key change. The people who can help then complete the remaining tasks,
+ * after which the role's everyday work must succeed.
  */
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
@@ -177,7 +177,7 @@ const CHANGES: Record<string, (world: World, name: string) => Promise<unknown>> 
   'a recovery without the old keys': (world, name) => world.recover(name),
 };
 
-/** Completes the task as its first listed helper. */
+/** Completes the task as the first person who is listed as able to help. */
 async function help(world: World, { name }: Role, task: KeyChangeTask): Promise<void> {
   const id = toHex(task.helpers[0]!);
   const known = [...world.people].find(([, person]) => toHex(person.id) === id)?.[0];

@@ -181,7 +181,7 @@ describe('identity tags', () => {
   const identity: Identity = { ...PIA, number: NUMBER };
   const ALL = [0, 1, 2, 3];
 
-  test('cannot be matched on the ledger with only one institution’s key, even the home institution’s', async () => {
+  test('identity tags cannot be matched on the ledger with only one institution’s key, even the home institution’s', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     for (const index of ALL) {
@@ -199,7 +199,7 @@ describe('identity tags', () => {
     }
   });
 
-  test('control: can be matched with the keys of the home institution and a witness, but with no other pair', async () => {
+  test('control: identity tags can be matched with the keys of the home institution and a witness, but with no other pair', async () => {
     await approveChecked('pia', 0, identity);
     const everything = ledger();
     const tags = ALL.map((index) => tagsWith(index, identity));
@@ -211,7 +211,7 @@ describe('identity tags', () => {
     expect(pairs).toEqual([0, 0]);
   });
 
-  test('are removed by an erasure, so the patient is no longer found and can register again', async () => {
+  test('erasing a patient removes her identity tags, so she is no longer found and can register again', async () => {
     const pia = await approveChecked('pia', 0, identity);
     const approval = network.chain.map(({ block }) => block).at(-1)!;
     const { identifiers } = await administrators[0]!.identities.check(await apply('pia again', 0), identity);

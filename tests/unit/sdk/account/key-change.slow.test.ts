@@ -26,7 +26,7 @@ describe('a recovered doctor', () => {
     },
   );
 
-  it('is told to ask for the keys under rules 3, where no recovery can be proven', async () => {
+  it('is told to ask the patient for the keys under rules version 3, which cannot prove a recovery', async () => {
     using world = await World.open(3);
     await world.assign('alice');
     const code = (await world.as('alice')).keys.root.slice();
@@ -131,7 +131,7 @@ it('lets the ward’s doctor restore the keys of an inpatient whose account was 
   expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
 });
 
-it('does not offer a recovered inpatient a new record, under rules 4', async () => {
+it('does not let a recovered inpatient start a new record under rules version 4', async () => {
   using world = await World.open(4);
   await world.write('pat', 'allergy', 'zqpenicillin');
   await world.refer('pat', 'ward');
@@ -148,7 +148,7 @@ describe('a patient who started a new record', () => {
     const pat = await world.recover('pat');
     expect((await pat.rotation.remaining())[0]).toMatchObject({ kind: 'own-record', canStartAnew: true });
     await pat.recoveries.startAnew();
-    // Before version 4 nobody can seal her profile again.
+    // Before version 4, nobody can reseal the patient's profile to her new keys.
     expect((await pat.rotation.remaining()).map(({ kind }) => kind)).toEqual(rules < 4 ? ['profile'] : []);
     await world.assign('alice');
     const { resources } = await world.read('alice', { patient: world.patient, type: 'Patient' });
@@ -167,7 +167,7 @@ describe('a patient who started a new record', () => {
     await pat.erasure.erase(world.patient, [wrong.recordId]);
     expect(await pat.emergencies.summaryStatus(world.patient)).toBe('current');
     expect((await world.readEmergency('erik', await world.emergency('erik'))).tokens).toEqual(['zqright']);
-    // Her own searches still say that the earlier record is missing.
+    // The patient's own searches still report that her earlier record is missing.
     expect(await world.read('pat')).toMatchObject({ complete: false, gap: 'keys-missing' });
   });
 });

@@ -48,7 +48,8 @@ async function open(rules = RULES_KNOWN): Promise<Clinic & { node: FakeAccountNo
 }
 
 /**
- * The newest generation that these keys open in any box, for an attacker who has the blocks but no account.
+ * Returns the newest key generation that these keys can open in any box, as an attacker with the blocks but
+ * no account could.
  */
 async function newestGeneration({ network }: Clinic, keys: PersonKeys, patient: Uint8Array): Promise<number> {
   const headers = { authorization: `Bearer ${network.tokenOf(keys.id)}` };
@@ -99,7 +100,7 @@ describe('taking over an account that a registrar made', () => {
     },
   );
 
-  it('lists what the old code’s holder set up, withdraws that recovery deposit and renews the emergency deposit', async () => {
+  it('lists the access that the old code’s holder set up, withdraws the old recovery deposit and renews the emergency deposit', async () => {
     const { network, node, maria, alice, bob, recoveryCode } = await open();
     const patient = maria.keys.id;
     const allergy = { resource: utf8('{}'), category: 'emergency', month: 'all', keywords: ['allergy'] };
@@ -136,7 +137,7 @@ describe('taking over an account that a registrar made', () => {
     await network.client(network.administrators[1]![0], { node: 1 }).emergencies.countersign(emergency);
     expect((await bob.emergencies.open(emergency)).records).toHaveLength(1);
 
-    // A deposit of the new root key is kept, and no step is repeated.
+    // Resuming again keeps a deposit of the new root key, and repeats no step.
     await client.recoveries.deposit({ passphrase: null });
     const { height } = network;
     await client.rotation.resume();
@@ -151,7 +152,7 @@ describe('replacing keys', () => {
     const oldCode = old.account.recoveryCode();
     await old.account.addPassphrase(OLD);
     await old.account.addRecoveryCode();
-    // Anyone else who has the keys can fill the list of credentials.
+    // Fill the list of credentials, as anybody else who has the keys could.
     for (let i = 0; i < 14; i += 1) await old.account.addPasskey({ ...passkey(`phone ${i}`), label: '' });
     const credentials = () => [
       { kind: 'passphrase', ...OLD } as const,
@@ -203,7 +204,7 @@ describe('replacing keys', () => {
     const again = await node.connect(recoveryCodeUnlock(recoveryCode));
     expect(await countReadable(again, nina.keys.id)).toBe(2);
     expect((await again.rotation.resume())?.pending).toEqual([]);
-    // The keyrings no longer depend on the former roots at the node.
+    // The keyrings now open with the new keys alone, without the former root keys that the node stores.
     const bare = keysUnderId(
       derivePersonKeys(network.backend, rootFromRecoveryCode(recoveryCode)),
       alice.keys.id,
@@ -236,7 +237,7 @@ describe('replacing keys', () => {
     }
   });
 
-  it('keeps a vault, a pending move’s profile and another node’s recovery code working', async () => {
+  it('a sealed vault, the profile of a pending move and a recovery code at another node keep working afterwards', async () => {
     const { network, node, maria, recoveryCode } = await open();
     const { client } = await (await node.connect(maria.keys)).rotation.replaceKeys({ recoveryCode });
     const { keys, vault, backend } = client;

@@ -53,7 +53,7 @@ describe('a record that is sealed to lost keys', () => {
     clinic = await openClinic();
   });
 
-  it('is reported as outdated, and a doctor in charge seals it to the new keys', async () => {
+  it('a record sealed to lost keys is reported as outdated, and a doctor in charge can reseal it to the new keys', async () => {
     const { maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -106,7 +106,7 @@ describe('a record that is sealed to lost keys', () => {
     );
   });
 
-  it('is reported for the doctor and not the patient when only the doctor’s keys changed', async () => {
+  it('when only the doctor’s keys have changed, the record is reported as outdated for the doctor but not for the patient', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     const { keys } = await alice.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('alice 2'))));

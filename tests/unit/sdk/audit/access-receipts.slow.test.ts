@@ -33,7 +33,7 @@ import {
 import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
 
-/** The long tier changes every byte, and `npm run test:slow` a sample of them. */
+/** `npm run test:long` flips a bit in every byte; `npm run test:slow` only in a sample of the bytes. */
 const BYTE_STEP = byTier(7, 1);
 
 /** The parts of a proof file, for reassembling it with changes. */
@@ -171,7 +171,7 @@ describe('a receipt', () => {
     );
   });
 
-  it('is built before any record is decrypted, so nothing is decrypted if the node withholds the access request’s block', async () => {
+  it('the receipt is built before any record is decrypted, so nothing is decrypted if the node withholds the access request’s block', async () => {
     const { network, bob } = clinic;
     network.tampering.ledger = () => network.chain[2]!;
     expect(await failureCode(bob.sharing.openShared({ grant, hits: hits.slice(0, 1) }))).toBe(

@@ -25,7 +25,7 @@ describe('audit lines of concurrent callers', () => {
     return { batches, commit, sent, commitNext: () => blocks.shift()?.() };
   };
 
-  it('are batched into shared blocks, and a single read is not delayed by the audit lines of a long list', async () => {
+  it('concurrent audit lines are batched into shared blocks, and a single read is not delayed by the audit lines of a long list', async () => {
     const { batches, commit, sent, commitNext } = senderOf();
     const list = [1, 2, 3, 4].map((patient) => commit(patient, { reports: 'openings', together: 2 }));
     await sent(1);
@@ -40,7 +40,7 @@ describe('audit lines of concurrent callers', () => {
     expect(batches.map(({ patients }) => patients)).toEqual([[1, 2], [9], [3, 4]]);
   });
 
-  it('are still sent when one of the callers aborts', async () => {
+  it('a batch of audit lines is still sent when one of its callers aborts', async () => {
     const { batches, commit, sent, commitNext } = senderOf();
     const [leaving, staying] = [new AbortController(), new AbortController()];
     const [left, stayed] = [commit(1, { signal: leaving.signal }), commit(2, { signal: staying.signal })];
@@ -110,7 +110,7 @@ describe('a batch of independent transactions', () => {
     expect(await run('a', 'b', 'c')).toEqual({ blocks: [['a', 'b', 'c']], done: [true, true, true] });
   });
 
-  it('commits all the valid ones even if some are refused', async () => {
+  it('the valid transactions of a batch are committed even if others are refused', async () => {
     const { blocks, done } = await run('a', 'bad 1', 'bad 2', 'b', 'c', 'bad 3');
     expect(done).toEqual([true, false, false, true, true, false]);
     expect([...new Set(blocks.flat())]).toEqual(['a', 'b', 'c']);

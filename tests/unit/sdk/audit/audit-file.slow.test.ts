@@ -5,7 +5,7 @@ import { ClientError, verifyAudit } from '#client/sdk';
 import { NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
 import { byTier } from '../../../tier.ts';
 
-/** The long tier changes every byte, `npm test` a sample of them. */
+/** `npm run test:long` flips a bit in every byte; `npm run test:slow` only in a sample of the bytes. */
 const BYTE_STEP = byTier(7, 1);
 
 describe('an exported audit', () => {

@@ -46,7 +46,7 @@ describe('reading somebody else’s record', () => {
     expect(await opened()).toEqual(ids);
   });
 
-  it('is audited while the patient is suspended', async () => {
+  it('a read is audited even while the patient is suspended', async () => {
     const { administrators, patient, doctor, hits, ids, opened } = await scene();
     await administrators[0]!.people.suspend(patient);
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
@@ -54,7 +54,7 @@ describe('reading somebody else’s record', () => {
     expect(await opened()).toEqual(ids);
   });
 
-  it('is refused for a suspended patient under earlier rules, searches included', async () => {
+  it('under earlier rules, reads and searches of a suspended patient’s record are refused', async () => {
     const { administrators, patient, doctor, start, search, hits } = await scene(3);
     await administrators[0]!.people.suspend(patient);
     expect(await failureCode(doctor.records.openAll(hits, { reports: 'later' }))).toBe('person-not-active');
@@ -65,7 +65,7 @@ describe('reading somebody else’s record', () => {
     expect(await doctor.records.openAll(hits)).toHaveLength(3);
   });
 
-  it('is audited again when a page shows the record from memory more than an hour later', async () => {
+  it('a page that shows a cached record more than an hour later adds another audit line', async () => {
     const { network, patient, doctor, ids, opened } = await scene();
     const show = () =>
       recordCalls['record.recordView'](benchWorkerContext(doctor), {
@@ -127,7 +127,7 @@ describe('reading without a quorum', () => {
     expect(await opened()).toEqual(ids);
   });
 
-  it('is refused if the device has no store or the store fails, and for a former doctor', async () => {
+  it('a read is refused if the device has no working store for audit lines, or if the reader is a former doctor', async () => {
     const { network, maria, alice, patient, reportStore, doctor, search, hits } = await scene();
     network.tampering = { isStopped: true };
     expect(await failureCode(alice.records.openAll(hits))).toBe('no-quorum');
@@ -143,7 +143,7 @@ describe('reading without a quorum', () => {
     expect(await maria.records.openAll(hits)).toHaveLength(3);
   });
 
-  it('is refused under earlier rules, which might never accept the audit line', async () => {
+  it('a read is refused under earlier rules, which might never accept the delayed audit line', async () => {
     const { network, patient, doctor, hits } = await scene(3);
     const late = { patient, records: [], action: 'open' as const, accessedAtMs: network.timeMs };
     expect(await failureCode(doctor.submit('access.report', late))).toBe('rules-not-in-force');

@@ -125,7 +125,7 @@ describe('cover', () => {
 });
 
 describe('the home doctors of a patient who has only a card', () => {
-  it('can read, decline and grant access requests that are sent to the patient', async () => {
+  it('home doctors can read, decline and grant access requests that are sent to the patient', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     await world.hire('gp', 'practice', 'desk');
@@ -144,7 +144,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqegg'] });
   });
 
-  it('no longer see the patient’s requests once she has claimed her account', async () => {
+  it('home doctors no longer see the patient’s requests once she has claimed her account', async () => {
     using world = await World.open();
     const { patient } = await world.enrol();
     const [pat, bob, gp] = [await world.claim(), await world.as('bob'), await world.as('gp')];
@@ -154,7 +154,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect([await gp.sharing.requests(), await gp.sharing.message(request!)]).toEqual([[], undefined]);
   });
 
-  it('can read the reason for an emergency access, while a ward cannot', async () => {
+  it('home doctors can read the reason for an emergency access, but a ward cannot', async () => {
     using world = await World.open();
     await world.enrol();
     await world.admit('nurse', 'ward');
@@ -166,7 +166,7 @@ describe('the home doctors of a patient who has only a card', () => {
     expect([await listedFor('partner'), await listedFor('chief')]).toMatchObject([[{ duty: 'know' }], []]);
   });
 
-  it('can object to a takeover even after an administrator removed them from the team', async () => {
+  it('a home doctor can veto an account recovery even after an administrator has removed her from the team', async () => {
     using world = await World.open();
     const { patient, card } = await world.enrol();
     await world.hire('gp', 'practice', 'desk', 'locum');

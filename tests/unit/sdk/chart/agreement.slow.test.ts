@@ -1,4 +1,7 @@
-/** One table of cases, written through every front end into one chart, and read back by every reader. */
+/**
+ * Writes one table of cases into one chart through every front end, and reads it back as every kind of
+ * reader.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -201,7 +204,10 @@ async function writeCases() {
   }
 }
 
-/** A drug is imported as active, then as stopped, and then corrected here. The first import must not come back, and a third replaces the correction. */
+/**
+ * Imports a drug as active, imports it again as stopped, and then corrects it locally. The first imported
+ * version must not reappear, and a third import replaces the correction.
+ */
 async function correctImports() {
   for (const [writer, write] of Object.entries(CORRECTORS))
     for (const last of ['corrected', 'reimported']) {
@@ -261,7 +267,7 @@ const CHARTS = {
 const namesIn = (value) => [...new Set(JSON.stringify(value).match(/Entry-\w+-\w+/g))].toSorted();
 const resourcesIn = ({ entry, entries = entry }) => entries.map(({ resource }) => resource);
 
-/** Recent stops are listed too, under a heading of their own. */
+/** Recently stopped drugs are listed too, under a separate heading. */
 const isOpen = ({ id }: { id: string }): boolean => id !== 'drugs-ended';
 
 function expectNewestVersions(resources) {

@@ -161,7 +161,7 @@ it('shows entries that a client without checkpoint support writes later, under a
   expect((await readOnNewDevice()).text).toContain('Latex');
 });
 
-it('applies a correction of a listed entry, and reads the whole chart if a historical entry is corrected', async () => {
+it('applies a correction to an entry listed in the checkpoint, and reads the whole chart if a historical entry is corrected', async () => {
   const chart = chartOf(gp);
   await chart.update(old[RESOLVED + 1], condition('Severe asthma', 'active'), { summary: 'later' });
   expect(await readOnNewDevice()).toMatchObject({

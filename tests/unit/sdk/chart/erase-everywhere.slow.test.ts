@@ -235,7 +235,7 @@ async function searchEverywhere() {
   );
 }
 
-it('finds the planted words before the erasure', async () => {
+it('control: finds the marker words before the erasure', async () => {
   const atLeast = (...words) => expect.arrayContaining(words.flat());
   expect(await searchEverywhere()).toEqual({
     patient: ALL_WORDS,

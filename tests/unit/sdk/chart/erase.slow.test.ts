@@ -207,7 +207,7 @@ describe('chart.erase', () => {
     expect(await words()).toEqual(['kept', 'later']);
   });
 
-  it('lets a guardian erase what he has just written, and complete a request by its ids', async () => {
+  it('lets a guardian immediately erase what he has just written, and complete a pending erasure request by its record ids', async () => {
     const gwen = await appointGuardian();
     const his = gwen.chart({ patient });
     expect((await his.erase(await his.create(condition('typo')))).waiting).toEqual([]);
@@ -231,7 +231,7 @@ describe('chart.erase', () => {
     expect((await alice.records.anchored([entry.recordId]))[0].erasedHeight).not.toBeNull();
   });
 
-  it('reports the duplicate record from which an entry was copied', async () => {
+  it('reports that an erased entry remains in the duplicate record from which it was copied', async () => {
     const { gp, desk, practice, join, write, network: region } = await openRegion();
     const erna = await join('erna', 'patient', 0);
     await erna.carePeriods.open({ patient: erna.keys.id, team: practice });

@@ -100,7 +100,7 @@ describe('chart.export', () => {
     expect(await textOf(exported)).toContain(btoa('{ cut off'));
   });
 
-  it('includes the file of a document that was moved to another month and another part of the share', async () => {
+  it('includes a document’s file after the document was moved to a month in another part of the share', async () => {
     const { maria, bob } = await openClinic();
     const { entry } = await uploadLetter(maria, 'Dear colleague');
     await maria.chart().update(entry, entry.resource, { month: '2026-09' });

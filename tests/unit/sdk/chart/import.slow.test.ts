@@ -88,7 +88,7 @@ describe('chart.import', () => {
     ]);
   });
 
-  it('files an undated result under the month of its report, once', async () => {
+  it('files an undated result under the month of its report, and does not store it again on a second import', async () => {
     const chart = (await openClinic()).maria.chart();
     const result = {
       resourceType: 'Observation',
@@ -162,7 +162,7 @@ describe('chart.import', () => {
     expect(left()).toEqual([]);
   });
 
-  it("lets a team import for a card-only patient, but not undo or import another person's file", async () => {
+  it('lets a care team import for a card-only patient, but refuses an undo and a file about another person', async () => {
     const { gp, partner, consultant, patient } = await openRegion();
     const [chart, input] = [gp.chart({ patient }), bundle(person('Erna', '1941-03-02'), allergy('Latex'))];
     await expect(chart.import(bundle(person('Nils', '2020-01-01')))).rejects.toMatchObject({
@@ -194,7 +194,10 @@ describe('chart.import', () => {
 });
 
 describe('chart.undoImport', () => {
-  /** Two anchors of readings, a withdrawal, a part of a file, and its manifest with the DocumentReference. */
+  /**
+   * The import takes five blocks: two anchors of readings, a withdrawal, a file part, and the file's manifest
+   * with its DocumentReference.
+   */
   const BLOCKS = [1, 2, 3, 4, 5];
   const mixed = folder({
     'pulse.csv': pulseTable(68),

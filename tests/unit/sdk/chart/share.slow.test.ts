@@ -14,7 +14,7 @@ const allergy = (text) => ({
   onsetDateTime: '2010-05-01',
 });
 const ALLERGIES = { type: 'AllergyIntolerance' };
-/** Too many compartments for one grant that does not follow the keys. */
+/** A share with too many compartments for a single fixed (non-running) grant. */
 const LARGE = { months: monthsBetween('2021-06', NOVEMBER), includeNew: false };
 
 async function setUp(rules?) {
@@ -57,7 +57,7 @@ describe('chart.share', () => {
     expect(await chart.shares()).toMatchObject([{ includesNew: true, terms: { purpose: 'TREAT' } }]);
   });
 
-  it("works for a team's doctor, and names the patient except for research", async () => {
+  it("lets a team's doctor share a chart, and includes the patient's name unless the share is for research", async () => {
     const { network, gp, consultant, patient } = await openRegion();
     const chart = gp.chart({ patient });
     const terms = {
@@ -166,7 +166,7 @@ describe('chart.share', () => {
 });
 
 describe('a list read through a share', () => {
-  it('is reported as incomplete if the share covers only some months and its issuer did not check the others', async () => {
+  it('the list is marked incomplete if the share covers only some months and its issuer did not check the others', async () => {
     const { maria, bob, patient, chart, terms, read } = await setUp();
     await chart.create(allergy('Latex'), { month: '2010-05' });
     const { grant } = await maria.sharing.grant({ ...terms, patient, months: [NOVEMBER] });
@@ -178,7 +178,7 @@ describe('a list read through a share', () => {
     expect(await read(await maria.sharing.grant({ ...terms, patient }))).toEqual(['Latex']);
   });
 
-  it('is reported as incomplete once a month begins that the share does not cover', async () => {
+  it('the list is marked incomplete once a month begins that the share does not cover', async () => {
     const { network, maria, patient, chart, terms, read } = await setUp();
     const share = await maria.sharing.grant({ ...terms, patient });
     wait(network, 20 * DAY_MS);
@@ -201,7 +201,7 @@ describe("the patient's copy of a share's terms", () => {
     },
   );
 
-  it('is a fixed-size record that reveals nothing to a delegate, and is omitted for a running grant', async () => {
+  it('the copy is a fixed-size record that reveals nothing to a delegate, and is omitted for a running grant', async () => {
     const { network, bob, chart, terms } = await setUp();
     const delegate = (await registerAndApprove(network, 'rita', 'researcher')).keys.id;
     const { grant } = await chart.share({ ...terms, categories: ['administrative'] });
@@ -217,7 +217,7 @@ describe("the patient's copy of a share's terms", () => {
 
   it('falls back to an earlier release’s condition or Consent, but only if the issuer wrote it', async () => {
     const { network, maria, alice, patient, terms, listOnNewDevice } = await setUp();
-    // Earlier releases sealed no purpose, and wrote no record.
+    // Earlier releases did not seal the purpose into the grant, and did not write a record of the terms.
     await maria.sharing.grant({
       ...terms,
       patient,

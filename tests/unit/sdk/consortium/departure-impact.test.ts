@@ -3,7 +3,8 @@ import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../su
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 
 it('counts the grants and deposits that a departure would lose: those awaiting re-sharing, and those that need every institution', async () => {
-  // Later rules keep a member until its shares have moved.
+  // Use rules version 1, because later versions do not let a member leave until its shares have been
+  // re-shared.
   const clinic = await openClinic(1);
   const { maria, network } = clinic;
   const [, second, third] = network.nodes;

@@ -138,7 +138,7 @@ describe('a client whose consortium changes', () => {
     await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
     await admitFifth();
     await removeFirst();
-    // Her own institution has left, so she continues through another node.
+    // Maria's own institution has left, so she continues through another node.
     const mariaNow = network.client(maria.keys, { node: 1, vault: maria.vault });
     await mariaNow.records.upload({
       patient: maria.keys.id,

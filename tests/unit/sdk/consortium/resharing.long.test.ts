@@ -138,7 +138,7 @@ describe('opening an emergency during a re-sharing', () => {
     const { network } = clinic;
     const late = new Set(network.nodes.slice(2));
     network.tampering = { isLate: (node, round) => round === 0 && late.has(node) };
-    // Two of the three answers have arrived when the other holders are asked.
+    // Re-share after two of the three required answers have arrived, just before the other holders are asked.
     moments = [{ when: 'before', path: '/releases', body: 'without', run: settle }];
     expect(checked(await bob.emergencies.open(emergency))).toEqual([4, 4]);
   });
@@ -297,7 +297,8 @@ describe('opening records under a grant during a re-sharing', () => {
   it('repeats the access request if the holders changed between the conversions and the request’s proof', async () => {
     const { network } = clinic;
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
-    // The receipt's state is from after the change, while the answering proxies are still behind it.
+    // The receipt is built from the state after the change, while the proxies still answer from the state
+    // before it.
     moments = [
       {
         when: 'after',

@@ -80,7 +80,7 @@ describe('emergencies and erasure', () => {
     expect(await failureCode(alice.records.open(hits[0]!))).toBe('not-found');
   });
 
-  it('determines who may be notified for each block', () => {
+  it('computes which people to notify for each block', () => {
     const { network } = clinic;
     const names = new Map(
       ['maria', 'alice', 'bob', 'tom'].map((name) => [toHex(network.person(name).id), name]),
@@ -93,11 +93,11 @@ describe('emergencies and erasure', () => {
             `${kind}: ${[...people.map((id) => names.get(toHex(id))), ...(isForOffice ? ['office'] : [])].join()}`,
         ),
       );
-    // An administrator of the doctor's institution has to agree.
+    // The doctor's institution also notifies its administrators, because one of them has to countersign.
     expect(toldAt(0)).toContain('emergency: maria,alice');
     expect(toldAt(1)).toContain('emergency: maria,alice,office');
-    // Applications, proposed doctors, new records and erased accounts. Nobody is notified of their own
-    // actions.
+    // Notifications are also sent for applications, proposed doctors, new records and erased accounts. Nobody
+    // is notified of their own actions.
     const kinds = ['request: office', 'request: maria', 'news: alice', 'gone: tom'];
     expect(toldAt(0)).toEqual(expect.arrayContaining(kinds));
     expect(toldAt(0).filter((line) => line.includes('bob'))).toEqual([]);

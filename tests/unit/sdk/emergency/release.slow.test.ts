@@ -115,7 +115,7 @@ describe('an emergency', () => {
       proof: string;
     };
     const proof = decode(fromBase64Url(file.proof), 1 << 23) as { answers: unknown[] };
-    // The facts match the answers.
+    // Update the facts to match the selected answers, so that only the answers can cause a rejection.
     const verify = (which: readonly number[]) => (): unknown => {
       const answers = which.map((i) => proof.answers[i]);
       const facts = { ...file.facts, institutions: which.map((i) => file.facts.institutions[i]) };
@@ -258,7 +258,7 @@ describe('an emergency', () => {
     const id = await begun();
     const wire = network.fetchOf(1);
     let asked = '';
-    // Bob's own session, with another record in his request.
+    // Use Bob's own session, but put another record into his request.
     const forging: typeof fetch = (input, init) => {
       if (typeof init?.body !== 'string' || !init.body.includes('"items":[{')) return wire(input, init);
       const body = JSON.parse(init.body) as { items: object[] };

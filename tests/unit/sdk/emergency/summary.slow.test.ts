@@ -154,7 +154,7 @@ describe('the emergency summary', () => {
 });
 
 describe('an emergency doctor’s view of the summary', () => {
-  it('is incomplete after a writer skipped the summary update, until the next write', async () => {
+  it('the summary is marked incomplete after a writer skipped its update, until the next write', async () => {
     const { alice, patient, enter, begin, read } = await scene();
     await enter(alice, 'Penicillin', WITHOUT_SUMMARY);
     const emergency = await begin();
@@ -163,7 +163,7 @@ describe('an emergency doctor’s view of the summary', () => {
     expect(await read(emergency)).toEqual(CURRENT);
   });
 
-  it('is incomplete but still readable when a new generation began during the emergency', async () => {
+  it('the summary is marked incomplete but stays readable when a new key generation begins during the emergency', async () => {
     const { alice, patient, enter, begin, read, pass, inEmergency } = await scene();
     const emergency = await begin();
     await alice.care.startGeneration(patient);
@@ -174,7 +174,7 @@ describe('an emergency doctor’s view of the summary', () => {
     expect(await inEmergency()).toEqual(CURRENT);
   });
 
-  it('is incomplete when a device has written since the last update', async () => {
+  it('the summary is marked incomplete when a device has written since its last update', async () => {
     const { network, maria, patient, inEmergency } = await scene();
     const keys = network.person('watch');
     const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
@@ -183,20 +183,20 @@ describe('an emergency doctor’s view of the summary', () => {
     expect(await inEmergency()).toEqual({ ...BEHIND, summary: 'devices' });
   });
 
-  it('is incomplete when an allergy is not stored as FHIR, because no summary can show it', async () => {
+  it('the summary is marked incomplete when an allergy is not stored as FHIR, because it cannot show that allergy', async () => {
     const { alice, patient, inEmergency } = await scene();
     const note = { resource: utf8('Penicillin'), mediaType: 'text/plain', keywords: ['note'] };
     await alice.records.upload({ patient, records: [{ ...note, category: 'allergy', month: 'all' }] });
     expect(await inEmergency()).toEqual(BEHIND);
   });
 
-  it('is incomplete when keywords narrow the search', async () => {
+  it('the result is marked incomplete when keywords narrow the search', async () => {
     const { bob, begin } = await scene();
     const opening = await bob.emergencies.open(await begin(), { keywords: 'latex' });
     expect(opening).toMatchObject({ records: [], complete: false });
   });
 
-  it('is incomplete under rules version 3, where only the patient can renew the deposit', async () => {
+  it('the summary is marked incomplete under rules version 3, where only the patient can renew the deposit', async () => {
     const { alice, maria, patient, enter, endShare, inEmergency } = await scene({ rules: 3 });
     await endShare();
     await enter(alice, 'Penicillin');
@@ -213,7 +213,8 @@ describe('a renewed deposit', () => {
     await administrators[0]!.care.assign(patient, dana.keys.id);
     await maria.care.acceptAssignment(dana.keys.id);
     await dana.care.renewKeys(patient);
-    // Her keys include everything that an emergency releases: the index and body keys of the emergency compartment.
+    // Dana's keys include everything that an emergency releases: the index and body keys of the emergency
+    // compartment.
     const kept = snapshotKeys(dana, CLINIC_MONTHS);
     const released: DelegateCompartment[] = kept.filter(({ name }) => name.category === 'emergency');
     const emergency = await begin();
@@ -244,7 +245,7 @@ describe('a renewed deposit', () => {
     });
   });
 
-  it('is never made for a patient who turned emergency access off', async () => {
+  it('the deposit is never renewed for a patient who turned emergency access off', async () => {
     const { maria, alice, patient, enter, endShare } = await scene();
     await maria.emergencies.unshare(patient);
     await endShare();
@@ -254,7 +255,7 @@ describe('a renewed deposit', () => {
     expect(await alice.emergencies.summaryStatus(patient)).toBe('off');
   });
 
-  it('is not delayed by requests that are never countersigned, and opens for the latest request', async () => {
+  it('requests that are never countersigned do not delay the renewal, and the renewed deposit opens for the latest request', async () => {
     const { alice, patient, countersigner, enter, request, read, pass } = await scene();
     await request();
     await alice.care.startGeneration(patient);

@@ -98,7 +98,7 @@ describe('the locked box kept for a suspended reader', () => {
     return { world, request };
   }
 
-  it('does not open with the reader’s keys alone, or for anyone else', async () => {
+  it('the box cannot be opened with the reader’s keys alone, or by anybody else', async () => {
     const { world, request } = await scene();
     using _ = world;
     const seeds = await seedsOpenedWith(world.network, world.patient, [await world.as('alice')]);
@@ -123,7 +123,7 @@ describe('the locked box kept for a suspended reader', () => {
     expect(await request('alice')).toBe('not-in-care');
   });
 
-  it('makes the reader a key holder once unlocked, so removing her starts a new generation', async () => {
+  it('unlocking the box makes the reader a key holder, so removing her afterwards starts a new generation', async () => {
     const { world } = await scene();
     using _ = world;
     await world.reinstate('alice');
@@ -134,7 +134,7 @@ describe('the locked box kept for a suspended reader', () => {
     expect(serialOf(world)).toBe(before + 1);
   });
 
-  it('cannot be requested by a patient if it belongs to her blocked card, which has the same id', async () => {
+  it('a patient cannot request the box of her blocked card, although the card has the same id as her account', async () => {
     using world = await World.open();
     await world.enrol();
     const pat = await world.claim();
@@ -146,7 +146,7 @@ describe('the locked box kept for a suspended reader', () => {
     expect(await outcomeOf(pat.submit('key.request', { networkKey: 1, items }))).toBe('not-in-care');
   });
 
-  it('does not cause any further key generation to start', async () => {
+  it('keeping a locked box does not start any further key generation', async () => {
     const { world } = await scene();
     using _ = world;
     const before = serialOf(world);
@@ -187,7 +187,7 @@ it('does not give keys to a new reader automatically, and reports who can give t
   expect([serialOf(world), ...serials]).toEqual([1, 0]);
 });
 
-it('keeps a guardian whose own institution has left', async () => {
+it('a guardian still receives new keys after her own institution has left the network', async () => {
   using world = await World.open();
   await world.assign('alice');
   await world.appoint('mum');
@@ -198,7 +198,7 @@ it('keeps a guardian whose own institution has left', async () => {
   expect(await world.read('mum')).toMatchObject(everything('zqegg'));
 });
 
-it('keeps the cover that a suspended patient named', async () => {
+it('a covering doctor can still read new records after the patient who appointed him is suspended', async () => {
   using world = await World.open();
   await world.assign('alice');
   const cover = {
@@ -211,13 +211,13 @@ it('keeps the cover that a suspended patient named', async () => {
   expect(await world.read('carl')).toMatchObject(everything('zqpenicillin'));
 });
 
-it.each([4, 5])('stops a share of a suspended patient under rules version %i', async (rules) => {
+it.each([4, 5])('a doctor can revoke a suspended patient’s share under rules version %i', async (rules) => {
   using world = await World.open(rules);
   await world.assign('alice');
   const grant = await world.share('pat', 'bob');
   await world.suspend('pat');
   await (await world.as('alice')).sharing.revoke(grant);
-  // Under version 4 nothing can be written until she is reinstated.
+  // Under version 4, no new key generation starts until the patient is reinstated.
   expect(serialOf(world)).toBe(rules === 5 ? 1 : 0);
 });
 

@@ -40,13 +40,13 @@ beforeAll(async () => {
 });
 
 describe('pages of events', () => {
-  it('contain each event of a full replay exactly once', async () => {
+  it('the pages contain each event of a full replay exactly once', async () => {
     const stretches = await stretchesOf({});
     expect(stretches.length).toBeGreaterThan(2);
     expect(namesOf(stretches.flat())).toEqual(namesOf(all));
   });
 
-  it.each([3, 1_000, BUSY_BLOCKS - 20])('need few requests to seek back %i events', async (ago) => {
+  it.each([3, 1_000, BUSY_BLOCKS - 20])('seeking back %i events takes only a few requests', async (ago) => {
     const [fromMs, toMs] = [all[ago + 5]!.timeMs, all[ago]!.timeMs];
     clinic.network.requests.length = 0;
     expect((await stretchesOf({ fromMs, toMs })).map(namesOf)).toEqual([
@@ -56,7 +56,7 @@ describe('pages of events', () => {
   });
 
   it.each([Number.POSITIVE_INFINITY, 1_000])(
-    'return one patient’s events in a single page, however far apart they are',
+    'one patient’s events are returned in a single page, however far apart they are',
     async (count) => {
       const patient = clinic.maria.keys.id;
       const toMs = all.slice(-count)[0]!.timeMs + 1;
@@ -71,7 +71,7 @@ describe('pages of events', () => {
     },
   );
 
-  it('are rejected when a node returns an altered block', async () => {
+  it('a page is rejected when the node returns an altered block', async () => {
     clinic.network.tampering.ledger = ({ block, certificate }) => ({
       block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
       certificate,

@@ -103,8 +103,8 @@ describe('evidence of two certificates signed by an institution that joined late
         throw new Error('away');
       },
     ],
-    ['proves another institution', () => names(clinic.network.nodes[1]!.id)],
-    ['proves nothing', (honest: StateEvidence) => ({ ...honest, proof: honest.proof.slice(1) })],
+    ['returns a proof for another institution', () => names(clinic.network.nodes[1]!.id)],
+    ['returns an invalid proof', (honest: StateEvidence) => ({ ...honest, proof: honest.proof.slice(1) })],
   ])('identifies the institution by id when the node %s', async (_, shown) => {
     expect(signedByFifth(await keptWhen(shown))).toBe(toHex(fifth.id));
   });
@@ -166,7 +166,10 @@ describe('evidence of two certificates signed by an institution that joined late
 });
 
 describe('two blocks at an epoch’s last height that announce different validator sets', () => {
-  /** A twin of the last block before the fifth member joins, which keeps the first four as validators. */
+  /**
+   * A conflicting version of the last block before the fifth member joins. It announces that the first four
+   * members stay the only validators.
+   */
   function stays(): { own: ForkHeads[number]; other: ForkHeads[number]; height: number } {
     const { network } = clinic;
     const [change] = changes();
@@ -182,7 +185,7 @@ describe('two blocks at an epoch’s last height that announce different validat
     return { own: change!, other: { header: encodeHeader(header), certificate }, height: last.height };
   }
 
-  it('are proven by the evidence file, whatever the later membership', () => {
+  it('the evidence file proves the fork, regardless of later membership changes', () => {
     const { own, other, height } = stays();
     const context = { changes: changes() };
     const file = encodeTwoCertificates(nobleBackend, clinic.network.genesis, [own, other], context);
@@ -190,7 +193,7 @@ describe('two blocks at an epoch’s last height that announce different validat
     expect(verify(file).signedBoth.length).toBeGreaterThanOrEqual(2);
   });
 
-  it('stop a client that knows the real block or only the membership change, and are kept as evidence', async () => {
+  it('a client that knows the real block, or only the membership change, stops and keeps the evidence', async () => {
     const { network } = clinic;
     const { other, height } = stays();
     const witness = network.client(network.person('maria'));
@@ -202,7 +205,7 @@ describe('two blocks at an epoch’s last height that announce different validat
     expect(await failureCode(witness.people.myself())).toBe('ledger-forked');
   });
 
-  it('do not stop a client if a node lists one among the changes without a valid certificate', async () => {
+  it('a client does not stop if a node lists the conflicting block among the membership changes without a valid certificate', async () => {
     const { network } = clinic;
     const { other } = stays();
     const late = network.client(network.person('alice'));
@@ -216,7 +219,7 @@ describe('two blocks at an epoch’s last height that announce different validat
     expect(late.evidence).toEqual([]);
   });
 
-  it('do not stop a client if the validators did not certify one of them', async () => {
+  it('a client does not stop if the validators did not certify one of the two blocks', async () => {
     const { network } = clinic;
     const { other } = stays();
     const witness = network.client(network.person('maria'));

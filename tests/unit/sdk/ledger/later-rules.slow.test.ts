@@ -95,7 +95,8 @@ it('proves its own transaction in a block where transactions of unknown kinds pr
     { kind: 'grant.revoke' },
   ]);
 
-  // Lists that are made from the blocks could be incomplete.
+  // Without the directory, the list would be built from blocks with unknown kinds and could be incomplete, so
+  // the call fails.
   world.wire.intercept = async (path, send) =>
     path === '/directory' ? refusalResponse(503, 'unavailable') : await send();
   await expect(pat.people.acts(patient)).rejects.toMatchObject({ code: 'rules-unknown' });

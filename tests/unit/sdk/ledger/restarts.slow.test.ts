@@ -309,7 +309,7 @@ describe('a client after an agreed network restart', () => {
 });
 
 describe('a lying node', () => {
-  it('can neither fake a restart, nor bring back abandoned blocks after a real one', async () => {
+  it('a node can neither fake a network restart nor bring back abandoned blocks after a real one', async () => {
     const { network, maria } = await openClinic();
     const [restore, old] = [network.backUp(), network.heads.at(-1)!];
     const { height } = await write(maria, 'a');
@@ -329,7 +329,7 @@ describe('a lying node', () => {
     await expect(maria.chain.block(height)).rejects.toMatchObject({ facts: { what: 'an abandoned block' } });
   });
 
-  it('cannot lead a client back to former members without their fingerprint', async () => {
+  it('a client refuses to return to an earlier set of members unless it is given their fingerprint', async () => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     const [restore, members] = [network.backUp(), toHex((await maria.head()).validatorsHash)];

@@ -23,7 +23,7 @@ export const recordAbout = (
 
 export interface DayOptions {
   readonly matching?: 'device' | 'questions';
-  /** Whether the searcher opens the hits. The documentation says that a node sees this. */
+  /** Whether the searcher opens the hits. Opening a hit is visible to the node, as documented. */
   readonly opens?: boolean;
   readonly isTimed?: boolean;
   /** An extra delay for this word, which simulates a timing leak that our client does not have. */

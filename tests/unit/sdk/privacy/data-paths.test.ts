@@ -104,7 +104,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'phr/transactions/1': 'pseudonyms',
 };
 
-/** The protocols and topics that appear in the node's source code. */
+/** Returns the protocols and topics that appear in the node's source code. */
 function spoken(): string[] {
   const folder = new URL('../../../../node/', import.meta.url);
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
@@ -211,7 +211,7 @@ describe('the data paths of a node', () => {
     expect(grantHash).toBeLessThan(network.chain.length);
   });
 
-  it('are audited between nodes too: a proxy that is asked directly answers only committed requests', async () => {
+  it('a proxy that another node asks directly answers only committed, audited requests', async () => {
     const world = await ProxyFixture.create();
     expect(await world.ask('east', new Uint8Array(32).fill(9))).toBe('access-unknown');
     const count = readAuditCount(world.chain.get, world.chain.last!.events[0]!.patient!);

@@ -53,7 +53,7 @@ export function extractFeatures(seen: readonly ObservedRequest[], { isTimed = fa
   return [`${seen.length} requests`, ...new Set(traits)];
 }
 
-/** Whether a trait is the time between two requests. */
+/** Whether a feature describes the time between two requests. */
 export const isTimingFeature = (trait: string): boolean => /^\d+ after /.test(trait);
 
 export interface DistinguisherTrial {
@@ -62,16 +62,16 @@ export interface DistinguisherTrial {
   readonly traits: readonly string[];
 }
 
-/** How often each trait was seen in each of the two cases. */
+/** How often each feature was seen in each of the two cases. */
 type Counts = Map<string, readonly [number, number]>;
 
 /** Differences below this many standard deviations are treated as chance. */
 const DEVIATIONS = 2;
 
 /**
- * How often an attacker guesses the secret, given the client's code and the secrets of all other pairs of
- * trials. 0.5 is chance and 1 is always. The attacker looks for traits that are more frequent in one case,
- * and weights them with naive Bayes.
+ * Returns how often an attacker guesses a trial's secret, knowing the client's code and the secrets of all
+ * other pairs of trials. 0.5 is chance, and 1 means always. The attacker looks for features that are more
+ * frequent in one case, and weights them with naive Bayes.
  */
 export function guessAccuracy(trials: readonly DistinguisherTrial[]): number {
   const counts: Counts = new Map();
@@ -96,7 +96,9 @@ export function guessAccuracy(trials: readonly DistinguisherTrial[]): number {
   return right / trials.length;
 }
 
-/** The log-odds that a trait's presence and absence each add for the secret. */
+/**
+ * For each feature, the log-odds in favour of the secret when the feature is present and when it is absent.
+ */
 type Telling = Map<string, readonly [there: number, missing: number]>;
 
 function tellingOf(counts: Counts, pairs: number): Telling {

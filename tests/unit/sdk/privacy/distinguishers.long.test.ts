@@ -16,7 +16,7 @@ import { anchoredSince, snapshotKeys } from '../support/key-snapshots.ts';
 
 /** A few trials, for the test suite. `tests/bench/client/search-distinguisher.ts` runs a thousand. */
 const TRIALS = 24;
-/** For the controls, which are nearly always guessed correctly. */
+/** The number of trials for the controls, whose secrets are nearly always guessed correctly. */
 const FEW = 12;
 const WORDS = [HIV, DIABETES, 'snomed:35489007', 'pregnancy'];
 /** The number of tag positions that an attacker with a keyword's key tries in a lane. */
@@ -24,7 +24,7 @@ const PLACES = 32;
 const DAY_MS = 24 * 3_600_000;
 
 describe('a node that sees every request of a clinic’s day', () => {
-  it('cannot tell which diagnosis was searched for, unless the hits are opened or matched on the node', async () => {
+  it('the node cannot tell which diagnosis was searched for, unless the client opens the hits or the node does the matching', async () => {
     const days = await ClinicDays.open();
     const guessed = async (trials: number, options = {}): Promise<number> =>
       guessAccuracy(await runTrials(trials, (secret) => days.searching(secret ? HIV : DIABETES, options)));
@@ -142,7 +142,7 @@ describe('the subject of a new record', () => {
       }),
     );
 
-  it('is hidden from the node that stores it, although its approximate size is visible', async () => {
+  it('the node that stores a record cannot learn its subject, although it sees the approximate size', async () => {
     const clinic = await openClinic();
     expect(await guessed(clinic, TRIALS, { length: 260 })).toBeLessThan(chanceBound(TRIALS));
     expect(await guessed(clinic, FEW, { length: 20_000 })).toBeGreaterThan(chanceBound(FEW));
@@ -161,7 +161,7 @@ describe('the subject of a new record', () => {
       end: ({ network }: Clinic) => void (network.timeMs += 2 * DAY_MS),
     },
   ])(
-    'is hidden from a node colluding with $who, although it was visible while the access lasted',
+    'a node colluding with $who cannot learn a new record’s subject, although it could while the access lasted',
     async (accomplice) => {
       const clinic = await openClinic();
       const records = [recordAbout(HIV), recordAbout(DIABETES, 'medication', '2026-10')];
@@ -173,7 +173,7 @@ describe('the subject of a new record', () => {
     },
   );
 
-  it('is hidden from a node colluding with a smartwatch, which recognises only the keywords that it wrote itself', async () => {
+  it('a node colluding with a smartwatch recognises only the keywords that the watch wrote itself', async () => {
     const clinic = await openClinic();
     const { watch, dictionary } = await ofWatch(clinic);
     expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, recordAbout(HIV)))).toEqual([]);
@@ -244,8 +244,8 @@ describe('a search', () => {
         }),
       );
     expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceBound(TRIALS));
-    // For a search of all months, the node's index first reveals which compartments are used, and the rest is
-    // the same.
+    // For a search of all months, the node's index first reveals which compartments are in use. After that,
+    // the requests look like those of any other search.
     expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceBound(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
     expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceBound(FEW));
@@ -294,7 +294,7 @@ describe('the condition of a running share', () => {
     );
   };
 
-  it('is hidden from a node that sees the share created, extended and written to, although its padded size is visible', async () => {
+  it('a node that sees a share created, extended and written to learns only the padded size of its condition', async () => {
     expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
       chanceBound(TRIALS),
     );

@@ -30,7 +30,8 @@ describe('the requests that a node sees', () => {
   });
 
   /**
-   * A new device of Maria's, whose requests are recorded as the node sees them, except those of the sign-in.
+   * Creates a client for Maria on a new device, and records its requests as the node sees them, excluding the
+   * sign-in.
    */
   const newDevice = (): PhrClient => {
     const { network, maria } = clinic;
@@ -56,7 +57,7 @@ describe('the requests that a node sees', () => {
     return { requests: [...sent], found: hits.length };
   };
 
-  it('are the same for a search of any word, category and month, whether or not anything is found', async () => {
+  it('a search sends the same requests for any word, category and month, whether or not it finds anything', async () => {
     const listed = await ask('*');
     const heart = await ask('heart');
     const nothing = await ask('hiv', ['vital-signs'], ['2026-11']);
@@ -65,7 +66,7 @@ describe('the requests that a node sees', () => {
     expect(nothing.requests).toEqual(listed.requests);
   });
 
-  it('depend on the size of an upload, but not on its content', async () => {
+  it('an upload’s requests depend on its size, but not on its content', async () => {
     const patient = clinic.maria.keys.id;
     const write = async (keyword: string): Promise<string[]> => {
       const client = newDevice();
@@ -73,7 +74,7 @@ describe('the requests that a node sees', () => {
       await client.records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
       sent.length = 0;
       await newDevice().records.upload({ patient, records: [{ ...reading!, keywords: [keyword] }] });
-      // Sealed and signed data is random. The requests before it are not.
+      // Compare only the requests that precede the upload, because sealed and signed data differs randomly.
       return sent.filter((request) => !/(transactions|store|receipts)/.test(request));
     };
     const [often, once] = [await write('heart'), await write('hiv')];
@@ -82,7 +83,7 @@ describe('the requests that a node sees', () => {
     expect(shapeOf(once)).toEqual(shapeOf(often));
   });
 
-  it('without a record log, contain only padded, sorted keyed hashes that reveal neither category nor month', async () => {
+  it('without a record log, search requests contain only padded, sorted keyed hashes that reveal neither category nor month', async () => {
     clinic.network.tampering = { isWithoutLog: true };
     const categories = ['vital-signs', 'medication', 'condition'];
     const keysIn = (requests: readonly string[]): string[][] =>
@@ -137,7 +138,7 @@ it('a node that withholds the record log learns no keyword, even with the writer
 });
 
 it.each(['device', 'questions'] as const)(
-  'a client that does not know a node’s newer rules fails instead of finding nothing, matching by %s',
+  'a search fails instead of returning nothing when the node uses rules that the client does not know (matching: %s)',
   async (matching) => {
     const { network, maria } = await openClinic();
     const known = network.headerFor(network.height, network.timeMs, network.state.root, []);

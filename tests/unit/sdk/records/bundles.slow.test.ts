@@ -65,7 +65,8 @@ describe('a whole bundle', () => {
     const patient = maria.keys.id;
     let total = 0;
     for (const count of [1, 2, 5, 70]) {
-      // A new process of the same writer each time: it must find its own counters through the proven state.
+      // Use a new client for the same writer each time, so that it has to read its counters from the proven
+      // state.
       const writer = network.client(network.person('maria'));
       await writer.records.upload({
         patient,
@@ -117,7 +118,8 @@ describe('a whole bundle', () => {
         const records = wearableReadings(1, Date.UTC(2026, 10, 15 + intrusions), intrusions);
         otherUploads.push(two.records.upload({ patient, records }));
       }
-      // Nothing waits for a dropped batch, so the other upload could otherwise outlast the search below.
+      // Wait for the other upload here. Nothing awaits a dropped batch, so that upload could otherwise still
+      // be running during the search below.
       await Promise.all(otherUploads);
       return await wire(input, init);
     };
@@ -236,8 +238,8 @@ describe('a whole bundle', () => {
         { keyword: 'two', n: 1 },
       ],
     ]);
-    // Two entries for each record (itself and its listing tag), and three once (lane, writers, `wordsSince`).
-    // The anchor has eight tags for three keywords.
+    // Each record adds two state entries (the record and its listing tag), and the first write adds three
+    // more (lane, writers, `wordsSince`). A record's three keywords are padded to eight tags.
     expect([...network.state.entries()].length - before).toBe(2 * 2 + 3);
     const [first] = anchoredSince(network, height);
     const lengths = first!.record.tags.map(({ length }) => length).toSorted((a, b) => b - a);
@@ -290,7 +292,7 @@ describe('an attacker who front-runs the nonces and headers of pending records',
     expect(uploaded).toHaveLength(3);
     const { hits } = await maria.records.search(selection(patient));
     expect(resourceTexts(await maria.records.openAll(hits))).toEqual(resourceTexts(records(3)));
-    // Her records are anchored as originally sealed, without a retry.
+    // Maria's records are anchored as originally sealed, without a retry.
     expect(network.requests.filter(({ path }) => path === '/receipts')).toHaveLength(1);
   });
 
@@ -303,7 +305,7 @@ describe('an attacker who front-runs the nonces and headers of pending records',
     const { fresh } = await maria.records.withoutAnchored(init);
     const seen = fresh.map(({ nonce }) => ({ nonce: nonce! }));
     expect(squatNonces(network, mallory, mallory.keys.id, seen.slice(0, 1))).toBeUndefined();
-    // Her own doctor holds the seeds, and so can compute the nonces of her imports.
+    // Maria's own doctor holds the seeds, and so can compute the nonces of Maria's imports.
     expect(squatNonces(network, alice, patient, seen.slice(1, 2))).toBeUndefined();
     const { fresh: left, anchored } = await maria.records.withoutAnchored(init);
     expect(anchored).toBe(0);

@@ -39,7 +39,8 @@ it('an erased record does not break a listing for its owner, her doctor or a del
   const opened = await bob.sharing.openShared({ grant, hits: shared.hits });
   expect(idsOf(opened.records).toSorted()).toEqual(left.toSorted());
 
-  // Searches no longer return it, on a device that has the log or on a new one, whether or not it was opened.
+  // Searches no longer return the erased record, either on a device that has cached the log or on a new
+  // device, whether or not the record was opened before.
   for (const reader of [alice, network.client(alice.keys)])
     expect((await reader.records.search(all)).hits).toHaveLength(left.length);
   const hit = before.find(({ recordId }) => toHex(recordId) === toHex(gone))!;
@@ -52,7 +53,7 @@ it.each(['header', 'bodyCid'] as const)(
     const { maria, alice, bob, network } = await openClinic();
     const patient = maria.keys.id;
     const all = { patient, categories: ['vital-signs'], keywords: '*' };
-    /** A reader for whom the newest record is erased just before she fetches a part of it. */
+    /** Creates a reader whose newest record is erased just before she fetches one of its blocks. */
     const overtaken = async (reader: typeof alice, node = 0): Promise<typeof alice> => {
       const [one] = await maria.records.upload({
         patient,

@@ -316,7 +316,7 @@ describe('a stored file', () => {
     }
   });
 
-  it('opens for a delegate with one access for all its parts, and not outside the grant', async () => {
+  it('a delegate opens all parts of a file with one access request, and cannot open a file outside the grant', async () => {
     const { maria, bob, alice } = clinic;
     const bytes = patternedBytes(12, FILE_PART_BYTES + 10);
     const { file } = await maria.files.upload(uploadOf(maria, bytes));
@@ -341,7 +341,7 @@ describe('a stored file', () => {
     ).toBe(true);
   });
 
-  it('is uploaded again by another writer, who does not trust parts that others stored', async () => {
+  it('a second writer uploads the same file again instead of trusting parts that somebody else stored', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     const bytes = patternedBytes(14, 20_000);

@@ -31,7 +31,7 @@ const texts = (opened: readonly { resource: Uint8Array }[]) =>
   opened.map(({ resource }) => new TextDecoder().decode(resource)).toSorted();
 
 describe('records labelled for a study', () => {
-  it('are exactly the records that a grant for the label finds and opens', async () => {
+  it('a grant for a label finds and opens exactly the records with that label', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     const [labelled, plain] = [wearableReadings(3), wearableReadings(4, Date.UTC(2026, 10, 10), 2)];
@@ -52,7 +52,7 @@ describe('records labelled for a study', () => {
     expect((await maria.records.search(selection)).hits).toHaveLength(7);
   });
 
-  it('do not expose one study’s records to another, or the category’s other records to either', async () => {
+  it('a grant for one study exposes neither another study’s records nor the category’s unlabelled records', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     const [first] = wearableReadings(1, Date.UTC(2026, 10, 12), 3);
@@ -69,7 +69,7 @@ describe('records labelled for a study', () => {
     });
   });
 
-  it('can be labelled later: the doctor in charge seals a new version, and the old one stays', async () => {
+  it('labelling an existing record makes the doctor in charge seal a new version, and keeps the old version', async () => {
     const { maria, alice } = clinic;
     const patient = maria.keys.id;
     const records = wearableReadings(2, Date.UTC(2026, 10, 14), 4);
@@ -91,7 +91,7 @@ describe('records labelled for a study', () => {
     expect(texts(await maria.records.openAll(old))).toEqual(texts(records));
   });
 
-  it('have at most seven labels, each with a valid name', async () => {
+  it('a record can have at most seven labels, each with a valid name', async () => {
     const { maria } = clinic;
     const [record] = wearableReadings(1);
     for (const labels of [['vital-signs'], ['study-'], Array.from({ length: 8 }, (_, i) => `study-${i}`)]) {

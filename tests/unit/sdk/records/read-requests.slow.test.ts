@@ -91,7 +91,8 @@ describe('a delegate', () => {
     const opening = await client.sharing.openShared(shared);
     expect(opening.records.map(({ hit }) => hit)).toEqual(shared.hits);
     expect([opening.receipts.length, transactions(counts)]).toEqual([3, 3]);
-    // Only a conversion's proof multiplies a point other than the generator by a full-size response.
+    // Count the conversion proofs that were verified. Only those multiply a point other than the generator by
+    // a full-size scalar.
     const proofs = sum.mock.calls.filter(
       ([[first]]) => first!.point !== group.generator && first!.coefficient > 1n << 64n,
     );

@@ -101,7 +101,7 @@ describe('a write', () => {
     expect(await find('*')).toHaveLength(4);
   });
 
-  it('counts the keywords that another device has used meanwhile', async () => {
+  it('continues from the keyword counters that another device has advanced meanwhile', async () => {
     const inOctober = { patient, records: [note('shared', '2026-10')] };
     await write(clinic.maria, 'first');
     await otherDevice().records.upload(inOctober);

@@ -1,6 +1,7 @@
 /**
- * To run a subset, use `-t "old network than|writes under"`; the first pattern ages the network. Cases build
- * on each other, so the subset's first write also pays for a key renewal that a skipped case would have done.
+ * To run a subset, use a filter such as `-t "on an old network|the write call"`; the first pattern is needed
+ * to age the network. The cases build on each other, so the subset's first write also pays for a key renewal
+ * that a skipped case would have done.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -122,7 +123,8 @@ test('control: a page that has to scan the blocks costs more than one that does 
 
 describe('with many blocks and keys', () => {
   beforeAll(async () => {
-    // With a million keys on disk, each command would take as long as the rest of the file.
+    // Unless `AGE=full` is set, write the ledger files before ageing the network. With a million keys on
+    // disk, each command would take as long as the rest of this file.
     if (!IS_FULL) writeLedgerFiles(network, node.ledger);
     idleUntil(network, AGED_BLOCK_COUNT);
     addKeys(network, AGED_KEY_COUNT);

@@ -17,8 +17,8 @@ export const MEGABYTES_MAX = 80;
 const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
 /**
- * Each caller starts a new session. `then` continues the previous line's session, which has already read the
- * record log.
+ * A page call and its budget. Each named caller starts a new session. `then` reuses the previous entry's
+ * session, which has already read the record log.
  */
 type Page = readonly [who: string, call: string, input: object | undefined, ...CostBudget];
 
@@ -118,8 +118,8 @@ export const PAGE_BUDGETS: readonly Page[] = [
 ];
 
 /**
- * `who` is the person who signs in, `node` for a node's configuration, or empty. Later lines read what
- * earlier ones wrote.
+ * A command and its budget. `who` is the person who signs in, `node` to use a node's configuration, or empty.
+ * Later commands read what earlier ones wrote.
  */
 type Command = readonly [who: string, words: string, ...CostBudget];
 
@@ -154,8 +154,8 @@ const VISIT = { what: 'Eye test', start: '2027-12-20T08:00:00Z', minutes: 45 };
 const NEW = { ...OWN, record: '' };
 
 /**
- * The writing calls, which run after all the reading ones. There is one for each kind of write that reads
- * existing data.
+ * Budgets for the calls that write, which run after all the read-only calls. There is one for each kind of
+ * write that reads existing data.
  */
 export const WRITE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.addObservations', PULSE, 40, 5_500],
@@ -225,8 +225,8 @@ export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
 ];
 
 /**
- * These calls run only with `AGE=full`. They open every record, or take seconds to repeat what a line above
- * covers.
+ * These calls run only with `AGE=full`, because they open every record or take seconds to repeat what an
+ * earlier entry covers.
  */
 export const FULL_PAGE_BUDGETS: readonly Page[] = [
   ['rita', 'researcher.exportStudy', { protocol: '' }, 50, 5_600],
@@ -243,8 +243,8 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 ];
 
 /**
- * The calls without a ceiling, by reason. A call or command that is in none of this file's lists fails the
- * test.
+ * The calls that have no budget, grouped by reason. The test fails for any call or command that is in none of
+ * this file's lists.
  */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups

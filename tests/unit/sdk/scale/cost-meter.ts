@@ -13,7 +13,7 @@ export interface TaskCost {
   readonly requests: number;
   readonly kilobytes: number;
   readonly megabytes: number;
-  /** Each request with the bytes of its answer, printed when a ceiling is exceeded. */
+  /** Each request with the size of its response, printed when a budget is exceeded. */
   readonly trace: readonly string[];
 }
 

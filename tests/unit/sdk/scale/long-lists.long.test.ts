@@ -83,7 +83,8 @@ describe('a list with thousands of entries', () => {
   test('a new request for a doctor in charge is listed despite many older requests', async () => {
     const home = clinic.network.nodes[0]!.id;
     const newest = growList(clinic.network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
-    // All are for the same patient and doctor, and only the newest of a pair can be open.
+    // All the requests are for the same patient and doctor, and only the newest request of such a pair can be
+    // open.
     expect(idsOf(await clinic.administrators[0]!.care.assignmentRequests(home))).toEqual([toHex(newest)]);
   });
 

@@ -11,8 +11,8 @@ import {
 import type { FakeNetwork } from '../support/fake-network.ts';
 
 /**
- * The length of an old network's lists, which is more than anybody reads at once. Their entries are written
- * directly into the state as copies of a real one, which takes a second instead of a day.
+ * The length of the lists on an aged network, which is more than any client reads at once. Their entries are
+ * written directly into the state as copies of a real entry, which takes a second instead of a day.
  */
 export const LONG_LIST_LENGTH = 5_000;
 

@@ -85,7 +85,7 @@ async function outcomeOf(task: MeasuredTask): Promise<MeasuredOutcome> {
   Date.now = () => task.nowMs;
   if (!('call' in task) || task.session !== undefined) session = undefined;
   let most = 0;
-  // Sample by processor time, so that measuring adds no load on a busy machine.
+  // Sample by CPU time, so that measuring adds no load on a busy machine.
   let since = process.cpuUsage();
   const timer = setInterval(() => {
     if (process.cpuUsage(since).user < 1000 * LOOK_EVERY_MS) return;

@@ -26,14 +26,14 @@ export interface JobCost {
   bytes: number;
   requests: number;
   transactions: number;
-  /** Processor time, excluding the in-memory nodes. */
+  /** CPU time of the client, excluding the in-memory nodes. */
   clientMs: number;
 }
 
 export type WorkerCall = <N extends CallName>(name: N, input?: InputOf<N>) => Promise<OutputOf<N>>;
 
 const handlers = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
-/** The views that the nodes cache for their accounts, which the in-memory network has no routes for. */
+/** Stands in for the nodes' cache of account views, because the in-memory network has no routes for it. */
 const cachedViews = new WeakMap<FakeNetwork, Map<string, string>>();
 
 const noCost = (): JobCost => ({ bytes: 0, requests: 0, transactions: 0, clientMs: 0 });

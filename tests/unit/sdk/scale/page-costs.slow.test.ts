@@ -7,7 +7,7 @@ import { chartJobs, practiceJobs, wardJobs, type MeasuredJobs } from './page-job
 import { clientOf, STAYS_A_YEAR } from './realistic-world.ts';
 import { openPractice, openWard } from './saved-worlds.ts';
 
-/** The long tier first builds its worlds. */
+/** The timeout allows for the long tier, which first has to build its test data. */
 const TIMEOUT_MS = 3_600_000;
 const CHART = byTier({ patients: 2, years: 2 }, { patients: 1, years: 10 });
 const WARD = byTier(CHART, { patients: 30, years: 10 });

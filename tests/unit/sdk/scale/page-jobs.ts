@@ -1,6 +1,6 @@
 /**
- * Everyday jobs in the realistic worlds, as the worker calls that their pages make. Each job checks what it shows, because
- * a page that shows too little would be cheap too.
+ * Everyday tasks on the realistic test data, expressed as the worker calls that their pages make. Each task
+ * also checks its result, because a page that shows too little would look cheap.
  */
 import assert from 'node:assert/strict';
 import { fromHex, toHex } from '#crypto';
@@ -16,7 +16,7 @@ import { useNetworkDate } from './network-date.ts';
 import { ALLERGEN, CLINICIANS, FAMILY_NAME, type RealisticWorld } from './realistic-world.ts';
 import { stayRecord } from './stay-records.ts';
 
-/** The share of a practice's patients who get a new record in a day. */
+/** The fraction of a practice's patients who get a new record in a day. */
 const ACTIVE_SHARE = 0.01;
 
 export type MeasuredJobs = AsyncGenerator<[job: string, cost: JobCost]>;
@@ -126,7 +126,7 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
     'key check after a sign-in',
     await gp.measure((_call, client) => checkPatientKeys(client, () => true)),
   ];
-  // The check's own writes are not part of the next job.
+  // Refresh once first, so that the key check's own writes do not count towards the next job.
   await gp.measure(refreshTasks);
   wait(network, 1000);
   yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];

@@ -1,8 +1,8 @@
 /**
- * Patients and doctors of the size that real users have, on the in-memory network.
- *
- * Every patient has an account, and `gp` is her named doctor. A ward patient has two stays a year. Each brings ten new
- * writers, 100 records and a key generation, so ten years make 2,000 records, 200 writers and 20 generations.
+ * Builds patients and doctors with realistic amounts of data on the in-memory network. Every patient has an
+ * account, and `gp` is her named doctor. A ward patient has two hospital stays a year. Each stay adds ten new
+ * writers, 100 records and one key generation, so ten years produce 2,000 records, 200 writers and 20
+ * generations.
  */
 import { createNativeBackend } from '#crypto/native';
 import { RULES_KNOWN } from '#consensus/ledger';
@@ -40,7 +40,7 @@ export interface RealisticWorld {
   readonly patients: readonly Uint8Array[];
 }
 
-/** A ward whose patients are all in their last stay. They share their writers. */
+/** Builds a ward whose patients are all in their last stay. The same staff write for all of them. */
 export async function buildWard(
   size: { readonly patients: number; readonly years: number },
   founding: Founding = {},
@@ -61,7 +61,7 @@ export async function buildWard(
   for (let stay = 0; stay < size.years * STAYS_A_YEAR; stay += 1) {
     if (stay > 0) {
       for (const patient of patients) await lead.carePeriods.end(patient, ward);
-      // The team's key is renewed once for all ten, when their successors join.
+      // Remove the ten writers without renewing the team key. It is renewed once, when their successors join.
       for (const { keys } of staff) await lead.submit('team.remove', { team: ward, person: keys.id });
       wait(network, STAY_INTERVAL_MS);
     }
@@ -117,8 +117,8 @@ async function writeShift(
 
 async function openInstitutions(founding: Founding) {
   const native = await createNativeBackend();
-  // Every signature is created here, so verifying it would only cost time. Code that loads the world verifies
-  // as usual.
+  // Skip signature verification, because every signature is created here. Code that loads the saved world
+  // verifies as usual.
   const backend = { ...native, signatures: { ...native.signatures, verify: () => true } };
   const network = new FakeNetwork(backend, 4, RULES_KNOWN, founding);
   using _ = useNetworkDate(network);

@@ -45,7 +45,7 @@ it('file parts from several devices do not make a search try other years, and th
   const { months, tried, tags } = await listAll(clinic);
   expect(months).toHaveLength(3);
   expect(tried).toBeLessThan(YEAR);
-  // Each file is a part, a manifest and a listed record.
+  // Each file consists of three records: a part, a manifest and a listed record.
   expect(new Set(tags).size).toBe(9 * TAG_PADDING);
   expect(tags.filter(({ length }) => length === 2 * SEARCH_TAG_BYTES)).toHaveLength(9);
 });

@@ -15,7 +15,10 @@ interface Sealed {
 }
 
 describe('records in a category that the first release skipped in some key renewals', () => {
-  /** Seeds numbered as by a client that assumes every renewal covered all categories. */
+  /**
+   * Builds the category's seeds with the serials that a client infers when it assumes that every key renewal
+   * covered all categories.
+   */
   const seedsOf = (newest: number, serial: number) =>
     Array.from({ length: newest + 1 }, (_, generation) => ({
       category: 'laboratory',
@@ -46,7 +49,7 @@ describe('records in a category that the first release skipped in some key renew
       ],
     },
   ] satisfies { what: string; newest: number; records: Sealed[] }[])(
-    'are all found: $what',
+    'a search finds every record: $what',
     ({ newest, records }) => {
       const seeds = seedsOf(newest, 3);
       const tags = new TagTable();

@@ -79,7 +79,7 @@ describe('the log of a chart with many writers', () => {
     expect(await search()).toMatchObject({ found: 8 + RECENT_WRITERS_MAX, complete: true });
   });
 
-  it('counts only recent writers for a recent search, and all writers for the whole chart', async () => {
+  it('a recent search checks the record counts of recent writers only, and a full search checks those of all writers', async () => {
     const clinic = await openClinic();
     const { network, maria, alice } = clinic;
     await write(clinic, maria, 2);
@@ -116,7 +116,7 @@ describe('the log of a chart with many writers', () => {
 });
 
 describe('a long log that the device has cached', () => {
-  it('is not fetched again after the device was locked, and reflects what was written and erased meanwhile', async () => {
+  it('the cached log is not fetched again after the device was locked, and reflects what was written and erased meanwhile', async () => {
     const clinic = await openClinic();
     const { maria, alice } = clinic;
     const [first, second] = await write(clinic, maria, 70);
@@ -131,7 +131,7 @@ describe('a long log that the device has cached', () => {
     expect(await device.unlock()()).toMatchObject({ found: 71, complete: true, anchors: 2 });
   });
 
-  it('is fetched again if a part is missing or a restart has rolled back its blocks', async () => {
+  it('the log is fetched again if a cached part is missing or a network restart has rolled back its blocks', async () => {
     const clinic = await openClinic();
     const { network, maria } = clinic;
     await write(clinic, maria);

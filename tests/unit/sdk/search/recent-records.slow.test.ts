@@ -149,7 +149,7 @@ describe('a search of a patient’s recent records', () => {
     expect(anchors).toBeLessThan(15);
   });
 
-  it('adds new and older records, without duplicates, for a client that searched before', async () => {
+  it('a client that has searched before finds both new and older records, without duplicates', async () => {
     const { network, maria } = clinic;
     const client: PhrClient = network.client(maria.keys);
     const search = { patient: maria.keys.id, categories: CATEGORIES, keywords: '*' };

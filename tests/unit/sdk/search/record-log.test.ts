@@ -54,7 +54,7 @@ describe('a node that serves a patient’s record log', () => {
     expect(read()).toEqual(anchors);
   });
 
-  /** The sequence of an anchor's first record. */
+  /** Returns the sequence number of an anchor's first record. */
   const startOf = (bytes: Uint8Array): number => {
     const { transaction } = decodeTransaction(anchorIn(bytes).transaction);
     return transaction.kind === 'record.anchor' ? (transaction.body.records[0]?.sequence ?? -1) : -1;

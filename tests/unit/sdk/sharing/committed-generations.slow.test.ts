@@ -94,7 +94,7 @@ describe('the first honest write after a dishonest generation start', () => {
   });
 });
 
-it('repairs more broken links than one generation can hold, and then starts no further generations', async () => {
+it('repairs broken back links even if they do not all fit in one generation, and then starts no further generations', async () => {
   const { network, patient, maria, alice, dana, write, readAsNewcomer } = await scene();
   await write(dana);
   for (let i = 0; i <= BACK_LINKS_MAX; i++) await startByHand(network, patient, alice, { to: [maria, dana] });
@@ -117,13 +117,13 @@ it('a departed doctor who started a generation can read earlier records, but not
   expect([written.length, (await openableWith(network, compartments, written)).length]).toEqual([3, 2]);
 });
 
-it('two devices of a new patient that write at once agree on one generation and keep both labels', async () => {
+it('two devices that write a new patient’s first records concurrently agree on one generation and keep both labels', async () => {
   const { network } = await openClinic();
   const { keys } = await registerAndApprove(network, 'nina', 'patient');
   const labels = ['study-a', 'study-b'];
   const [one, two] = labels.map(() => network.client(keys));
   const records = wearableReadings(2).map((record, i) => ({ ...record, labels: [labels[i]] }));
-  // A search makes the second device draft a secret of its own.
+  // Searching first makes the second device generate its own draft secret.
   await two.records.search({ patient: keys.id, categories: [labels[1]], keywords: '*' });
   await Promise.all(
     [one, two].map((device, i) => device.records.upload({ patient: keys.id, records: [records[i]] })),

@@ -57,7 +57,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
     },
   );
 
-  it('cannot hide records that she wrote under keys that she never shared', async () => {
+  it('the patient’s search is marked incomplete if the doctor wrote records under keys that she never shared', async () => {
     const clinic = await openClinicWithSeedLists(rules);
     const { maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
@@ -65,7 +65,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
     await alice.care.fetchKeys(patient);
     const seeds = [...alice.vault.keyrings[0].seeds, { category: 'vital-signs', generation: 1, seed: SEED }];
     await sealTo(clinic, alice, alice, 1, seeds);
-    // An unchanged client would give Maria the keys before it writes.
+    // Disable the repair, because an unmodified client would give Maria the keys before it writes.
     const repair = vi.spyOn(Reconciler.prototype, 'repair').mockResolvedValue(true);
     await alice.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 23)) });
     repair.mockRestore();

@@ -52,7 +52,10 @@ const dismissAlice = ({ administrators, patient, alice }) =>
   administrators[0].care.endAssignment(patient, alice.keys.id);
 const expire = ({ network }) => wait(network, 2 * DAY_MS);
 
-/** A device of release 0.3.0 after its last sealer has left: it uses the patient's kits, but names the newest serial. */
+/**
+ * Simulates a device of release 0.3.0 after the last doctor who sealed keys to it has left. It writes with
+ * the patient's older kits, but reports the newest serial.
+ */
 async function earlierGateway({ network, patient, watch }) {
   const gateway = network.client(watch.keys);
   await gateway.care.fetchKeys(patient);
@@ -65,12 +68,16 @@ async function earlierGateway({ network, patient, watch }) {
 describe.each([3, 4])('under rules %i', (rules) => {
   it.each([
     ['assignment is ended', doctor, dismissAlice],
-    ['cover runs out', cover, expire],
-    ['cover is given back', cover, ({ patient, bob }) => bob.guardians.endCover(patient, bob.keys.id)],
-    ['cover loses its doctor', cover, dismissAlice],
-    ['guardianship runs out', guardian, expire],
+    ['cover expires', cover, expire],
     [
-      'guardianship is given back',
+      'cover is ended by the covering doctor',
+      cover,
+      ({ patient, bob }) => bob.guardians.endCover(patient, bob.keys.id),
+    ],
+    ['cover ends because the doctor who arranged it is dismissed', cover, dismissAlice],
+    ['guardianship expires', guardian, expire],
+    [
+      'guardianship is ended by the guardian',
       guardian,
       ({ patient }, gwen) => gwen.guardians.end(patient, gwen.keys.id),
     ],

@@ -1,4 +1,7 @@
-/** A large share omits the empty compartments of former generations, and must omit no other. */
+/**
+ * A large share omits the empty compartments of earlier key generations, and must not omit any other
+ * compartment.
+ */
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import { monthsBetween } from '#client/clinical';

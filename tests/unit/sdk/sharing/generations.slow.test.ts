@@ -118,7 +118,7 @@ async function writtenAfterwards(
 
 describe('a record written after somebody’s access has ended', () => {
   it.each(Object.entries(ENDS))(
-    'can be neither found nor opened by that person: %s',
+    'the person who lost access can neither find nor open a later record: %s',
     async (_, { begin, end }) => {
       const clinic = await openClinic();
       const { network, maria } = clinic;
@@ -142,7 +142,7 @@ describe('a record written after somebody’s access has ended', () => {
   );
 
   it.each(['ran out', 'was revoked by another client'])(
-    'is not found by the delegate of a grant that %s',
+    'a later record is not found by the delegate of a grant that %s',
     async (how) => {
       const clinic = await openClinic();
       const { network, maria, alice: doctor, bob } = clinic;
@@ -163,7 +163,7 @@ describe('a record written after somebody’s access has ended', () => {
     },
   );
 
-  it('can be shared together with all earlier records, however often an access has ended', async () => {
+  it('one share can cover the records of all key generations, however often access has been withdrawn', async () => {
     const { network, maria, bob } = await openClinic();
     const patient = maria.keys.id;
     const selection = { patient, categories: CATEGORIES, months: [NOVEMBER] };
@@ -181,7 +181,7 @@ describe('a record written after somebody’s access has ended', () => {
     expect((await bob.sharing.search({ grant, keywords: '*' })).hits).toHaveLength(days.length);
   });
 
-  it('is found on a new device after 40 years in which access has ended 50 times', async () => {
+  it('a new device finds the record after 40 years in which access has ended 50 times', async () => {
     const { network, maria } = await openClinic();
     const patient = maria.keys.id;
     const write = async (word: string): Promise<void> => {
@@ -199,7 +199,7 @@ describe('a record written after somebody’s access has ended', () => {
     expect(new Set(hits.map(({ compartment }) => compartment.generation)).size).toBe(5);
   });
 
-  it('goes into a single generation when two writers start one concurrently', async () => {
+  it('two writers who start a key generation concurrently end up using the same one', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const dana = await registerAndApprove(network, 'dana', 'doctor');
@@ -247,7 +247,7 @@ describe('keys that a doctor in charge planted to use after her departure', () =
   const planted = ({ network }: Clinic, generation: number): Compartment =>
     deriveCompartment(network.backend, SECRET, { category: 'vital-signs', generation, period: NOVEMBER });
 
-  it.each(['the patient', 'another doctor'])('are not used for writing by %s', async (whom) => {
+  it.each(['the patient', 'another doctor'])('planted keys are not used for writing by %s', async (whom) => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;
@@ -280,7 +280,7 @@ describe('keys that a doctor in charge planted to use after her departure', () =
           after,
         ),
       ).toHaveLength(0);
-      // The patient can read it.
+      // The patient can still find the new record.
       const own = network.client(maria.keys);
       const { hits } = await own.records.search({
         patient,
@@ -292,7 +292,7 @@ describe('keys that a doctor in charge planted to use after her departure', () =
     }
   });
 
-  it('cannot hide a device’s readings from the patient, before or after a custodian signs in', async () => {
+  it('planted keys cannot hide a device’s readings from the patient, before or after a custodian signs in', async () => {
     const clinic = await openClinic();
     const { network, maria, alice: doctor, administrators } = clinic;
     const patient = maria.keys.id;
@@ -318,7 +318,7 @@ describe('keys that a doctor in charge planted to use after her departure', () =
 });
 
 describe('keyring boxes', () => {
-  it('have the same length whether access was withdrawn once or four times', async () => {
+  it('a keyring box has the same length whether access was withdrawn once or four times', async () => {
     const { network, maria } = await openClinic(3);
     const lengths = new Set<number>();
     for (let i = 0; i < 4; i++) {

@@ -111,7 +111,7 @@ describe('a custodian who seals false keys', () => {
     },
   );
 
-  it('cannot stop the patient from giving keys by naming more people than fit in one update', async () => {
+  it('cannot block the patient’s key renewal by appointing more covering doctors than fit in one update', async () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     const doctors: Uint8Array[] = [];
@@ -173,7 +173,7 @@ describe('a custodian who seals false keys', () => {
     await anew.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 24)) });
   });
 
-  it('cannot withhold from another doctor what the patient sealed to him', async () => {
+  it('cannot make another doctor lose the keys that the patient sealed to that doctor', async () => {
     const { network, maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(2) });
@@ -197,7 +197,7 @@ describe('a custodian who seals false keys', () => {
 });
 
 describe('an issuer whose terms do not match the grant on the ledger', () => {
-  it('is detected by the delegate before any proxy is asked', async () => {
+  it('the delegate detects the mismatch before asking any proxy', async () => {
     const { network, maria, alice, bob } = await openClinic();
     const { backend } = network;
     const patient = maria.keys.id;

@@ -80,7 +80,7 @@ describe('a running share', () => {
     });
   });
 
-  it('is extended by another doctor even if neither the patient nor the issuer signs in', async () => {
+  it('another doctor extends a running share even if neither the patient nor the issuer signs in', async () => {
     const { network, maria, administrators, patient, carl, terms, bobReads } = await shared();
     const dana = await registerAndApprove(network, 'dana', 'doctor');
     await administrators[0].care.assign(patient, dana.keys.id);
@@ -107,7 +107,7 @@ describe('a running share', () => {
     expect(accesses.map((line) => toHex(line.grant))).toEqual([toHex(grant), toHex(grant)]);
   });
 
-  it('ends with all its parts and extensions in the block of a single revocation', async () => {
+  it('a single revocation ends all parts and extensions of a share in the same block', async () => {
     const wide = { categories: CATEGORIES, months: monthsBetween('2026-09', NOVEMBER) };
     const { network, maria, bob, patient, grant, get, extensions, endAnotherShare, write } =
       await shared(wide);
@@ -138,7 +138,7 @@ describe('a running share', () => {
     expect(extensions()).toHaveLength(3);
   });
 
-  it('is repaired by the next writer after a crash, and is reported as incomplete until then', async () => {
+  it('after a crash, a share is reported as incomplete until the next writer repairs it', async () => {
     const { network, maria, patient, endAnotherShare, bobReads, write } = await shared();
     const crashing = withoutExtensions(network, maria.keys);
     await endAnotherShare(crashing);
@@ -150,7 +150,7 @@ describe('a running share', () => {
     expect(await bobReads()).toEqual({ texts: ['after', 'before', 'later'], complete: true });
   });
 
-  it('gets its remaining parts from the next writer when the issuer was interrupted', async () => {
+  it('the next writer creates the remaining parts of a share whose issuer was interrupted', async () => {
     const { network, alice, bob, terms, write } = await shared();
     const wide = {
       ...terms,
@@ -192,7 +192,7 @@ describe('a running share', () => {
     expect(extensions()).toEqual([]);
   });
 
-  it('cannot be changed by whoever extends it', async () => {
+  it('a person who extends a share cannot change its terms', async () => {
     const { network, maria, carl, patient, endAnotherShare } = await shared();
     await endAnotherShare();
     const { body } = network.chain
@@ -232,7 +232,7 @@ describe('a running share', () => {
 
 describe('a share that does not extend to new keys', () => {
   it.each([
-    ['by choice', { includeNew: false }, undefined],
+    ['with includeNew set to false', { includeNew: false }, undefined],
     ['under rules before version 4', {}, 3],
   ])('is reported as incomplete once it no longer covers a record: %s', async (_, init, rules) => {
     const { endAnotherShare, bobReads, write } = await shared(init, rules);

@@ -58,11 +58,12 @@ it('a share is complete if nothing was written under the keys that its issuer la
   expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqlatex'], complete: true });
 });
 
-it('leaves another issuer’s interrupted share to be completed by a reader who has all the keys', async () => {
+it('a reader who lacks some keys leaves another issuer’s interrupted share for a reader with all the keys to complete', async () => {
   using world = await withGap();
   const [pat, delegate] = [await world.as('pat'), await world.id('bob')];
   const months = ['all', ...monthsBetween(monthOf(world.now - 4000 * DAY_MS), monthOf(world.now))];
-  // The patient's client seals nothing to Alice, and is cut off after the share's first part.
+  // Suspend Alice so that the patient's client seals nothing to her, and cut the client off after the share's
+  // first part.
   await world.suspend('alice');
   let sent = 0;
   world.wire.intercept = async (path, send) =>

@@ -133,8 +133,8 @@ export class FakeNetwork {
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
   /**
-   * The heights of the reports in a refused batch, because a node answers an already committed transaction
-   * with its block.
+   * The block heights of reports that were committed from a partly refused batch. A real node answers a
+   * resubmitted transaction with the block that already contains it.
    */
   #reported = new Map<string, number>();
   #blockMs: number;
@@ -222,7 +222,7 @@ export class FakeNetwork {
     this.nodes[node] = keys;
   }
 
-  /** The validators of a height, by default the next one. */
+  /** Returns the validators at a height, by default the next one. */
   members(height = this.height + 1): NodeKeys[] {
     const set = validatorsAt(this.#get, height);
     return this.nodes.filter(({ id }) => set.some((one) => toHex(one.id) === toHex(id)));
@@ -263,7 +263,7 @@ export class FakeNetwork {
     return undefined;
   }
 
-  /** Ledger and blocks as plain data, for a benchmark that keeps them between runs. */
+  /** Returns the ledger and blocks as plain data, so that a benchmark can cache them between runs. */
   save() {
     const { chain, heads, blocks, timeMs } = this;
     return { rows: [...this.state.entries()], chain, heads, blocks, timeMs, parent: this.#parent };

@@ -76,7 +76,7 @@ export async function tagsAnswer(
 /** One node's rows in memory, with a chain's blocks: the part of a ledger store that a record log uses. */
 export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' | 'range' | 'writeSoon'> {
   readonly #chain: readonly { block: Uint8Array; certificate: Uint8Array }[];
-  /** By namespace and key, in hex. */
+  /** The rows, keyed by namespace and hex-encoded key. */
   readonly #rows = new Map<string, [key: Uint8Array, value: Uint8Array]>();
   /** The sorted row names, including deleted ones. New names wait in `#added` until the next range query. */
   #names: string[] = [];

@@ -98,7 +98,7 @@ interface Lists {
   admissions: Uint8Array[];
 }
 
-/** A ledger up to some block. */
+/** The ledger as of a particular block. */
 export interface LedgerView {
   state: LedgerState;
   height: number;
@@ -135,7 +135,7 @@ export interface Tampering {
   isStopped?: boolean;
   /** Drops a transaction but reports it as committed. */
   swallows?: boolean;
-  /** Returns another head than the newest. */
+  /** Returns a different head instead of the newest one. */
   head?(): { header: Uint8Array; certificate: Uint8Array };
   /** Returns false membership changes. */
   changes?(): object[];

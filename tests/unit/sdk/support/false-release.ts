@@ -27,9 +27,9 @@ export function falseRelease(
     emergency: Emergency;
     sharing: EmergencySharing;
     partBox: Uint8Array;
-    /** The block that r opens. */
+    /** The block that the deposit's secret r decrypts. */
     sealed: Uint8Array;
-    /** The capsules behind the items of the answer. */
+    /** The capsules that the answer's items refer to. */
     capsules: readonly ReleaseCapsule[];
     /** The part of the release that is false. */
     about: 'scalar' | 'opening' | 'lock' | 'sealed';

@@ -82,7 +82,10 @@ export async function startByHand(
   return generation;
 }
 
-/** Every seed that the keys of `people` and the `secrets` reach through any box, link or supplement on the chain. */
+/**
+ * Returns every seed that can be derived from the keys of `people` and from `secrets`, through any box, link
+ * or supplement on the chain.
+ */
 export async function seedsOpenedWith(network, patient, people, secrets = []) {
   const bodies = committedTransactions(network)
     .filter(({ kind, body }) => kind.startsWith('keyring.') && equalBytes(body.patient, patient))

@@ -82,7 +82,7 @@ export async function openableWith(
         open.push(one);
         break;
       } catch {
-        // This compartment does not open it.
+        // This compartment's key does not open the record.
       }
     }
   }

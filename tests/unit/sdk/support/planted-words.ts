@@ -21,7 +21,9 @@ export function plantedWords(contents) {
   return [...new Set(text.match(/(?<=\bzq)[a-z]+\b/g))].toSorted((a, b) => a.localeCompare(b));
 }
 
-/** The bytes of every record that a chart can open, including earlier versions and the parts of files. */
+/**
+ * Returns the bytes of every record that a chart can open, including earlier versions and the parts of files.
+ */
 export async function everyRecord({ records }) {
   const open = async (query) =>
     (await records.open((await records.find(query)).hits)).map(({ resource }) => resource);

@@ -15,7 +15,7 @@ export async function writeUnderLostKey({ network, maria }: Clinic, record: Uplo
   await faulty.records.upload({ patient, records: [{ ...record, keywords }] });
 }
 
-/** Maria shares one month of some categories with Bob, in a share that does not follow her keys. */
+/** Maria shares one month of some categories with Bob, in a share that is not extended to new keys. */
 export async function shareWithBob(
   { network, maria, bob }: Clinic,
   categories: readonly string[],

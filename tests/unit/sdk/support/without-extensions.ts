@@ -3,7 +3,10 @@ import type { PhrClient } from '#client/sdk';
 import type { FakeNetwork } from './fake-network.ts';
 import { fetchUrl, refusalResponse } from './fake-responses.ts';
 
-/** A client whose node refuses to take extensions, as if it had crashed before sending them. */
+/**
+ * A client whose grant extensions are all refused by its node, as if the client had crashed before sending
+ * them.
+ */
 export function withoutExtensions(network: FakeNetwork, keys: PersonKeys): PhrClient {
   return network.clientOver(keys, async (input, init) => {
     const isExtension =

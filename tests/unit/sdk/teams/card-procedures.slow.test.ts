@@ -19,7 +19,7 @@ import {
 const refusalOf = (call) => call.then(() => 'accepted', ledgerRefusalOf);
 
 describe('a replacement card', () => {
-  it('is printed by a doctor, approved by an administrator, and active only once the patient’s keys are sealed to it', async () => {
+  it('a replacement card is printed by a doctor, approved by an administrator, and active only once the patient’s keys are sealed to it', async () => {
     const { network, gp, partner, desk, dayNurse, nightNurse, ward, patient, write, read } =
       await openRegion();
     const [administrator] = administratorsAt(network, 0);
@@ -81,7 +81,7 @@ describe('a replacement card', () => {
 });
 
 describe('consent given by card', () => {
-  it('can be recorded at the front desk for an account claim and a guardianship at the same time', async () => {
+  it('the front desk can record consent for an account claim and a guardianship at the same time', async () => {
     const { network, join, desk, gp, dayNurse, ward, patient, card, read } = await openRegion();
     const [one, two] = administratorsAt(network, 0);
     const guardian = (await join('dad', 'patient', 0)).keys.id;
@@ -102,7 +102,7 @@ describe('consent given by card', () => {
     expect(await read(erna)).toEqual(['Berg']);
   });
 
-  it('is required again once the card is blocked, and puts the card on hold if an administrator records it', async () => {
+  it('a consent recorded by an administrator puts the card on hold, and must be given again if the card is blocked', async () => {
     const { network, join, gp, patient, card } = await openRegion();
     const [administrator] = administratorsAt(network, 0);
     const guardian = (await join('dad', 'patient', 0)).keys.id;
@@ -113,7 +113,7 @@ describe('consent given by card', () => {
     expect(await gp.cards.awaitedConsents(patient)).toMatchObject([{ kind: 'guardian', subject: guardian }]);
   });
 
-  it('is replaced by another institution’s approval under rules version 4', async () => {
+  it('under rules version 4, card consent is refused and a claim needs another institution’s approval instead', async () => {
     using world = await World.open(4);
     const { patient, card } = await world.enrol();
     await world.write('gp', 'allergy', 'zqlatex');
@@ -140,7 +140,7 @@ describe('the home team of a patient without an account', () => {
     expect(await gp.cards.notices()).toEqual([]);
   });
 
-  it('is notified of its own referrals (as not urgent) and of requests, until the patient has her keys', async () => {
+  it('the team is notified of access requests and, without urgency, of its own referrals, until the patient has her keys', async () => {
     const { network, gp, partner, desk, consultant, dayNurse, ward, patient, card } = await openRegion();
     const toPartner = async (act) => (await mailsOf(network, act)).to(partner);
     expect(await toPartner(() => gp.carePeriods.open({ patient, team: ward }))).toEqual(['news']);
@@ -190,7 +190,7 @@ describe('the home team of a patient without an account', () => {
       incomplete: [],
     });
 
-    // With a longer list, only a sample of the requests from before the period is read.
+    // For a long list, only a sample of the requests from before the reporting period is read.
     growList(network, 'emergencies-at', network.nodes[3].id, stateKeys.emergency);
     wait(network, 60 * DAY_MS);
     const reads = vi.spyOn(ProvenState.prototype, 'entries');

@@ -97,7 +97,7 @@ describe('a patient card', () => {
     expect(committedTransactions(network).length - before).toBe(1);
   });
 
-  it('is blocked at the desk and replaced with a doctor’s approval', async () => {
+  it('a card can be blocked at the front desk and replaced with a doctor’s approval', async () => {
     const { network, gp, desk, dayNurse, nightNurse, ward, patient, card, read } = await openRegion();
     await desk.cards.block(patient);
     const issued = await administratorsAt(network, 0)[0].cards.issue(patient);
@@ -110,7 +110,7 @@ describe('a patient card', () => {
     expect([issued.isActive, await read(nightNurse)]).toEqual([false, ['Berg']]);
   });
 
-  it('is not needed to claim an account if another institution approves and the patient’s doctor completes the claim', async () => {
+  it('a patient can claim her account without the card if another institution approves and her doctor completes the claim', async () => {
     const { network, gp, patient, read } = await openRegion();
     const erna = await recover(network, patient, 'erna', (subject) =>
       administratorsAt(network, 2)[0].cards.consent({ patient, subject }),
@@ -140,8 +140,8 @@ it('a summary team and an emergency doctor can read the current allergies, and n
   });
   expect(await failureCode(read(doctor))).toBe('no-access');
   await administratorsAt(network, 2)[0].submit('emergency.countersign', { emergency });
-  // The summary team could not update the stored summary, so its entry is returned separately until a carer
-  // with full access does.
+  // The summary team cannot update the stored summary, so its entry is returned separately until a carer with
+  // full access updates the summary.
   const opened = async () => {
     const { records, complete } = await doctor.emergencies.open(emergency);
     return [
@@ -164,7 +164,7 @@ it('admissions and emergencies work with one of four members down', async () => 
   const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
   await write(gp, 'penicillin', 'AllergyIntolerance');
   const doctor = await join('er doctor', 'doctor', 2);
-  // The other three members sign this network's blocks and receipts.
+  // Make the fourth member unresponsive. The other three still sign blocks and receipts.
   network.tampering.isLate = (node) => node === network.nodes[3];
   await dayNurse.carePeriods.admit({ card, team: ward });
   expect(await read(nightNurse)).toEqual(['Berg', 'penicillin']);

@@ -67,29 +67,32 @@ it.each([
 it.each([
   ['keyring.start', DAY_MS],
   ['record.anchor', 0],
-])('the doctor can add the name when a desk outside the team was interrupted before %s', async (kind, ms) => {
-  const { network, desk, gp, dayNurse, ward, read } = region;
-  const kept = {
-    ...enrolment(),
-    team: { id: toHex(region.practice) },
-    identifiers: [],
-    cardRoot: toHex(network.backend.random(32)),
-  };
-  const resume = () => deskCalls['desk.enrol'](fakeWorkerContext(newTab(desk)), kept);
-  await interrupt(kind, resume);
-  wait(network, ms);
-  const { card, isNamed } = await resume();
-  expect(isNamed).toBe(false);
-  const patient = await gp.cards.patientOf(card);
-  for (const family of ['Burg', 'Berg'])
-    await deskCalls['desk.setChartName'](fakeWorkerContext(gp), {
-      ...ERNA,
-      family,
-      patient: toHex(patient),
-    });
-  await dayNurse.carePeriods.admit({ card, team: ward });
-  expect(await read(dayNurse, { patient })).toEqual(['Berg']);
-});
+])(
+  'the doctor can add the patient’s name when an enrolment by a front desk outside the team was interrupted before %s',
+  async (kind, ms) => {
+    const { network, desk, gp, dayNurse, ward, read } = region;
+    const kept = {
+      ...enrolment(),
+      team: { id: toHex(region.practice) },
+      identifiers: [],
+      cardRoot: toHex(network.backend.random(32)),
+    };
+    const resume = () => deskCalls['desk.enrol'](fakeWorkerContext(newTab(desk)), kept);
+    await interrupt(kind, resume);
+    wait(network, ms);
+    const { card, isNamed } = await resume();
+    expect(isNamed).toBe(false);
+    const patient = await gp.cards.patientOf(card);
+    for (const family of ['Burg', 'Berg'])
+      await deskCalls['desk.setChartName'](fakeWorkerContext(gp), {
+        ...ERNA,
+        family,
+        patient: toHex(patient),
+      });
+    await dayNurse.carePeriods.admit({ card, team: ward });
+    expect(await read(dayNurse, { patient })).toEqual(['Berg']);
+  },
+);
 
 it('a patient who claims her account cannot replace the keys that her card approved until she has her record', async () => {
   const { network, desk } = region;
@@ -132,7 +135,7 @@ it('copies a duplicate record exactly once, despite an interruption, new keys, a
     code: 'aborted',
   });
   await gp.care.startGeneration(survivor);
-  // The first batch of 32 included her name and her emergency summary, which are left out.
+  // The first batch of 32 records included the patient's name and emergency summary, which are not copied.
   expect(await partner.cards.copyDuplicate(patient)).toEqual({ copied: 3, present: 30, complete: true });
   expect(await warns()).toBe(false);
   const second = await gp.createResource(allergy('nickel'), { patient, amends: first });

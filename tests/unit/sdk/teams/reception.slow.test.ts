@@ -50,7 +50,7 @@ describe('a receptionist', () => {
     expect(await read(gp, { patient })).toEqual(['Sandvik']);
   });
 
-  it('keeps no keys of a patient whom she enrols for another team, and is removed by a lead', async () => {
+  it('keeps no keys of a patient whom she enrols for another team, and can be removed by a team lead', async () => {
     const { network, gp, partner, desk, practice } = await withReceptionists();
     const team = await createTeam(network, 'Oak Lane', 0, [partner, gp]);
     const rosa = network.client(desk.keys);
@@ -132,7 +132,7 @@ describe('team jobs', () => {
     await dayNurse.alerts.acknowledge(patient, ids);
   });
 
-  it('require rules version 5, and under earlier rules members join without a job', async () => {
+  it('jobs require rules version 5, and under earlier rules members join without a job', async () => {
     using world = await World.open(4);
     const [lead, nurse, ward] = [await world.as('chief'), await world.as('nurse'), await world.team('ward')];
     await expect(lead.teams.addMembers(ward, [nurse.keys.id], { job: 'receptionist' })).rejects.toMatchObject(
@@ -142,7 +142,7 @@ describe('team jobs', () => {
     await lead.teams.addMembers(ward, [nurse.keys.id]);
   });
 
-  it('are refused without any change if they conflict with being a doctor or a lead, or if the caller is not a lead', async () => {
+  it('a job is refused without any change if it conflicts with being a doctor or a lead, or if the caller is not a lead', async () => {
     const { consultant, dayNurse, nightNurse, ward } = await openRegion();
     const choose = (by: PhrClient, { keys }: PhrClient, more: object) =>
       by.teams.addMembers(ward, [keys.id], more);
@@ -276,7 +276,7 @@ describe('the team roster', () => {
     await expect(leaver.roster.list(practice)).rejects.toMatchObject({ code: 'no-access' });
   });
 
-  it('becomes readable to a receptionist again after a renewal that skipped her, as release 0.3.0 does', async () => {
+  it('a receptionist regains access to the roster after a key renewal skipped her, as renewals by release 0.3.0 do', async () => {
     const { network, gp, partner, desk, practice } = await withReceptionists();
     await gp.roster.fill(practice);
     const give = vi.spyOn(TeamJobs.prototype, 'giveRosterKeys').mockResolvedValue();
@@ -287,7 +287,7 @@ describe('the team roster', () => {
     expect(await namesIn(network.client(desk.keys), practice)).toEqual(['Berg', 'Sandvik']);
   });
 
-  it('gets a new key when a receptionist is suspended, which she gets only once reinstated', async () => {
+  it('suspending a receptionist gives the roster a new key, which she receives only after she is reinstated', async () => {
     const { network, gp, desk, practice } = await withReceptionists();
     const [administrator] = administratorsAt(network, 0);
     await administrator.people.suspend(desk.keys.id, 'lost laptop');

@@ -148,7 +148,7 @@ it('a single-stay enrolment is listed by the hospital, and ends when the patient
   expect([await read(nils), await nils.cards.stay(patient)]).toEqual([['Holm', 'surgery'], undefined]);
 });
 
-it('finishes an enrolment that was interrupted at any step, and never turns it into another kind', async () => {
+it('resumes an enrolment that was interrupted at any step, and refuses to turn a single-stay enrolment into an ordinary one', async () => {
   const { network, dayNurse, gp, ward, practice, read } = await openHospital();
   for (const kind of ['person.enrol-stay', 'keyring.start', 'record.anchor']) {
     const untilMs = network.timeMs + 3 * DAY_MS;

@@ -127,7 +127,7 @@ describe('a lead who adds a member without holding the current team key', () => 
     expect(await world.read(alice)).toMatchObject(everything('zqlatex', 'zqpenicillin'));
   });
 
-  it('does not delay a removal by an administrator', async () => {
+  it('an administrator can remove the last holder of the skipped team key immediately, and is told that it was the last holder', async () => {
     using world = await afterSuspension(writeLatex);
     await handOver(world);
     const removal = world.administrator(0).teams.removeMember(practiceOf(world).id, await world.id('carl'));
@@ -146,7 +146,7 @@ describe('an invalid link to the previous team key, as written by release 0.3.0'
     return world;
   }
 
-  it('is repaired by a member who holds both keys, also after further renewals', async () => {
+  it('a member who holds both keys repairs the link, even after further key renewals', async () => {
     using world = await brokenChain();
     expect(await outcomeOf(world.read('alice'))).toBe('no-access: no seed');
     await world.signIn('partner');
@@ -155,13 +155,13 @@ describe('an invalid link to the previous team key, as written by release 0.3.0'
     expect(await world.read('locum')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is repaired by a holder before she leaves', async () => {
+  it('a member who holds both keys repairs the link before she leaves the team', async () => {
     using world = await brokenChain();
     await world.dismiss('partner', 'practice', 'partner');
     expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
   });
 
-  it('is still repaired after another member has submitted a false repair', async () => {
+  it('the link is still repaired after another member has submitted a false repair', async () => {
     using world = await brokenChain();
     const [carl, { id: team }] = [await world.as('carl'), practiceOf(world)];
     const [{ box }] = readTeamKey(stateOf(world), team, 2).boxes;

@@ -64,7 +64,7 @@ describe('a lead who was suspended while the team key changed', () => {
     expect(await readAsNewMember(gp)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('sees on the pages who can renew the key, and still renews her other teams’ keys', async () => {
+  it('the team page shows the lead who can renew the key, and she can still renew the keys of her other teams', async () => {
     const { gp, partner, desk, practice } = region;
     const context = fakeWorkerContext(gp, 'doctor');
     const renewal = async () =>
@@ -80,7 +80,7 @@ describe('a lead who was suspended while the team key changed', () => {
   });
 });
 
-it('a lead who changed her keys and lost the former ones is referred to the other members', async () => {
+it('a lead who has replaced her keys and lost the old ones cannot renew the team key, and is told which members hold it', async () => {
   const { gp, partner, desk, practice } = region;
   await gp.rotation.rotate(network.person('gp 2'));
   const lead = network.client({ ...network.person('gp 2'), id: gp.keys.id });
@@ -92,7 +92,7 @@ it('a lead who changed her keys and lost the former ones is referred to the othe
 });
 
 describe('a team key box that no node can supply', () => {
-  it('postpones the renewal of the team key', async () => {
+  it('the team key is not renewed while its box is unavailable', async () => {
     const { gp, desk, practice } = region;
     const { boxes } = readTeamKey(get, practice, 1);
     const restore = withhold(boxes.filter(({ person }) => equalBytes(person, gp.keys.id)));
@@ -103,7 +103,7 @@ describe('a team key box that no node can supply', () => {
     expect(await readAsNewMember(lead)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('is given up only when the team key is explicitly reset', async () => {
+  it('the unavailable box is abandoned only when the team key is explicitly reset', async () => {
     const { gp, practice, patient } = region;
     withhold(readTeamKey(get, practice, 1).boxes);
     const lead = network.client(gp.keys);
@@ -112,7 +112,7 @@ describe('a team key box that no node can supply', () => {
     expect(await readAsNewMember(lead)).toEqual(['Berg', 'biopsy']);
   });
 
-  it('is reported to a reader as an outage, without an audit line for each retry', async () => {
+  it('a reader is told of an outage, and retries do not each add an audit line', async () => {
     const { partner, patient } = region;
     const serials = Array.from({ length: readKitSerial(get, patient) + 1 }, (_, serial) => serial);
     const restore = withhold(serials.flatMap((serial) => readLockedBoxes(get, patient, serial).boxes));
@@ -127,7 +127,7 @@ describe('a team key box that no node can supply', () => {
 
 describe('after a restart from a backup', () => {
   it.each(['an open', 'a new'])(
-    '%s client writes nothing that a nurse whose admission was rolled back can open',
+    'after an admission is rolled back, the nurse cannot open anything that %s client writes',
     async (kind) => {
       const { gp, dayNurse, ward, card, patient, write } = region;
       const restore = network.backUp();

@@ -113,7 +113,7 @@ it.each([
     expect(await textsOpenedBy(record, coalition)).toEqual(opened);
 });
 
-it('a dishonest lead can read through a colleague, which is audited, until both are suspended', async () => {
+it('a dishonest lead can read through an accomplice whom he adds to the team, with an audit trail, until both are suspended', async () => {
   const region = await openRegion();
   const { network, join, gp, consultant, ward, patient, write, read } = region;
   const friend = await join('friend', 'staff', 1);

@@ -26,27 +26,27 @@ const laterNode: typeof fetch = async (input, init) => {
 afterEach(() => void vi.unstubAllGlobals());
 
 describe('unknown fields in the answers of a later node', () => {
-  it('are ignored by the client', async () => {
+  it('the client ignores unknown fields in a response', async () => {
     const client = network.clientOver(maria.keys, laterNode);
     expect(await client.status()).toEqual(fakeStatus(network, nodeId));
     expect((await client.people.myself())?.role).toBe('patient');
     expect(await client.consortium.roster()).toHaveLength(4);
   });
 
-  it('are ignored in an error and in its facts', async () => {
+  it('the client ignores unknown fields in an error and in its facts', async () => {
     const error = { code: 'forbidden', message: 'm', safe: 's', action: 'a', facts: { state: 'pending' } };
     const refuse = () => Promise.resolve(Response.json(withUnknownFields({ error }), { status: 403 }));
     const refused = network.clientOver(maria.keys, refuse).head();
     await expect(refused).rejects.toMatchObject({ code: 'refused', api: error });
   });
 
-  it('are ignored by the command line', async () => {
+  it('the command line ignores unknown fields in a response', async () => {
     vi.stubGlobal('fetch', laterNode);
     const status = fakeStatus(network, nodeId);
     expect(await fetchNodeStatus('http://node.test', 60_000)).toEqual({ ok: true, status });
   });
 
-  it('are ignored by the pages', async () => {
+  it('the pages ignore unknown fields in a response', async () => {
     vi.stubGlobal('fetch', laterNode);
     vi.stubGlobal('location', { origin: 'http://node.test' });
     expect((await getServingNode(new AbortController().signal)).genesisBytes).toEqual(network.genesisBytes);

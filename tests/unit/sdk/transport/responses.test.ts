@@ -52,8 +52,8 @@ describe('a client’s handling of responses', () => {
   });
 
   it.each([
-    ['no JSON', () => new Response('<html>')],
-    ['another shape', () => Response.json({ node: 1 })],
+    ['a response that is not JSON', () => new Response('<html>')],
+    ['JSON of the wrong shape', () => Response.json({ node: 1 })],
     ['an error in another format', () => new Response('another server', { status: 500 })],
     ['bytes that are not UTF-8', () => new Response(new Uint8Array([0xff, 0xfe]))],
   ])('refuses %s', async (_, respond) => {
@@ -161,21 +161,21 @@ describe('proxy answers', () => {
   const answer = { access: id, node: id, index: 1, height: 5, items: [item] };
   const sign = (): Uint8Array => new Uint8Array(64);
 
-  it('round-trip through encoding', () => {
+  it('a proxy answer survives an encoding round trip', () => {
     expect(decodeProxyAnswer(encodeProxyAnswer(answer, sign))).toMatchObject(answer);
   });
 
   it.each([
-    ['an item twice', { ...answer, items: [item, item] }],
+    ['a duplicate item', { ...answer, items: [item, item] }],
     ['index 0', { ...answer, index: 0 }],
     ['a short access id', { ...answer, access: id.subarray(1) }],
     ['a short proof', { ...answer, items: [{ ...item, proof: id }] }],
-    ['item 64', { ...answer, items: [{ ...item, item: 64 }] }],
-  ])('are refused with %s', (_, wrong) => {
+    ['an out-of-range item number', { ...answer, items: [{ ...item, item: 64 }] }],
+  ])('rejects an answer with %s', (_, wrong) => {
     expect(() => decodeProxyAnswer(encodeProxyAnswer(wrong, sign))).toThrow(CryptoError);
   });
 
-  it('are refused with a byte too many or too few', () => {
+  it('rejects an answer that is one byte too long or too short', () => {
     const bytes = encodeProxyAnswer(answer, sign);
     expect(() => decodeProxyAnswer(bytes.subarray(0, -1))).toThrow(CryptoError);
     expect(() => decodeProxyAnswer(new Uint8Array([...bytes, 0]))).toThrow(CryptoError);

@@ -32,7 +32,7 @@ describe('the connection to a node', () => {
     expect(isSecureOrigin(new URL(text))).toBe(false);
   });
 
-  it('is refused by the command line, before any key is read, if it is remote and unencrypted', async () => {
+  it('the command line refuses a remote, unencrypted connection before it reads any key', async () => {
     const { code, err } = await phr(
       ['export', '--node', 'http://192.0.2.7:7401', '--genesis', 'none', '--out', 'none'],
       {
