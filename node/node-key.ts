@@ -106,7 +106,7 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
   } finally {
     closeSync(descriptor);
   }
-  // A member that replaces its key has voted before.
+  // Create the unused-key marker only for a first key. A member that replaces its key has voted before.
   if (key.lineage === undefined)
     writeFileSync(unusedMarkerPath(file), markerContent(key.root), { mode: 0o600 });
 }
@@ -114,7 +114,10 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
 /** A marker file that exists from a key's creation until its node first starts. */
 const unusedMarkerPath = (file: string): string => `${file}.unused`;
 
-/** Identifies the key without revealing it, so that another key's marker does not count. */
+/**
+ * The marker's content: a hash that identifies the key without revealing it, so that another key's marker is
+ * not accepted.
+ */
 const markerContent = (root: Uint8Array): string => `${createHash('sha256').update(root).digest('hex')}\n`;
 
 /**

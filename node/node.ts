@@ -43,8 +43,8 @@ const STATUS_MS = 1_000;
  */
 const STATUS_PAUSE_MS = 100;
 /**
- * Indexing and record numbering batch the blocks of this interval. Their readers do not wait for the interval
- * to end.
+ * Indexing and record numbering process blocks in batches at this interval. A reader that needs newer data
+ * does not wait for the interval to end.
  */
 const FOLLOW_PAUSE_MS = 200;
 
@@ -315,7 +315,7 @@ class RunningNode implements PhrNode {
       oracle.committed(transaction, header.time);
       isAboutBlocks ||= retentionEffects(transaction, hash, application.state).length > 0;
     }
-    // Retention handles such a block at once, without the usual batching delay.
+    // Wake retention immediately for a block that affects stored data, without the usual batching delay.
     if (isAboutBlocks) retention.wake();
     this.#followChain(isMaintenanceHeight(header.height + 1));
     const proposer = application.validatorsAt(header.height)[header.proposer];

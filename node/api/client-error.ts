@@ -16,14 +16,19 @@ export const CLIENT_ERROR_CODES = [
   'answer-malformed',
   /** A certificate, proof, block hash or signature in the response is invalid. Do not trust this node. */
   'proof-invalid',
-  /** The network uses newer rules or formats than this program supports. The response is not at fault. */
+  /**
+   * The network uses newer rules or formats than this program supports. The response itself is not invalid.
+   */
   'rules-unknown',
   /** The node shows an older state than this client has already seen. */
   'stale-head',
   'network-restarted',
   /** A quorum certified two blocks at one height, so the client has stopped. See `client.evidence`. */
   'ledger-forked',
-  /** The members changed while this client was away for over 30 days, and `members` is absent or is not `facts.fingerprint`. */
+  /**
+   * The members changed while this client was offline for over 30 days, and the `members` option is missing
+   * or does not match `facts.fingerprint`.
+   */
   'members-unconfirmed',
   /** The call needs the person's keys, but the client was created without them. */
   'no-keys',
@@ -85,7 +90,7 @@ function sentenceFor(code: ClientErrorCode, what: string): string {
   if (typeof sentence === 'string') return sentence;
   if (code === 'not-found') return `The ${what} was not found.`;
   if (code === 'answer-malformed') return `The node's response has an unexpected format (${what}).`;
-  // A single word names the argument. Any other text is already a sentence.
+  // If `what` is a single word, it is the name of the invalid argument. Otherwise it is already a sentence.
   return code === 'input-invalid' && !what.includes(' ') ? `The value of "${what}" is not valid.` : what;
 }
 

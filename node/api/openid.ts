@@ -10,14 +10,17 @@ const PROVIDER_TIMEOUT_SECONDS = 10;
 /** How far the provider's clock may lag behind ours, as in `openid-client`. */
 const CLOCK_LAG_MS_MAX = 30_000;
 /**
- * Entra ID treats 15 token requests in five minutes as a loop, and rejects them with the same error as for a
- * disabled user (AADSTS50196).
+ * Minimum interval between rechecks with Entra ID. It treats 15 token requests in five minutes as a loop, and
+ * rejects them with the same error as for a disabled user (AADSTS50196).
  */
 const MICROSOFT_RECHECK_MS_MIN = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
-/** A user's login in hex. Links on the ledger hold this hash, so its input must never change. */
+/**
+ * Derives a user's login id, in hex. Account links on the ledger store this hash, so its input format must
+ * never change.
+ */
 export const loginOf = (chainId: Uint8Array, issuer: string, subject: string): string =>
   toHex(sha256(utf8(JSON.stringify(['openid-login', toHex(chainId), new URL(issuer).href, subject]))));
 
@@ -247,8 +250,9 @@ const isMicrosoft = (metadata: oidc.ServerMetadata): boolean =>
   'cloud_instance_name' in metadata || 'microsoft_multi_refresh_token' in metadata;
 
 /**
- * A provider that follows OpenID Connect Core, section 11, drops `offline_access` without `consent`. Microsoft's providers
- * do not need it, and refuse more than one value (AADSTS90023).
+ * Builds the `prompt` parameter. A provider that follows OpenID Connect Core, section 11, ignores
+ * `offline_access` without `consent`. Microsoft's providers do not need `consent`, and reject more than one
+ * value (AADSTS90023).
  */
 function promptFor(
   metadata: oidc.ServerMetadata,
@@ -266,8 +270,9 @@ function promptFor(
 }
 
 /**
- * Measures the age of the authentication on the provider's own clock. The library's `maxAge` uses ours, so it accepts a
- * session that is 30 seconds too old. Our clock only limits the effect of a backdated `iat`.
+ * Requires a recent authentication, measuring its age by the provider's own clock. The library's `maxAge`
+ * uses our clock, so it accepts a session that is 30 seconds too old. Here our clock is used only to limit
+ * the effect of a backdated `iat`.
  */
 function requireAuthenticatedSince(sinceMs: number, token: oidc.IDToken | undefined): void {
   if (token?.auth_time === undefined) throw new OpenIdError('refused', 'no_auth_time');
@@ -279,8 +284,9 @@ function requireAuthenticatedSince(sinceMs: number, token: oidc.IDToken | undefi
 }
 
 /**
- * Reads the user's claims from the ID token and UserInfo, since providers divide them differently. UserInfo
- * is optional: AD FS returns 401 for ordinary tokens, and the user then has only the ID token's claims.
+ * Reads the user's claims from both the ID token and UserInfo, since providers differ in where they put them.
+ * UserInfo is optional: AD FS returns 401 for ordinary tokens, and the user then has only the ID token's
+ * claims.
  * @param wantsProfile also query UserInfo for display-only claims, such as the name
  */
 async function readClaims(

@@ -62,7 +62,10 @@ export const ROUTES = [
   { method: 'GET', path: '/openid/refusals', access: 'active', response: 'openIdRefusalsSchema' },
   { method: 'GET', path: '/wraps', access: 'session', response: 'wrapsSchema' },
   { method: 'POST', path: '/wraps', access: 'session', request: 'wrapRequestSchema', response: 'none' },
-  /** The id retrieves the sealed root key, so it goes in the body: paths end up in proxy logs. */
+  /**
+   * The id is sent in the body because it is enough to retrieve the sealed root key, and paths end up in
+   * proxy logs.
+   */
   {
     method: 'POST',
     path: '/wraps/removal',

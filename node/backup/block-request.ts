@@ -21,7 +21,7 @@ export const BLOCK_REQUEST_LINKS_MAX = 128;
 const REQUEST_BYTES_MAX = 8 * 1024;
 const CONTEXT = utf8('backup-block-request');
 const CONCURRENCY = 8;
-/** No further blocks are added to an answer after this size or time. */
+/** The size and time limits of one response. Once either is reached, no further blocks are added. */
 const ANSWER_BYTES = 4 * 1024 * 1024;
 const ANSWER_MS = 10_000;
 
@@ -45,7 +45,8 @@ export async function answerBlockRequest(
   signal: AbortSignal,
 ): Promise<(Uint8Array | null)[]> {
   const cids = openRequest(signer, request);
-  // The node keeps headers and block lists, so that it can tell which blocks an erasure must delete.
+  // Store fetched headers and block lists locally, so that the node can tell which blocks an erasure must
+  // delete.
   const get = (cid: CID) => blocks.get(cid, { signal, keep: !isLink(cid, 'raw') }).catch(() => null);
   const answer: (Uint8Array | null)[] = [];
   const endMs = performance.now() + ANSWER_MS;

@@ -17,7 +17,7 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** node | page -> u64 revision | box. The pages that this node stores for other members. */
 const ROW_NAMESPACE = 'kept-for';
-/** node -> u64. How many times the member had replaced its key when it sent those pages. */
+/** node -> u64. The number of times that the member had replaced its key when it sent the stored pages. */
 const KEY_NAMESPACE = 'kept-for-key';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
@@ -42,7 +42,10 @@ export interface PeerBackupInit {
   readonly require: (bytes: number) => Promise<void>;
 }
 
-/** Backs up data that only this node has to the other institutions, sealed to its own key, and stores their backups in turn. */
+/**
+ * Backs up this node's local-only data to the other institutions, sealed to its own key, and stores their
+ * backups in return.
+ */
 export class PeerBackup {
   readonly #init: PeerBackupInit;
   readonly #task: BackgroundTask;
@@ -173,7 +176,7 @@ export class PeerBackup {
       return true;
     } catch (error) {
       if (this.#task.isStopped) return false;
-      // An earlier release does not store peer backups.
+      // Members on an earlier release do not support peer backups.
       if (error instanceof NetworkError && error.code === 'refused') return true;
       logger.warn({ peer: toHex(node), code: errorCode(error) }, 'accounts-wait');
       return false;

@@ -87,7 +87,7 @@ export class PackOffloader {
     this.#schedule(0);
   }
 
-  /** Also aborts the requests of compaction and of readers. */
+  /** Stops the offloader, and also aborts the bucket requests of compaction and of readers. */
   async stop(): Promise<void> {
     const stopped = this.#task.stop();
     this.#init.bucket?.close();
@@ -216,8 +216,8 @@ export class PackOffloader {
   }
 
   /**
-   * Downloads and hashes each pack in turn. The scrub skips these packs, since it would need one request per
-   * block.
+   * Downloads and hashes each remote pack in turn. The scrub skips these packs, since it would need one
+   * request per block.
    */
   async #verify(): Promise<void> {
     const { blockstore, clock, isSettled, onInventoryChange } = this.#init;

@@ -45,7 +45,10 @@ export class BlockGossip {
   readonly #seen = new BoundedSet<string>(SEEN_MAX);
   /** Blocks whose parent is not committed yet. */
   readonly #verified: GossipedBlock[] = [];
-  /** Blocks whose validators are not known yet. Each peer has its own allowance, so none can crowd out another. */
+  /**
+   * Blocks whose validators are not known yet. Each peer has its own quota, so that none can crowd out
+   * another.
+   */
   readonly #unverified: Unverified[] = [];
 
   constructor(init: BlockGossipInit) {
@@ -88,7 +91,8 @@ export class BlockGossip {
     if (termOf(round) < termOf(ownCertificate.round)) return 'ignore';
     if (!equalBytes(own.block, item.block)) return this.#validateNew(block);
     if (height < head.height - GOSSIP_HEIGHTS_MAX) return 'ignore';
-    // A committed block is still forwarded, since a neighbour may lack it. Only its certificate can be new.
+    // Forward a block that is already committed here, since a neighbour may lack it. Only its certificate can
+    // differ from ours.
     const isValid =
       equalBytes(own.certificate, item.certificate) ||
       (equalBytes(ownCertificate.blockHash, certificate.blockHash) && this.#isSigned(certificate));
@@ -110,7 +114,8 @@ export class BlockGossip {
     if (proposed !== undefined && equalBytes(proposed.body.bytes, item.block))
       return this.#isSigned(certificate) ? proposed : undefined;
     const certified = verifyCertifiedBlock(this.#init.ports, item, this.#init.knownHeight());
-    // Here `held` means that the block's height differs from its certificate's.
+    // At this point, `held` can only mean that the block's height differs from its certificate's, so treat
+    // the block as invalid.
     return certified === 'held' ? undefined : certified?.proposal;
   }
 

@@ -8,8 +8,8 @@ import { monotonicTime, type Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 /**
- * Smaller jumps are tolerated, because they stall the network for less time than an operator would need to
- * confirm the clock.
+ * The largest clock jump that is tolerated. A smaller one stalls the network for less time than an operator
+ * would need to confirm the clock.
  */
 export const CLOCK_JUMP_MS_MAX = 30_000;
 /** Maximum offset at which two clocks still count as agreeing. */
@@ -33,7 +33,7 @@ export interface ClockJumpStore {
   takeConfirmedMs(): number | undefined;
 }
 
-/** The clock of another validator that was heard recently. */
+/** The clock of another validator that has recently sent a statement. */
 export interface PeerClock {
   readonly aheadMs: number;
   readonly isPaused: boolean;
@@ -56,8 +56,8 @@ export class ClockGuard {
   /** How close the clock must come to the trusted time for voting to resume. */
   #toleranceMs = CLOCK_JUMP_MS_MAX;
   /**
-   * False until the clock has agreed with a quorum. An earlier jump is assumed to be the machine setting its
-   * clock after booting.
+   * False until the clock has agreed with a quorum. A jump before that is assumed to be the machine setting
+   * its clock after booting.
    */
   #isTrusted = false;
 
@@ -104,8 +104,8 @@ export class ClockGuard {
       return this.#resume('confirmed');
     // A paused validator cannot vouch for the time, because its clock may have jumped for the same reason.
     const voting = peers.filter(({ isPaused }) => !isPaused);
-    // This node counts towards the quorum only if no voter disagrees, because nodes of earlier releases never
-    // pause.
+    // This node counts its own clock towards the quorum only if no voting peer disagrees. Nodes of earlier
+    // releases never pause, so a voting peer's clock may have jumped too.
     const isUndisputed = (witnesses: readonly PeerClock[]): boolean =>
       witnesses.every(agrees) && witnesses.length + 1 >= quorum;
     if (voting.filter(agrees).length >= quorum || isUndisputed(voting) || (isDevnet && isUndisputed(peers)))
@@ -117,7 +117,8 @@ export class ClockGuard {
     this.#jump = jump;
     this.#toleranceMs = CLOCK_JUMP_MS_MAX;
     store.takeConfirmedMs();
-    // A clock that went back cannot date a block in the future, so a restart may end that pause.
+    // Persist only forward jumps. A clock that went back cannot date a block in the future, so it is safe for
+    // a restart to end that pause.
     if (jump.byMs > 0) store.save(jump);
     logger.error({ byMs: jump.byMs }, 'clock-jumped-not-voting');
   }

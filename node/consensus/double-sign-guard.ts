@@ -7,9 +7,9 @@ import type { ConsensusPorts, RestartApproval } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 
 /**
- * Number of ticks for which a node must hear a quorum after its start, before it signs anything. This gives
- * the others time to repeat the votes that it cast before it went down. The wait delays nothing while there
- * is no quorum, since nothing can be decided then.
+ * The number of ticks for which a node must be in contact with a quorum after start-up, before it signs
+ * anything. This gives the other validators time to resend the votes that it cast before it went down.
+ * Without a quorum the wait costs nothing, since no block can be decided anyway.
  */
 const LISTENING_TICKS = 2;
 
@@ -21,10 +21,10 @@ export interface DoubleSignGuardInit {
 }
 
 /**
- * Stops the node from voting at heights where it may have cast votes that it has forgotten. That can happen
- * when its journal is gone, or its ledger is older than its journal. It also shows when a peer repeats one of
- * this node's votes that the journal lacks: the whole data directory is then an old copy, or a second process
- * is signing with the same key.
+ * Stops the node from voting at heights where it may have cast votes that it no longer has a record of. That
+ * can happen when its journal is lost, or its ledger is older than its journal. The guard also detects a peer
+ * resending one of this node's votes that the journal lacks. That means the whole data directory is an old
+ * copy, or a second process is signing with the same key.
  */
 export class DoubleSignGuard {
   readonly #init: DoubleSignGuardInit;
@@ -67,13 +67,16 @@ export class DoubleSignGuard {
 
   /**
    * Whether other nodes must ignore this node's head when they compute how long to abstain. This is also true
-   * during a pending restart, when its head says nothing about the old term.
+   * during a pending restart, because its head then says nothing about the old term.
    */
   hasLostVotes(): boolean {
     return this.silentThrough() !== undefined || this.#init.votes.isRestartPending;
   }
 
-  /** Handles one of this node's own votes, repeated by a peer. Returns true if the node had forgotten it. */
+  /**
+   * Handles one of this node's own votes that a peer has resent. Returns true if the journal has no record of
+   * it.
+   */
   recalled({ height, ...vote }: SignedVote): boolean {
     const { ports, votes } = this.#init;
     // Votes of an earlier term cannot conflict with anything that this node signs from now on.
@@ -159,8 +162,9 @@ export class DoubleSignGuard {
   /**
    * Sets the height through which this node abstains, once it has caught up with enough validators that still
    * have their votes. One of those validators signed the newest certified block and is at most one block
-   * behind it, so this node may have voted up to two heights above its head. Silent validators prove nothing,
-   * since they may all have been restored from old backups. If no validator has a block, the network is new.
+   * behind it, so this node may have voted up to two heights above its head. Silent validators do not count,
+   * since they may all have been restored from old backups. If no validator has a block, the network is new
+   * and there is no need to abstain.
    */
   #learn(height: number): void {
     const { ports, heads, validatorIndex } = this.#init;

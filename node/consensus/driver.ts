@@ -46,9 +46,9 @@ export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
 }
 
 /**
- * Turns the core's effects into I/O, in a single loop. Each pass steps through all pending inputs, writes the
- * votes to disk with one sync, and only then sends anything. Inputs that arrive during the sync form the next
- * group.
+ * Turns the core's effects into I/O, in a single loop. Each pass processes all pending inputs, writes the
+ * votes to disk with one fsync, and only then sends anything. Inputs that arrive during the fsync form the
+ * next batch.
  */
 class Driver implements ConsensusDriver {
   readonly failure: Promise<unknown>;
@@ -377,7 +377,8 @@ class Driver implements ConsensusDriver {
     this.#catchUp.setVoters(this.#validatorIndex.voters());
     this.#ticksSinceCommit = 0;
     const next = this.#nextSeat();
-    // Abstain before the core starts the next height, since it may hold votes that it would answer at once.
+    // Abstain before the core starts the next height, since it may have buffered votes that it would respond
+    // to immediately.
     if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
     this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
     this.#checkSyncState();
@@ -389,7 +390,10 @@ class Driver implements ConsensusDriver {
     if (this.#inbox.isInRange) await yieldToEventLoop(clock);
   }
 
-  /** Only the proposer of the deciding round publishes: certificates differ between nodes, and each would be a new message. */
+  /**
+   * Publishes a decided block by gossip. Only the proposer of the deciding round does this, because
+   * certificates differ between nodes and each would count as a new message.
+   */
   #publish({ height, round }: Certificate): void {
     const { application, logger, publishBlock } = this.#ports;
     const { self, validatorCount } = this.#validatorIndex.seatAt(height);
@@ -452,13 +456,13 @@ class Driver implements ConsensusDriver {
     if (!application.knowsRules()) return this.#waitForRelease();
     const on = this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() || this.#isPaused();
     this.#step({ kind: 'abstain', on });
-    // While a range is being applied, another request after each block would fetch the same blocks again.
+    // Send no request while a range is being applied, because it would fetch the same blocks again.
     const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
     if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });
   }
 
   /**
-   * The network uses rules that this release does not know. The node stops voting and syncing, and logs that
+   * Stops voting and syncing because the network uses rules that this release does not know, and logs that
    * once.
    */
   #waitForRelease(): void {
@@ -514,7 +518,8 @@ class Driver implements ConsensusDriver {
   }
 
   /**
-   * The peer has shown a certified block whose parent is not our head, so the fork is at our height or below.
+   * Requests a peer's block to locate a fork. The peer has sent a certified block whose parent is not our
+   * head, so the fork is at our height or below.
    */
   #askAboutFork(peer: number): void {
     const at = this.#forks.ask(peer, this.#ports.application.head().height);

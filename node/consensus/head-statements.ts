@@ -11,9 +11,9 @@ import type { HeadStatement } from './messages.ts';
 /** A statement that was received longer ago than this is stale. */
 export const HEAD_FRESH_MS = 5_000;
 /**
- * A statement is also stale if it was signed longer ago than this, by its signer's clock. An attacker who
- * delays all of a node's traffic delays blocks and statements alike. The limit is the clock skew allowed for
- * proposals.
+ * A statement is also stale if it was signed longer ago than this, by its signer's clock. This detects an
+ * attacker who delays all of a node's traffic, including blocks and statements. The value is the clock skew
+ * allowed for proposals.
  */
 const HEAD_STATED_MS = 10_000;
 
@@ -23,8 +23,8 @@ const HEAD_STATED_MS = 10_000;
  */
 const CLOCK_SAMPLES = 5;
 /**
- * How long the clock guard uses a statement. For the guard, missing a disagreement is worse than acting on a
- * stale one.
+ * How long the clock guard uses a statement. It is longer than `HEAD_FRESH_MS`, because for the guard,
+ * missing a disagreement is worse than acting on a stale one.
  */
 const WITNESS_MS = 15_000;
 
@@ -140,8 +140,8 @@ export class HeadStatements {
   }
 
   /**
-   * Logs once when this node's clock is far enough off to get proposals refused, and once when it agrees
-   * again.
+   * Logs once when this node's clock is far enough off for proposals to be rejected, and once when it is back
+   * in sync.
    */
   compareClocks(): void {
     const offsetMs = this.clockOffsetMs();

@@ -18,7 +18,7 @@ import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 /** Maximum bytes of blocks in a range. The first block is always included. */
 export const RANGE_BYTES_MAX = 4 * 1024 * 1024;
 export const RANGE_BLOCKS_MAX = 64;
-/** Large enough for any message between validators: the largest vote message or a full range. */
+/** Maximum size of a message between validators: enough for the largest vote message or a full range. */
 export const PEER_MESSAGE_BYTES_MAX =
   RANGE_BYTES_MAX + BLOCK_BYTES_MAX + RANGE_BLOCKS_MAX * CERTIFICATE_BYTES_MAX + 4096;
 
@@ -59,8 +59,8 @@ export type PeerMessage =
   | { readonly kind: 'need'; readonly height: number; readonly hash: Uint8Array }
   | { readonly kind: 'body'; readonly block: Uint8Array }
   /**
-   * The sender votes again only above this height. Releases before 0.2 reject it, and rely on heartbeat
-   * blocks.
+   * Announces that the sender will vote again only above this height. Releases before 0.2 reject this
+   * message, and rely on heartbeat blocks instead.
    */
   | { readonly kind: 'await'; readonly height: number };
 

@@ -29,8 +29,9 @@ import type { VoteSigning } from './vote-signing.ts';
 /** A validator that was silent for longer than this is immediately sent the messages that it missed. */
 const SILENT_MS = 3_000;
 /**
- * A validator that votes on a decided block usually has that block a moment later. If it does not move on
- * within one to two of these intervals, it is sent the block.
+ * How long to wait before sending a decided block to a validator that voted on it late. That validator
+ * usually gets the block by itself a moment later, so the block is sent only if it has not advanced after one
+ * to two of these intervals.
  */
 const LATE_VOTER_MS = 50;
 
@@ -87,7 +88,8 @@ export class ConsensusPeers {
   #dropped: Dropped = { from: 0, height: 0 };
   readonly #refused = new Map<number, number>();
   /**
-   * Peers that voted on the newest block after it was decided here, and have not voted at the next height.
+   * Peers that voted on the newest block after this node had decided it, and have not voted at the next
+   * height yet.
    */
   readonly #late = new Map<number, { readonly height: number; readonly hasWaited: boolean }>();
 
@@ -102,7 +104,7 @@ export class ConsensusPeers {
     });
   }
 
-  /** Whether a block is needed, even an empty one. Above round 0, it always is. */
+  /** Whether a block is needed, even an empty one. Always true after round 0. */
   hasWork(round = 0): boolean {
     return roundInTerm(round) > 0 || this.#emptyBlocks.hasWork();
   }
@@ -164,8 +166,8 @@ export class ConsensusPeers {
   }
 
   /**
-   * Requests the block for a dropped vote. The vote is not resent, so the node would otherwise wait for the
-   * next tick.
+   * Requests the block for a vote that was dropped for arriving too early. That vote is not resent, so the
+   * node would otherwise wait for the next tick.
    */
   #askLater({ from, height }: Dropped): void {
     const { core, ports, timers } = this.#init;
@@ -198,7 +200,8 @@ export class ConsensusPeers {
     try {
       ports.transport.send(id, bytes);
     } catch (error) {
-      // A peer that has just left the network needs no answer, and must not stop this node.
+      // Ignore a peer that has just left the network: it needs no response, and the error must not stop this
+      // node.
       if (errorCode(error) !== 'unknown-peer') throw error;
     }
   }
@@ -210,8 +213,8 @@ export class ConsensusPeers {
   }
 
   /**
-   * Sends the block only if the peer is still at that height a moment later. Every block gets a late vote,
-   * and its sender rarely lacks the block.
+   * Sends the block only if the peer is still at that height after a short delay. Almost every block gets a
+   * late vote, and the sender rarely lacks the block.
    */
   #answerLater(from: number, height: number): void {
     const { ports, timers } = this.#init;
@@ -248,7 +251,8 @@ export class ConsensusPeers {
       case 'head': {
         const silentMs = heads.receive(from, message.statement, message);
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
-        // A node that is far behind does not know a newer member as a validator, but can still sync from it.
+        // A node that is far behind does not yet know that a newer member is a validator, but can still sync
+        // from it.
         if (silentMs === undefined && validator >= 0) {
           // A node can also sync from a validator whose new key it has not learned yet.
           const { height } = message.statement;

@@ -74,7 +74,8 @@ export interface ConsensusPorts {
   readonly clockGuard?: Pick<ClockGuard, 'isPaused' | 'compare'>;
   readonly journal: Pick<Journal, 'append' | 'sync' | 'replay' | 'rewrite' | 'bytes'>;
   /**
-   * The validator key has never been used, so an empty journal means that no votes were lost. Default false.
+   * Set if the validator key has never been used, so that an empty journal does not indicate lost votes.
+   * Defaults to false.
    */
   readonly isNewKey?: boolean;
   readonly transport: ConsensusTransport;
@@ -110,7 +111,10 @@ export interface DriverStatus {
   readonly syncing: boolean;
   /** The node signs nothing at present, for example because it is behind or may have lost votes. */
   readonly abstains: boolean;
-  /** The node may have lost votes, and waits until the network has passed their heights. */
+  /**
+   * Whether the node may have lost votes, and is waiting for the network to pass the heights at which it may
+   * have cast them.
+   */
   readonly recalls: boolean;
   /** Id of the vote journal; undefined before the start. */
   readonly journal: Uint8Array | undefined;
@@ -122,7 +126,10 @@ export interface DriverStatus {
 }
 
 export interface HeadFreshness {
-  /** Validators heard within 5 s, including this one, that are not ahead of this node. */
+  /**
+   * The number of validators, including this one, that have reported within 5 s and are not ahead of this
+   * node.
+   */
   readonly statements: number;
   /** The highest height that any of these validators reported. */
   readonly newest: number;

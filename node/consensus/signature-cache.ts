@@ -1,8 +1,8 @@
 import type { Backend, SignatureKeyPair } from '#crypto';
 
 /**
- * Slots in the direct-mapped cache. A height's votes are needed until the next height, and few of them
- * collide.
+ * The number of slots in the direct-mapped cache. Votes are needed only until the next height, so collisions
+ * are rare.
  */
 export const SIGNATURE_CACHE_SIZE = 2048;
 const [SIGNATURE_BYTES, MESSAGE_BYTES, KEY_BYTES] = [64, 32, 32];

@@ -38,8 +38,8 @@ export class StandbyValidators {
   #withheld = new Map<number, Uint8Array[]>();
   readonly #waiting = new Set<number>();
   /**
-   * Number of consecutive fast heights. Once it exceeds the number of validators, each has proposed in time
-   * and is therefore alive.
+   * The number of consecutive fast heights. Once it exceeds the number of validators, each of them has
+   * proposed a block on time, and is therefore known to be online.
    */
   #quick = 0;
 
@@ -47,19 +47,22 @@ export class StandbyValidators {
     this.#init = init;
   }
 
-  /** Notes that a client of this peer waits for the next block, which standby validators get slightly later. */
+  /**
+   * Records that a client of this peer is waiting for the next block. Standby validators receive blocks
+   * slightly later.
+   */
   waits(peer: number): void {
     this.#waiting.add(peer);
   }
 
   /**
-   * Chooses standby validators for this node's proposal: those whose turn is furthest away, never the next
-   * proposer.
+   * Chooses the standby validators for this node's proposal: those whose turn to propose is furthest away,
+   * and never the next proposer.
    */
   choose({ height, round }: SignedVote, blockBytes: number): readonly number[] {
     const { rules, validatorIndex } = this.#init;
     const n = validatorIndex.seatAt(height).validatorCount;
-    // A repeated proposal is already late, so it goes to everybody.
+    // A resent proposal is already late, so it goes to every validator.
     const isFirst = roundInTerm(round) === 0 && height !== this.#height;
     const count = isFirst && this.#quick > n && blockBytes <= STANDBY_BLOCK_BYTES_MAX ? n - quorum(n) : 0;
     const validators: number[] = [];
@@ -73,7 +76,8 @@ export class StandbyValidators {
   }
 
   /**
-   * Adopts the standby list from another node's verified proposal. A false list costs `STANDBY_TIMEOUT_MS`.
+   * Adopts the standby list from another node's verified proposal. A dishonest list can delay the block by at
+   * most `STANDBY_TIMEOUT_MS`.
    */
   follow({ height, round, validator }: SignedVote, validators: readonly number[]): void {
     const { rules, validatorIndex } = this.#init;
@@ -102,7 +106,8 @@ export class StandbyValidators {
     this.#quick = isQuick ? this.#quick + 1 : 0;
     const { self, validatorCount: n } = validatorIndex.seatAt(height);
     if (self !== rules.proposerOf(height, 0, n) || this.#named.height !== height) return [];
-    // Include peers whose votes this node released, since the other validators may not have released theirs.
+    // Include the peers to which this node has already released its withheld votes, since the other
+    // validators may not have released theirs.
     return this.#named.validators.flatMap((validator) => validatorIndex.peerAt(height, validator) ?? []);
   }
 

@@ -79,7 +79,10 @@ export class ValidatorIndex {
     return validator === undefined ? undefined : this.numberOf(validator.id);
   }
 
-  /** This node's seat at `height`. It has none if its institution votes with another key. */
+  /**
+   * This node's seat at `height`. It has no seat if the validator set lists a different key for its
+   * institution.
+   */
   seatAt(height: number): Seat {
     const [set, index] = [this.#setAt(height), this.indexAt(height, this.self)];
     const key = set[index]?.publicKey;

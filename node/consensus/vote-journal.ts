@@ -83,7 +83,7 @@ export class VoteJournal {
     const { height: head } = application.head();
     const [opening, ...rest] = [...journal.replay()];
     if (opening === undefined) {
-      // A sole validator cannot conflict with another node, and a new key has not signed anything.
+      // No votes can have been lost with a new key, and a sole validator has no other node to conflict with.
       const lost = !isNewKey && application.validatorsAt(head + 1).length > 1;
       this.#id = backend.random(32);
       this.#silentThrough = lost ? HEIGHT_MAX : 0;

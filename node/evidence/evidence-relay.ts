@@ -16,8 +16,8 @@ import type { LedgerStore } from '#storage';
 
 export const EVIDENCE_TOPIC = 'phr/evidence/1';
 /**
- * Large enough for a fork proof: two headers certified by 64 validators, and the validator changes since the
- * genesis (about 50 changes with 64 members, or 400 with five).
+ * Maximum message size, which must fit a fork proof: two headers certified by 64 validators, and the
+ * validator changes since the genesis (about 50 changes with 64 members, or 400 with five).
  */
 const MESSAGE_BYTES_MAX = 768 * 1024;
 const ROW_NAMESPACE = 'alarms';

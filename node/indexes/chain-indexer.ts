@@ -78,7 +78,8 @@ export class ChainIndexer {
       if (found === undefined) return false;
       const rows = rowsOf(found);
       if (rows.length > 0 || at >= this.#written + PROGRESS_BLOCKS) {
-        // If a power cut loses these rows, it also loses the progress, so the block is indexed again.
+        // No fsync is needed: if a power cut loses these rows, it also loses the progress, so the block is
+        // indexed again.
         store.writeSoon([...rows, [this.#progress(), HEIGHT, uint64(at)]]);
         this.#written = at;
       }

@@ -80,7 +80,7 @@ export class RecordLog {
    * but at least one if any exists. Returns undefined while the index is catching up.
    */
   read(patient: Uint8Array, stretches: readonly LaneRange[], bytesMax: number): Uint8Array[] | undefined {
-    // The state already proves the newest commit, so the log must not lag behind it.
+    // Catch up first: clients can already prove the newest commit from the state, so the log must include it.
     if (!this.#rows.indexNextBlocks()) return undefined;
     const found: Uint8Array[] = [];
     let bytes = 0;
@@ -99,7 +99,7 @@ export class RecordLog {
     for (let last = to - 1; last >= from;) {
       const rows = this.#init.store.range(LOG, lane, ROWS_AT_ONCE, concatBytes(lane, countedDown(last)));
       for (const [key, row] of rows) {
-        // Skip an anchor that the previously returned, newer one replaced.
+        // Skip an anchor that was replaced by the newer anchor returned just before it.
         if (sequenceIn(key) > last) continue;
         last = sequenceIn(key);
         if (last < from) return;

@@ -22,7 +22,7 @@ export class RecoveredAccounts {
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'persons'>[]): void {
     for (const { kind, persons } of events) {
       if (kind !== 'recovery.finish' && kind !== 'person.rotate-keys') continue;
-      // The event also lists the person's doctors. Anybody who still has their original keys needs no row.
+      // The event also lists the person's doctors, so skip anybody who still has their original keys.
       for (const person of persons.flatMap((id) => readPerson(this.#get, id) ?? [])) {
         const keys = personIdOf(person.keys);
         if (readPerson(this.#get, keys) === undefined) this.#rows.put(ROW_NAMESPACE, keys, person.id);

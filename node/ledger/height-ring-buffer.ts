@@ -1,8 +1,8 @@
 /**
- * Holds a value for each of the last few heights. It avoids a Map, because V8 links a map's outgrown or
- * cleared table, with all its contents, to the next table. Once one such table is in the old generation,
- * everything that passes through the map survives the young collections. For the same reason, maps that are
- * emptied with each block are replaced instead.
+ * Holds a value for each of the last few heights. It avoids a Map because V8 links a map's outgrown or
+ * cleared hash table, with all its contents, to the table that replaces it. Once one such table is in the old
+ * generation, every value that passes through the map survives minor garbage collections. For the same
+ * reason, maps that are emptied with each block are replaced instead of cleared.
  */
 export class HeightRingBuffer<T> {
   readonly #slots: ({ readonly height: number; readonly value: T } | undefined)[];

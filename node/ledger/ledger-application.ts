@@ -65,7 +65,10 @@ export const PROPOSAL_BYTES_MAX = 1024 * 1024;
 export const CLOCK_AHEAD_MS_MAX = 500;
 /** Interval between heartbeat blocks on an idle network, which keep the certified head recent. */
 export const IDLE_BLOCK_INTERVAL_MS = 60_000;
-/** This many blocks before a change of validators or rules are produced without waiting for work. */
+/**
+ * During this many blocks before a change of validators or rules, blocks are produced even without
+ * transactions.
+ */
 export const CHANGE_NEAR_HEIGHTS = 8;
 const OVERLAYS_MAX = 16;
 
@@ -234,7 +237,7 @@ export class LedgerApplication {
   }): Block {
     const { chainId, backend } = this.#init;
     const context = { ...this.#context(args.height), timeMs: args.time };
-    // Approvals go first, so that their senders' other transactions cannot take their nonces.
+    // Put approvals first, so that other transactions from the same senders cannot use up their nonces.
     const approvals = this.agreedRestart().map(({ decoded }) => decoded);
     const waiting = new Set([
       ...approvals,
@@ -301,7 +304,8 @@ export class LedgerApplication {
 
   /**
    * Accepts a peer's state changes for the next certified block if they produce the root in its header, and
-   * returns whether they do. The block then need not be executed; only its quorum is trusted.
+   * returns whether they do. The block then need not be executed, which relies on the quorum that certified
+   * it.
    */
   takeChanges({ header }: Block, changes: StateChange[]): boolean {
     const state = this.#state.with(changes);

@@ -19,7 +19,10 @@ interface LedgerScrubInit {
   readonly logger: Logger;
 }
 
-/** Rereads the ledger's files and the accounts after the start and then periodically. A lookup cannot notice a row whose key is damaged. */
+/**
+ * Rereads the ledger's files and the accounts after start-up and then periodically. A full scan is needed
+ * because a lookup cannot detect a row whose key is damaged.
+ */
 export class LedgerScrub {
   readonly #init: LedgerScrubInit;
   readonly #task: BackgroundTask;

@@ -1,6 +1,6 @@
 /**
- * The namespaces of private rows that cannot be derived from the chain. A rebuild keeps only these, and a continuous backup
- * keeps only these current. Add every new namespace of that kind here.
+ * The namespaces of private rows that cannot be derived from the chain. A rebuild keeps only these, and a
+ * continuous backup updates only these. Add every new namespace of that kind here.
  */
 export const LOCAL_NAMESPACES = [
   'advice-boxes',

@@ -18,13 +18,13 @@ const CHANGED_BYTES_MAX = 64 * 1024 * 1024;
 const READ_KEY_BYTES = 6 * 1024;
 const HELD_KEY_BYTES = 1024;
 /**
- * Above this state weight, keys stop sharing their upper pages: each tenfold growth adds `READ_KEY_BYTES` to
- * a key.
+ * Above this state weight, changed keys no longer share the upper pages of the tree, so each tenfold growth
+ * adds `READ_KEY_BYTES` to the estimated memory per key.
  */
 const SHARING_WEIGHT_MAX = 100_000_000;
 /**
- * Multiple of the limit that start-up may hold in memory. A running node holds as much: the changes being
- * written, plus newer ones.
+ * The multiple of `CHANGED_BYTES_MAX` that start-up may hold in memory. A running node can hold as much,
+ * counting both the changes being written and newer ones.
  */
 const HELD_AT_START = 3;
 /** Maximum bytes of rows that are sorted before they are written, so that neighbouring keys share a page. */
@@ -37,8 +37,9 @@ const LIMITS = {
   changedBytesMax: CHANGED_BYTES_MAX,
   sortedBytesMax: SORTED_BYTES_MAX,
   /**
-   * Number of pages to write with a block that changed `keys` keys. An in-memory state must write all its
-   * pages before the next save; otherwise each key changes little more than one page.
+   * The number of pages to write along with a block that changed `keys` keys. An in-memory state must have
+   * written all its pages before the next save. In an on-disk state, each key changes slightly more than one
+   * page.
    */
   pagesWithBlock: (keys: number, isHeld: boolean): number => 10 + (isHeld ? 0.5 : 2.5) * keys,
 };
@@ -120,7 +121,7 @@ export class StateStore {
    * @throws StorageError `read-failed` if a page was found damaged; the node must then restart
    */
   advance(state: LedgerState, height: number, changes: readonly StateChange[]): LedgerState {
-    // The read of the damaged page has already failed. The next start rebuilds all pages.
+    // Fail if an earlier read found a damaged page. The next start rebuilds all pages.
     if (this.#pages.isDamaged) throw new StorageError('read-failed', { facts: { height } });
     const { keys, bytes } = this.#changed;
     this.#changed = { keys: keys + changes.length, bytes: bytes + bytesOf(changes) };

@@ -11,7 +11,7 @@ export const REPEAT_SENDERS_MIN = 8;
  */
 export const WASTED_LINGERS_MAX = 3;
 export const LINGER_BACKOFF_BLOCKS = 16;
-/** Fraction of the expected senders that a block does not wait for. */
+/** The fraction of the expected senders that may still be missing when the delay ends early. */
 const MISSING_FRACTION = 0.1;
 
 export interface BatchLingerInit {

@@ -93,8 +93,9 @@ export class Mempool {
   }
 
   /**
-   * Whether any transaction can go into the next block. One that waits for an earlier nonce does not count.
-   * That nonce may never come, so one person could otherwise make the network produce empty blocks for ever.
+   * Whether any transaction can go into the next block. Transactions that wait for an earlier nonce do not
+   * count. That nonce may never arrive, and one person could then make the network produce empty blocks
+   * indefinitely.
    */
   get hasReady(): boolean {
     return this.#ready > 0;
@@ -287,8 +288,8 @@ export class Mempool {
     const sender = toHex(decoded.transaction.sender);
     const ofSender = this.#perSender.get(sender) ?? 0;
     if (ofSender >= MEMPOOL_SENDER_MAX) return { kind: 'full' };
-    // Restart approvals are admitted even to a full pool, since a stopped network cannot drain its pools
-    // without them. The per-sender limit still applies.
+    // Restart approvals are admitted even to a full mempool, because a stopped network cannot drain its
+    // mempools until it restarts. The per-sender limit still applies.
     const isRestart = ready && decoded.transaction.kind === 'network.restart';
     if (!isRestart && !this.#hasRoom(decoded) && !(ready && this.#makeRoom(decoded))) return { kind: 'full' };
     const home = this.#ledger.homeOf(decoded.transaction.sender);

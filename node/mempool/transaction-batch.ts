@@ -5,8 +5,8 @@ const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_TRANSACTIONS_MAX = 256;
 
 /**
- * A batch of transactions in one message between nodes. Sent singly, 1 KB transactions peak below 1,900 a
- * second.
+ * A batch of transactions in one message between nodes. Without batching, throughput for 1 KB transactions
+ * peaks below 1,900 a second.
  */
 export interface TransactionBatch {
   readonly transactions: Uint8Array[];

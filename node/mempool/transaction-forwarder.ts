@@ -6,8 +6,8 @@ import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 
 /**
  * If no block arrives for one to two of these intervals, pending transactions are gossiped to everybody,
- * since the proposer may be down or censoring them. It is well below the round timer, which runs only at
- * nodes that know of pending work.
+ * since the proposer may be down or censoring them. It is well below the round timeout, because the round
+ * timer runs only at nodes that know of pending work.
  */
 export const FORWARD_TIMEOUT_MS = 200;
 /**
@@ -38,9 +38,9 @@ export interface TransactionForwarderInit {
 interface Waiting {
   readonly hash: Uint8Array;
   readonly wire: Uint8Array;
-  /** Number of proposers that the transaction was sent to. */
+  /** The number of proposers that the transaction has been sent to. */
   times: number;
-  /** The height of the last of those proposers. */
+  /** The block height for which the transaction was last sent to a proposer. */
   height: number;
 }
 
@@ -162,8 +162,8 @@ export class TransactionForwarder {
   #forwardIfDue(): void {
     const { mempool } = this.#init;
     if (!this.#isMoving && this.#init.openBlock()?.isNear !== false) {
-      // Revalidate, or a transaction that a later block made invalid would stay until this node proposes, and
-      // cause round timeouts here.
+      // Revalidate them. Otherwise a transaction that a later block made invalid would stay in the mempool
+      // until this node proposes, and cause round timeouts here.
       for (const hash of this.#taken.splice(0)) mempool.recheck(hash);
       this.#spread(this.#own.splice(0).filter(({ hash }) => mempool.recheck(hash)));
     }

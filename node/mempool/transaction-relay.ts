@@ -16,7 +16,10 @@ const REPEAT_MS = 2_000;
 const BATCH_DELAY_MS = 8;
 /** The namespace in which earlier releases stored pending submissions. */
 const ROW_NAMESPACE = 'submissions';
-/** Large enough for several seconds of a busy network, by which time a missed transaction has been resent. */
+/**
+ * Maximum hashes of unrelayed transactions to remember. It covers several seconds on a busy network, by which
+ * time a missed transaction has been resent.
+ */
 const UNFORWARDED_MAX = 4096;
 
 export interface TransactionRelayInit extends Omit<TransactionForwarderInit, 'spread'> {
@@ -113,8 +116,8 @@ export class TransactionRelay {
   }
 
   /**
-   * Relays each transaction at most once: when it is new, or, if its origin had reached all members, when it
-   * is resent.
+   * Decides whether to relay a transaction, which happens at most once. A new transaction is relayed
+   * immediately, unless its origin sent it to all members, in which case it is relayed only if it is resent.
    */
   #shouldForward(admission: MempoolAdmission, isEverywhere: boolean): boolean {
     if (admission.kind !== 'new' && admission.kind !== 'known') return false;

@@ -53,7 +53,10 @@ export class DamageLog {
     return this.#entries.some((entry) => entry.part === part && !entry.isHandled);
   }
 
-  /** Whether a restart would repair something. An unsaved or ever-growing log would make the node restart forever. */
+  /**
+   * Whether a restart would repair something. False if the log could not be saved or keeps growing, since the
+   * node would then restart forever.
+   */
   get isRestartUseful(): boolean {
     const sinceMs = this.#now() - RESTART_WINDOW_MS;
     const recent = this.#entries.filter((entry) => isRepairedAtStart(entry) && entry.foundAtMs > sinceMs);
@@ -71,7 +74,7 @@ export class DamageLog {
     const logger = this.#logger;
     if (logger) logger.error({ ...damage }, 'damage-found');
     const isHandled = part === 'records';
-    // Every read of a damaged pack reports it again.
+    // Replace any earlier entry for the same pack, because every read of a damaged pack reports it again.
     const others = this.entries().filter(({ file }) => part !== 'records' || file !== damage.file);
     const all = [{ ...damage, foundAtMs: this.#now(), isHandled }, ...others];
     const oldest = all.filter((entry) => entry.part === part)[ENTRIES_PER_PART_MAX];

@@ -7,8 +7,8 @@ import type { Clock } from '../runtime/clock.ts';
 
 const INTERVAL_MS = 5_000;
 /**
- * Number of successful probes needed to clear a real refusal. An earlier release passes the probe unless its
- * disk is full.
+ * The number of successful probes needed to clear a refusal of a real request. One is not enough, because an
+ * earlier release passes the probe unless its disk is full.
  */
 const REAL_REFUSAL_PROBES = 6;
 /**

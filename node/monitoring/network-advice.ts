@@ -83,5 +83,5 @@ function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['fu
 }
 
 export const NO_RESTART = `A restart by agreement needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`;
-/** Below this delay, waiting is better than restoring every member, which takes longer and loses blocks. */
+/** Below this delay, the advice is to wait, because restoring every member takes longer and loses blocks. */
 const WORTH_WAITING_MS = 15 * MINUTE_MS;

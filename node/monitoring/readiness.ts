@@ -2,7 +2,7 @@
 import { faultBound } from '#consensus';
 import type { NodeStatus } from '#node/api';
 
-/** The requests that make up a save. */
+/** The API routes that saving a record depends on. */
 const SAVING_ROUTES = ['POST /store', 'POST /receipts', 'POST /transactions'];
 
 export const isReady = (status: NodeStatus): boolean =>

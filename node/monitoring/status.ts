@@ -11,9 +11,15 @@ import { nodeVersion } from '../version.ts';
 import { blockingBlock } from './network-advice.ts';
 import { isReady } from './readiness.ts';
 
-/** An idle network makes a block every minute, so three minutes without one mean that it has stopped. */
+/**
+ * The time without a block after which the network counts as stopped. Even an idle network produces a block
+ * every minute.
+ */
 const BLOCK_OVERDUE_MS = 180_000;
-/** Validators report their height every second. */
+/**
+ * The time without a height report after which a validator counts as unresponsive. Validators report every
+ * second.
+ */
 const UNRESPONSIVE_MS = 15_000;
 const APPROVALS_SHOWN_MAX = 256;
 
@@ -49,7 +55,7 @@ export interface NodeStatusInit {
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */
   isStalled?: boolean;
-  /** The newest block that is not dated in the future, if the head is. */
+  /** If the head is dated in the future, the height of the newest block that is not. */
   lastGoodHeight?: number | undefined;
   /** The error code with which another member refuses to store records. */
   refusalOf?(node: Uint8Array): string | undefined;
@@ -179,8 +185,7 @@ function conditionOf(
   // A node without the older blocks can vote, but lacks records and directory lists.
   if (syncing || joining !== undefined) return 'syncing';
   if (!canDecide || isStalled === true || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
-  // Until this node votes again, the network tolerates one fault fewer, so operators must not see it as
-  // working.
+  // Report `syncing` until this node votes again, because the network tolerates one fewer fault until then.
   return recalls || mayBeBehind === true ? 'syncing' : 'working';
 }
 

@@ -134,7 +134,10 @@ export class BlockExchange implements BlockBroker {
     });
   }
 
-  /** Hinted holders, then connected members, then the rest, the latter two in rendezvous order. */
+  /**
+   * Orders the holders to ask: hinted ones first, then connected members, then the rest. The last two groups
+   * are in rendezvous order.
+   */
   #holders(cid: CID, providers: BlockRetrievalOptions['providers']): KnownMember[] {
     const { membership, isConnected } = this.#init;
     const order = holderOrder(membership, cid.multihash.bytes);

@@ -53,7 +53,8 @@ export class FrameQueue {
     this.#frames[this.#head] = undefined;
     this.#head += 1;
     this.#bytes -= frame.byteLength;
-    // Removing from the front one by one would move the rest each time.
+    // Compact the array only occasionally, because removing items from the front one by one would shift the
+    // rest each time.
     if (this.#head > 64 && this.#head * 2 > this.#frames.length) {
       this.#frames = this.#frames.slice(this.#head);
       this.#head = 0;

@@ -66,7 +66,7 @@ export class HeliaBlocks implements NetworkBlocks {
       if (held !== undefined) return held;
     } catch (error) {
       if (!(error instanceof StorageError) || error.code === 'block-unsupported') throw unavailable(error);
-      // The local copy cannot be read just now, but another member's can.
+      // The local copy is unreadable, so fetch another member's copy without storing it.
       keep = false;
     }
     const limit = AbortSignal.timeout(FETCH_MS_MAX);

@@ -61,7 +61,8 @@ export class HeliaBlockstore extends BaseBlockstore {
   }
 
   override async delete(cid: CID): Promise<void> {
-    // Writes do not take Helia's lock, so one may have pinned the block since Helia checked.
+    // Check the pin again. Writes do not take Helia's lock, so one may have pinned the block since Helia
+    // checked.
     if (!this.#isPinned(cid.multihash.digest)) await this.#store.delete(cid);
   }
 

@@ -110,7 +110,7 @@ const TOPIC_SCORE = createTopicScoreParams({
 
 function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<typeof gossipsub> {
   return gossipsub({
-    // Every gossiped message contains its author's signature, so one from the forwarder would add nothing.
+    // Gossip messages are unsigned, because every payload already contains its author's signature.
     globalSignaturePolicy: 'StrictNoSign',
     allowedTopics: new Set(topics),
     fallbackToFloodsub: false,

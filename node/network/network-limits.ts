@@ -1,7 +1,7 @@
 /** The limits of one host. Each can be overridden for a test or a larger network. */
 export const NETWORK_LIMITS = {
   gossipBytesMax: 1 << 20,
-  /** A connection of this age without a gossip stream is replaced. */
+  /** A connection that still has no gossip stream after this long is replaced. */
   gossipOpenMs: 30_000,
   directFrameBytesMax: 8 << 20,
   /** Maximum frames and bytes queued for one peer before the oldest are dropped. */

@@ -5,7 +5,7 @@ import type { KnownMember, NetworkContext } from './membership.ts';
 import type { NodeId } from './network.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** Number of advertised addresses that the timeout of one dial attempt allows for. */
+/** The number of advertised addresses that is assumed when computing the timeout of a dial attempt. */
 const ADVERTISED_ADDRESSES_MAX = 8;
 const GOSSIP_PROTOCOL = /^\/meshsub\//;
 
@@ -83,15 +83,17 @@ export class Reconnector {
   };
 
   /**
-   * Detects peers that vanished without closing, which TCP alone may take 15 minutes to notice. A peer that
-   * has sent a message is not pinged, because each ping opens a stream, which is costly at both ends. If that
-   * peer cannot hear this node, its own pings reveal that.
+   * Pings silent peers, to detect those that vanished without closing the connection, which TCP alone may
+   * take 15 minutes to notice. A peer that has sent a message is not pinged, because each ping opens a
+   * stream, which is costly at both ends. If that peer cannot receive from this node, its own pings detect
+   * that.
    */
   readonly #beat = (): void => {
     const { hasSentMessage, libp2p, membership } = this.#init;
     for (const member of membership.others()) {
       const connections = libp2p.getConnections(member.peer).length;
-      // With two connections, the one that this node sends on may be dead while the member uses the other.
+      // Skip the ping only with a single connection. With two, the one that this node sends on may be dead
+      // while the member uses the other.
       if (hasSentMessage(member) && connections === 1) this.#misses.delete(member.key);
       else if (connections > 0) void this.#ping(member);
       this.#checkGossip(member);
@@ -191,8 +193,8 @@ export class Reconnector {
   }
 
   /**
-   * The timeout grows with the number of addresses, so that one that drops packets cannot use up the others'
-   * time.
+   * Dials a member. The timeout grows with the number of addresses, so that an address that drops packets
+   * cannot use up the time for the others.
    */
   async #reach(member: KnownMember, to: PeerId | Multiaddr[], addresses: number): Promise<boolean> {
     const { libp2p, limits, logger } = this.#init;

@@ -156,7 +156,7 @@ export class NetworkKeyDealer {
       const { number, epoch } = key;
       const deals = this.#shares.validDeals(get, key);
       const hasComplained = STATE.keyShare.read(get, number, this.#init.keys.id)?.accused.length !== 0;
-      // If no box opens, this node has lost its own key.
+      // Confirm only if at least one box opens. If none does, this node has lost its own key.
       if (deals.length > 0 && !hasComplained)
         return { kind: 'key.confirm', body: { number, epoch, deals, newKey: null } };
     }

@@ -30,7 +30,10 @@ export interface RecordedRefusal {
   readonly count: number;
 }
 
-/** Maximum entries for committed requests. Each of those requests cost its delegate a transaction. */
+/**
+ * Maximum entries for committed requests. These are hard to flood, because each one cost its delegate a
+ * transaction.
+ */
 export const REFUSALS_MAX = 4096;
 /**
  * Maximum entries for requests that are not on the ledger. The separate limit stops them evicting the others.

@@ -56,7 +56,10 @@ export const RESHARE_CONCURRENCY = 8;
 const SCAN_MAX = 256;
 const LOOK_MAX = 64;
 const RETRY_MS = 2_000;
-/** A new network has no block that would wake its nodes, so they poll for each other before they deal the first key. */
+/**
+ * The polling interval before the first key is dealt. A new network has no blocks to wake its nodes, so they
+ * poll until the others are online.
+ */
 const FIRST_BLOCK_RETRY_MS = 250;
 /**
  * Delay before retrying a share that could not be opened because it is invalid or its block is unavailable.
@@ -65,8 +68,8 @@ const LATER_MS = 60_000;
 const ROUND_TIMEOUT_MS = 20_000;
 const EXPIRY_HEIGHTS = 1_000;
 /**
- * After this much block time since a membership change, shares that still have not moved stop delaying a
- * member's departure. Their issuer must have dealt invalid shares.
+ * After this much block time since a membership change, shares that have still not been re-shared no longer
+ * delay a member's departure. Their issuer is assumed to have dealt invalid shares.
  */
 export const RESHARE_TIMEOUT_MS = 7 * DAY_MS;
 /** Maximum number of deal verifications that are cached during a long re-sharing. */
@@ -117,7 +120,10 @@ export class Resharer {
   readonly #dealVerdicts = new Map<string, boolean>();
   /** The epoch and the position up to which the list of grants and deposits has been scanned. */
   #scanned = { epoch: 0, position: 0 };
-  /** Whether a block followed the last round's transaction for a network key, so that the next step may be due. */
+  /**
+   * Whether a block was committed after the last round's network key transaction, so that the next step may
+   * be due.
+   */
   #hasKeyProgress = false;
 
   constructor(init: ResharerInit) {

@@ -47,8 +47,8 @@ export class Unlocker {
   /** Returns this node's id, followed by a box that only the requester can open. @throws ProxyRefusal */
   async answer({ id, height }: UnlockQuery, signal: AbortSignal): Promise<Uint8Array> {
     const { backend, chainId, keys, head, fresh } = this.#init;
-    // A holder that is one block behind waits to catch up. If it refused, the requesting node would have to
-    // wait for an offline holder.
+    // A holder that is one block behind waits to catch up instead of refusing. Otherwise the requesting node
+    // might have to wait for an offline holder.
     await waitForFreshView({ ...this.#init, fresh: () => fresh() && head().height >= height }, signal);
     const boxes = await this.#fetchEmergencyBoxes(this.#authorize(id).request, signal);
     // The requester may have lost access while the boxes were fetched. Nothing is awaited after this second

@@ -29,7 +29,10 @@ const FETCH_TIMEOUT_MS = 30_000;
 const CONCURRENCY = 4;
 /** Records whose headers, and then whose bodies, are fetched in one request. */
 const BATCH_RECORDS = 128;
-/** Records that one round takes from each source, so that a long history does not hold up new records. */
+/**
+ * The number of records that one round takes from each source, so that a long history does not delay new
+ * records.
+ */
 const ROUND_RECORDS = 256;
 /** Maximum queued patients. Beyond this, a sweep finds their records instead. */
 const PATIENTS_MAX = 10_000;
@@ -69,10 +72,10 @@ export interface ChartFetcherInit {
 }
 
 /**
- * Keeps a copy of every record of the patients that this institution cares for, so that their charts open while it is cut
- * off. `AttachmentFetcher` brings the rest of a chart, such as keyrings and profiles, to every node.
- *
- * It stores no progress: a sweep after each start compares the ledger with the disk.
+ * Keeps a copy of every record of the patients that this institution cares for, so that their charts still
+ * open during a network outage. `AttachmentFetcher` copies the rest of a chart, such as keyrings and
+ * profiles, to every node. This class stores no progress: a sweep after each start compares the ledger with
+ * the disk.
  */
 export class ChartFetcher {
   readonly #init: ChartFetcherInit;
@@ -104,7 +107,7 @@ export class ChartFetcher {
 
   committed({ block, events }: Pick<CommittedBlock, 'block' | 'events'>): void {
     const { height } = block.header;
-    // A node that catches up skips blocks or does not execute them, and so sees no events.
+    // A node that is catching up skips blocks or does not execute them, so it misses their events.
     if (height > (this.#height ?? 0) + 1 || events.length < block.transactions.length) this.#sweepWithin(0);
     this.#height = height;
     for (const { kind, patient } of events) {

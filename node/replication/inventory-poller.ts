@@ -11,8 +11,8 @@ const MISSED = 'copies-missed';
 /** Absences are saved only once they last this long, and then at most this often. */
 const MISSED_STEP_MS = 60_000;
 /**
- * Records in each query to a member of an earlier release, and the interval after which the queries start
- * over.
+ * The number of records in each query to a member on an earlier release, and the interval after which the
+ * queries start over.
  */
 const HEADERS_AT_ONCE = 2048;
 const REFRESH_MS = 10 * MINUTE_MS;
@@ -110,7 +110,8 @@ export class InventoryPoller {
   }
 
   /**
-   * Queries a member of an earlier release by header, since it stores a header only with the record's body.
+   * Polls a member on an earlier release by asking which headers it lacks. Such a member stores a header only
+   * together with the record's body.
    */
   async #pollPeer(watched: Watched, expected: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#init.now();

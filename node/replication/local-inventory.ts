@@ -12,8 +12,8 @@ const KEY = utf8('all');
 /** The same counts, in a row that also exists while the node runs. */
 const NOTED = utf8('noted');
 /**
- * Number of records sampled at start-up to detect data loss. A loss of 5% is missed at most once in thousands
- * of starts.
+ * The number of records sampled at start-up to detect data loss. The chance of missing a loss of 5% is below
+ * one in several thousand.
  */
 const SAMPLES = 256;
 const NONE = new Uint8Array(0);

@@ -62,7 +62,10 @@ export class PeerInventory {
     this.#held.replace(index, bits);
   }
 
-  /** Records which records a member of an earlier release holds, starting at `through`. */
+  /**
+   * Stores, for consecutive records starting at `through`, whether a member on an earlier release holds each
+   * one.
+   */
   recordHeld(held: readonly boolean[], expected: number, nowMs: number): void {
     for (const isHeld of held) {
       this.#held.set(this.#through, isHeld);
@@ -107,7 +110,7 @@ export class PeerInventory {
   }
 
   /**
-   * Whether the member claims to hold a record. It is sent no copy of such a record, even if the claim is
+   * Whether the member claims to hold a record. No copy of such a record is sent to it, even if the claim is
    * false.
    */
   claims(number: number): boolean {

@@ -98,7 +98,7 @@ export async function bodyBlocks(
     const root = await read(bodyCid);
     return root === undefined ? undefined : [bodyCid, ...bodyLinks(root)];
   } catch (error) {
-    // Nobody can open a record with a malformed header or list, so no blocks depend on it.
+    // A record with a malformed header or block list can never be opened, so it needs no blocks.
     if (error instanceof CryptoError) return [];
     throw error;
   }

@@ -77,7 +77,8 @@ export class RecordNumbering {
       }
     }
     if (last === this.#through) return false;
-    // If a power cut loses these rows, it also loses the progress, and the same numbers are assigned again.
+    // No fsync is needed: if a power cut loses these rows, it also loses the progress, and the same numbers
+    // are assigned again.
     store.writeSoon([...rows, [PROGRESS, CHAIN, concatBytes(uint32(last), uint32(count))]]);
     this.#through = last;
     this.#count = count;
@@ -90,7 +91,7 @@ export class RecordNumbering {
     try {
       while (this.advance(1) && !isOver());
     } catch {
-      // Nothing was written.
+      // The failed step wrote nothing, so it is safe to retry.
     }
   }
 

@@ -6,8 +6,8 @@ import { maskBefore, WORD_RECORDS } from './record-bitmap.ts';
 /** Maximum records that a node repairs before it counts again. */
 const WORK_MAX = 1024;
 /**
- * Number of consecutive records assigned to the same holder. They mostly belong to one patient, and so share
- * a request.
+ * The number of consecutive records assigned to the same holder. They mostly belong to one patient, so they
+ * can be copied in one request.
  */
 const RUN = 64;
 /** Responsibility for a record rotates this often, so a holder that does nothing only delays the repair. */

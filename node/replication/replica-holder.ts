@@ -13,8 +13,8 @@ import {
 } from './replica-messages.ts';
 
 /**
- * Blocks checked before yielding to the event loop. Most are in the page cache, so reading them does not
- * yield.
+ * The number of blocks checked before yielding to the event loop. Most reads are served from the page cache,
+ * and do not yield by themselves.
  */
 const BLOCKS_AT_ONCE = 16;
 
@@ -38,7 +38,10 @@ export interface ReplicaHolderInit {
 export interface PendingBlockPolicy {
   /** Called before another member's blocks are stored. It throws to refuse them. */
   take(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
-  /** Called with every block of the records before a receipt is signed; durable on return. */
+  /**
+   * Called with every block of the records before a receipt is signed. Resolves once the promise to keep them
+   * is durable.
+   */
   promise(cids: readonly CID[]): Promise<void>;
   /** Called after `promise`, with the records whose receipt was signed. */
   signed(records: RecordDag['records']): void;

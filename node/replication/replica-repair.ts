@@ -183,7 +183,7 @@ export class ReplicaRepair {
     if (record === undefined) return 0;
     let bytes = 0;
     const blocks = await blocksOf(record.header);
-    // An offloaded block counts as one byte, so that the scrub keeps its pace.
+    // An offloaded block is not read, and counts as one byte for the scrub's rate limit.
     for (const cid of blocks ?? [])
       bytes += (await isOffloaded?.(cid)) ? 1 : ((await read(cid))?.length ?? 0);
     // Reading has quarantined any damaged block, so this check finds it missing.

@@ -40,7 +40,7 @@ const CONCURRENT_MAX = 32;
 /** Maximum times that missing or damaged blocks are sent to a holder. */
 const STORE_ROUNDS_MAX = 3;
 
-/** New records up to this size go to a holder without asking first what it has. */
+/** New records up to this size are sent to a holder directly, without first asking which blocks it lacks. */
 const HOLD_BYTES_MAX = 1 << 20;
 
 interface ReplicationJob {

@@ -7,7 +7,9 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** Maximum read rate, in bytes a second, low enough not to slow down users' requests. */
 export const SCRUB_BYTES_PER_SECOND = 2 * 1024 * 1024;
-/** Minimum cost charged per block, since a small read costs the disk as much as one of this size. */
+/**
+ * The minimum cost charged per block, since any smaller read takes the disk as long as a read of this size.
+ */
 const BLOCK_COST_BYTES = 64 * 1024;
 const STEP_BLOCKS = 16;
 /** Rows checked in one step of the start-up pass. */

@@ -62,9 +62,9 @@ export class BlockReferences {
   }
 
   /**
-   * Whether a block must be refused. A block that was erased without being read may be the key box of another
-   * person who links it. Such a block is still fetched, and is accepted if the `offered` bytes have that
-   * person's mark.
+   * Whether a block must be refused as erased. A block that was erased without being read may be the key box
+   * of another person who links it. Such a block is still fetched, and is accepted if the `offered` bytes
+   * carry that person's owner mark.
    */
   isErased(digest: Uint8Array, offered?: Uint8Array): boolean {
     const row = this.#store.get(ERASED, digest);

@@ -14,7 +14,7 @@ const PROGRESS = 'retention-progress';
 const NEWEST = 'newest-of';
 /** record -> person | header. Records whose header has not been read, so their body is unknown. */
 const UNREAD = 'bodies-unread';
-/** Present while the node is stopped, if it had read every header that it holds. */
+/** A marker that is written at shutdown if the node has read every header that it holds. */
 const ALL_READ = 'bodies-read';
 /** owner -> person. Owners that are waiting to be deleted. */
 const LEAVING = 'leaving';
@@ -29,7 +29,10 @@ const HEIGHT = utf8('height');
 const ID_BYTES = 32;
 const RETRY_MS = 5_000;
 const POSTPONE_MS = 30_000;
-/** Delay between scrub attempts. Many recent writes need several, and a backup holds the log for minutes. */
+/**
+ * The delay between scrub attempts. Several attempts are needed after many recent writes, and a backup can
+ * keep the log in use for minutes.
+ */
 const SCRUB_AGAIN_MS = 5_000;
 /** Number of headers whose rows are written in one batch. */
 const READ_AT_ONCE = 32;
@@ -138,8 +141,9 @@ export class BlockRetention {
   }
 
   /**
-   * Whether retention has unpinned a block, which it does only while deleting it. Until then even an erased block is
-   * needed: a header names the body that goes with it, and an owner mark may show that the block is somebody else's.
+   * Whether retention has unpinned a block, which it does only while deleting it. Until then even an erased
+   * block is needed: a header identifies the body that must be deleted with it, and an owner mark may show
+   * that the block belongs to somebody else.
    */
   isReleased(digest: Uint8Array): boolean {
     return [...this.#deleting].some((one) => equalBytes(one.digest, digest) && one.isDue());
@@ -209,8 +213,8 @@ export class BlockRetention {
       const found = store.blockAt(at);
       if (found === undefined) break;
       anchored.push(...this.#walkBlock(found.block, at));
-      // Checked last, so that at least one block is processed. Without progress, the caller would not
-      // continue.
+      // Check the time slice last, so that at least one block is processed. The caller continues only if
+      // there was progress.
       if (isOver()) break;
     }
     await this.#readAll(anchored);
@@ -243,7 +247,8 @@ export class BlockRetention {
     }
     this.#init.want(wanted);
     if (hasRows || height >= this.#written + PROGRESS_BLOCKS) {
-      // If a power cut loses these rows, it also loses the progress, so the block is processed again.
+      // No fsync is needed: if a power cut loses these rows, it also loses the progress, so the block is
+      // processed again.
       this.#write([...rows, [PROGRESS, HEIGHT, uint64(height)]]);
       this.#written = height;
     }
@@ -353,7 +358,7 @@ export class BlockRetention {
     for (const rows of this.#pages(LEAVING))
       for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person);
     this.#isOnlyPostponedLeft = this.#postponed.size > 0;
-    // Scheduling overrides any `wake` call made during this round, so check for new blocks here.
+    // Scheduling a retry overrides any `wake` call made during this round, so check for new blocks here.
     if (this.#isOnlyPostponedLeft) this.#schedule(this.#through() < this.#init.height() ? 0 : RETRY_MS);
   }
 
@@ -430,7 +435,8 @@ export class BlockRetention {
       if (person !== undefined && !this.#isErased(person)) return references.restore(block.cid, person);
       if (person === undefined && block.isKept) return [];
       const isSeen = marks.has(String(block.cid));
-      // Keep an unread disputed block: it may be arriving right now, and be another person's key box.
+      // Keep a disputed block that has not been read: it may be arriving right now, and turn out to be
+      // another person's key box.
       if (isSeen || !block.isDisputed) deletable.push(block);
       return [references.erased(block, isSeen)];
     });
@@ -463,7 +469,8 @@ export class BlockRetention {
     // Check again, because the record may have been deleted while its header was read.
     if (body === undefined || store.get(UNREAD, owner) === undefined) return [];
     const claimed = references.link(owner, person, body, REFERENCE_KIND.body);
-    // A record that is being deleted links its body so that it is deleted too, but restores no erased block.
+    // For a record that is being deleted, link its body so that the body is deleted too, but do not restore
+    // any erased block.
     const isLeaving = store.get(LEAVING, owner) !== undefined;
     const rows = isLeaving ? claimed.filter(([, , value]) => value !== null) : claimed;
     return [...rows, [UNREAD, owner, null]];

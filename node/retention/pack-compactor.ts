@@ -24,9 +24,9 @@ export interface PackCompactorInit {
 }
 
 /**
- * Removes deleted bytes from the disk, at every start and then every six hours. It also verifies one local pack a minute,
- * to find what reading block by block cannot: damage between blocks, rows that the index has lost, and erased blocks
- * that such damage has hidden from deletion.
+ * Removes deleted bytes from the disk, at every start and then every six hours. It also verifies one local
+ * pack a minute, which finds problems that reading individual blocks cannot: damage between blocks, rows
+ * missing from the index, and erased blocks that escaped deletion because of such damage.
  */
 export class PackCompactor {
   readonly #init: PackCompactorInit;
@@ -59,7 +59,8 @@ export class PackCompactor {
       try {
         await blockstore.compact({ signal });
       } finally {
-        // Compaction itself may find damage, and an unavailable bucket must not hold up the local packs.
+        // Check afterwards, because compaction itself may find damage. Check even if it failed, so that an
+        // unavailable bucket does not delay the cleanup of local packs.
         if (this.#init.wasDamaged() && (await this.#deleteRevived())) delayMs = RETRY_MS;
       }
       this.#compaction.schedule(delayMs, () => this.#compact());
@@ -79,7 +80,8 @@ export class PackCompactor {
     for await (const { cid } of blockstore.getAll({ signal: this.#stopping.signal })) {
       if (!blockstore.isErased(cid)) continue;
       hasFound = true;
-      // Retention may still need an erased header to find its body.
+      // Wait until retention has settled, because it may still need an erased header to find the record's
+      // body.
       if (isSettled()) await blockstore.delete(cid);
     }
     return hasFound;
@@ -92,7 +94,7 @@ export class PackCompactor {
       const present = new Set(local);
       this.#unverified = this.#unverified.filter((name) => present.has(name));
       if (this.#unverified.length === 0) this.#unverified = local;
-      // Random order needs no saved position, and restarts do not bias it towards any pack.
+      // Verify the packs in random order, which needs no saved position and favours no pack after a restart.
       for (const name of this.#unverified.splice(randomInt(this.#unverified.length || 1), 1)) {
         for await (const blocks of blockstore.scanPack(name)) {
           const erased = blocks.map(({ cid }) => cid).filter((cid) => blockstore.isErased(cid));

@@ -105,15 +105,15 @@ export class PendingUploads {
       this.#settle(person);
       if (this.#of(person) + added > this.#bytesMax) return false;
     }
-    // If a power cut loses these rows, the only cost is a block that is kept needlessly.
+    // No fsync is needed: if a power cut loses these rows, the only cost is a block that is kept needlessly.
     store.writeSoon(rows);
     this.#count(person, added);
     return true;
   }
 
   /**
-   * Drops the rows of blocks that are now committed. Doing so early spares the database from writing them in
-   * place.
+   * Drops the rows of blocks that are now committed. Dropping them early saves the database from writing them
+   * to its main file.
    */
   finished(digests: readonly Uint8Array[]): void {
     this.#drop(digests.flatMap((digest) => this.#row(digest) ?? []));
@@ -122,7 +122,7 @@ export class PendingUploads {
   /**
    * Durably records that this node will keep the blocks. Call it before signing a receipt. A block is deleted
    * only if its pending row is on disk, so a promise that is written together with that row need not wait for
-   * a sync.
+   * an fsync.
    */
   async promise(cids: readonly CID[]): Promise<void> {
     const { store, references } = this.#init;

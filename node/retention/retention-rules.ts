@@ -62,7 +62,7 @@ export function retentionEffects(
           person: patient,
           header,
         })),
-        // A replaced record that somebody had amended is still in the state, so it is kept.
+        // A replaced record that has been amended stays in the state, so its blocks are kept.
         ...replaces
           .filter(({ record }) => readRecord(get, record) === undefined)
           .map(({ record }): RetentionEffect => ({ kind: 'release', owner: record, person: patient })),
@@ -185,7 +185,8 @@ function obsoleteOf(held: Held, state: LedgerState): RetentionEffect[] {
 function isObsolete(held: Held, deal: Uint8Array, state: LedgerState): boolean {
   if ((isGrant(held) ? held.revokedHeight : held.endedHeight) !== null) return true;
   const found = readDeal((key) => state.get(key), deal);
-  // A deal in use keeps its boxes. A pending deal has a later epoch than the current holders.
+  // A deal is not obsolete if it is in use, in which case it still has its boxes, or if it is pending, in
+  // which case its epoch is later than the current holders'.
   return (
     found === undefined ||
     (found.boxes.length === 0 && found.commitments.length === 0) ||

@@ -100,8 +100,8 @@ export class SetAsideRemover {
   }
 
   /**
-   * Deletes a set-aside folder. A ledger with blocks that the network abandoned is their only record, so it
-   * is left for the operator.
+   * Deletes a set-aside folder. A ledger that contains blocks that the network abandoned is the only copy of
+   * them, so it is left for the operator.
    */
   async #remove(path: string): Promise<void> {
     const { ledger, blocks } = dataLayout(path);

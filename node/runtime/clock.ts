@@ -13,8 +13,8 @@ export const systemClock: Clock = {
   monotonicMs: () => Math.round(performance.now()),
   setTimeout: (fn, ms) => {
     const timer = setTimeout(fn, ms);
-    // Node frees its timer list for a duration when the last referenced timer is cleared. `unref` lets it
-    // reuse the list.
+    // Node frees its timer list for a given duration when the last referenced timer is cleared. Calling
+    // `unref` first lets it reuse the list.
     return () => clearTimeout(timer.unref());
   },
 };

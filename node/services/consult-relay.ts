@@ -20,7 +20,7 @@ export const CONSULT_LIMITS = {
   responseBytesMax: 64,
   concurrentMax: 8,
 } as const;
-/** Limit for one writer at each node, well above what a person can type. */
+/** The hourly limit on notes for one writer at each node. It is well above what a person can type. */
 export const CONSULT_NOTES_PER_HOUR = 120;
 const TIMEOUT_MS = 10_000;
 const SWEEP_MS = HOUR_MS;

@@ -362,8 +362,8 @@ async function submit(
   const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
-  // Reject a report immediately: the chart does not open until this call returns, and the client can queue
-  // the report instead.
+  // Reject an access report immediately if too few members are voting. The chart does not open until this
+  // call returns, and the client can queue the report instead.
   const isFutileReport = sent.kind === 'access.report' && lacksVotes();
   if (isFutileReport || !init.quorumInReach())
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });
@@ -404,8 +404,8 @@ async function replicateAttachments(
 }
 
 function refused({ backfill }: NodeServicesInit, refusal: Refusal): ServiceError {
-  // The transaction may be in a block that is not backfilled yet. After `nonce-used`, the client would send
-  // it twice.
+  // The transaction may be in a block that has not been backfilled yet. Report `unavailable`, because
+  // `nonce-used` would make the client submit it a second time.
   if (refusal.code === 'nonce-used' && backfill.progress !== undefined)
     return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });

@@ -63,8 +63,8 @@ export class IdentityLog {
       )
         rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
     } else if (kind === 'person.correct' && body.identifiers !== null) {
-      // An empty list also resolves the entry: the administrator has found that the patient is only a
-      // namesake.
+      // An empty list of identifiers also resolves the entry: the administrator has found that the match is a
+      // different person with the same name.
       if (rows.get(UNTAGGED, body.person) !== undefined) rows.writeSoon([[UNTAGGED, body.person, null]]);
     }
   }

@@ -14,7 +14,8 @@ export const IDENTITY_LIMITS = {
   concurrentMax: 8,
 };
 /**
- * Lifetime limit for one application: three checks of two inputs. Further guesses need another registration.
+ * The lifetime limit on evaluations for one application: three checks of two inputs each. Further guesses
+ * need another registration.
  */
 export const IDENTITY_EVALUATIONS_MAX = 6;
 /**
@@ -66,8 +67,8 @@ interface Allowance {
 /**
  * An institution's side of the oblivious PRF (SCHEME 9). It sees only random points. Every evaluation counts
  * against a small allowance, so nobody can test a list of names. An enrolment, correction or emergency
- * request refunds its evaluation when it is committed. Routine work is therefore not rationed, and every
- * further guess leaves a trace on the ledger.
+ * request refunds its evaluation when it is committed. Routine work therefore never runs out of allowance,
+ * and every further guess leaves a trace on the ledger.
  */
 export class IdentityOracle {
   readonly log: IdentityLog;
@@ -102,7 +103,8 @@ export class IdentityOracle {
   committed(transaction: Transaction, timeMs: number): void {
     this.log.committed(transaction, timeMs);
     const refund = refundFor(this.#get, transaction);
-    // A node that catches up must not credit today with the work of earlier days.
+    // Refund only today's transactions, so that a node that is catching up does not add earlier days' refunds
+    // to today's allowance.
     if (refund === undefined || dayOf(timeMs) !== dayOf(this.#init.clock.now())) return;
     const used = this.#used(refund.allowance);
     if (used > 0) this.#init.rows.writeSoon([this.#row(refund.allowance, Math.max(0, used - refund.count))]);
@@ -166,8 +168,8 @@ const emergencyAllowance = (doctor: Uint8Array): Allowance => ({
 
 /**
  * The allowances that a query may draw on, in order, and the purpose for its hourly limit. An institution's
- * corrections share one daily allowance. With a separate allowance per patient, a hospital's supply of
- * guesses would grow with its size and leave no trace on the ledger.
+ * corrections share one daily allowance. With a separate allowance per patient, a large hospital could make
+ * many guesses without leaving a trace on the ledger.
  */
 function allowancesFor(
   get: Get,

@@ -72,7 +72,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
   return [...urgent, ...notifications];
 }
 
-/** The person whose objectors must be alerted to this transaction immediately. */
+/** The person on whose behalf others can object to this transaction, and must be alerted immediately. */
 function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get): Uint8Array | undefined {
   switch (kind) {
     case 'guardianship.create':

@@ -14,7 +14,10 @@ import {
   type Get,
 } from '#consensus/ledger';
 
-/** Long enough for a slow block, but short enough that a lost report cannot be committed much later. */
+/**
+ * The number of blocks until a report expires: enough for a slow commit, but few enough that a lost report
+ * cannot be committed much later.
+ */
 const EXPIRY_HEIGHTS = 200;
 
 /** The notices of one patient that nobody has acknowledged. */

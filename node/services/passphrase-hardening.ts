@@ -33,13 +33,14 @@ export const HARDENING_LIMITS = {
   concurrentMax: 16,
 };
 /**
- * Maximum evaluations for one institution's accounts in an hour. That is more than its users need, and allows
- * about 90 million guesses a year. The web app rejects any passphrase that 10 billion guesses would find.
+ * Maximum evaluations per hour for one institution's accounts. That is more than its users need, and limits
+ * an attacker to about 90 million guesses a year. The web app rejects any passphrase that could be found
+ * within 10 billion guesses.
  */
 export const HARDENINGS_PER_HOUR = 10_000;
 /**
- * Number of institutions that a sign-in asks first. The oldest members are chosen, since most accounts use
- * them.
+ * The number of institutions that a sign-in asks first. The oldest members are chosen, since most accounts
+ * have wraps hardened by them.
  */
 const ASKED_FIRST = 3;
 const TIMEOUT_MS = 3_000;

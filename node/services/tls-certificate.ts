@@ -46,7 +46,10 @@ export const TLS_1_2_CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':');
 
-/** Automatic renewal happens a month before expiry, so less time than this suggests that it is failing. */
+/**
+ * Warn when a certificate expires within this time. Automatic renewal happens a month before expiry, so it is
+ * probably failing by then.
+ */
 const EXPIRY_WARNING_MS = 14 * DAY_MS;
 
 export type CertificateValidity = 'good' | 'ending' | 'expired';

@@ -25,9 +25,9 @@ interface Watched {
 }
 
 /**
- * Tells gateways whether somebody is viewing their patient's record. A node can see this anyway, from a state
- * key that clients request (`stateKeys.look`) and from the ledger. The state is kept in memory, and does not
- * include who the viewer is.
+ * Tells gateways whether somebody is viewing their patient's record. The node learns this from a state key
+ * that clients request (`stateKeys.look`) and from the ledger, both of which it sees anyway. The state is
+ * kept in memory, and does not include who the viewer is.
  */
 export class ViewerPresence {
   readonly #clock: Clock;

@@ -489,7 +489,8 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
     read,
     isOffloaded: core.isOffloaded,
     blocksOf: async (header) => {
-      // Checking the inventory must neither download every header nor depend on the bucket.
+      // With a bucket, prefer the recorded links, so that checking the inventory neither downloads every
+      // header nor depends on the bucket.
       const body = (core.config.bucket && references.bodyOf(header)) ?? (await bodyBlocks(header, read));
       return body && [header, ...body];
     },

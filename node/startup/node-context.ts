@@ -72,7 +72,8 @@ export function createNodeContext(init: NodeInit): NodeContext {
     chainId: chainIdOf(genesis),
     keys,
     formerKeys: formerRoots.map((root) => nodeKeysOf(init.backend, root, init.lineage)),
-    // Patient lookup depends on tags made with this key, so it changes only if it is lost.
+    // Derive this key from the oldest available root. Patient lookup depends on tags made with it, so it
+    // changes only if that root is lost.
     identityKeys: deriveIdentityKeys(formerRoots[0] ?? init.nodeRoot),
     hardeningKeys: deriveHardeningKeys(init.nodeRoot),
     formerHardeningKeys: formerRoots.map(deriveHardeningKeys),

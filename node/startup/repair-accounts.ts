@@ -46,7 +46,10 @@ function findDamage(file: string, isThorough: boolean): Damage | undefined {
   }
 }
 
-/** A crash leaves the old file, the new one or none, and the next start copes with each. */
+/**
+ * Rebuilds the accounts database. A crash leaves the old file, the new one or neither, and the next start
+ * handles each case.
+ */
 function rebuild(dataDir: string, nowMs: number): void {
   const { accounts } = dataLayout(dataDir);
   const rebuilt = `${accounts}.part`;

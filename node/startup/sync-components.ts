@@ -24,7 +24,9 @@ import type { NodeContext } from './node-context.ts';
 import type { PeerRoster } from '../network/roster.ts';
 
 const STATE_DIFF_PROTOCOL = '/phr/changes/1.0.0';
-/** Each answer reads up to several megabytes from the disk. */
+/**
+ * Maximum concurrent requests. It is low because each response reads up to several megabytes from the disk.
+ */
 const CONCURRENT_MAX = 8;
 const ASK_TIMEOUT_MS = 20_000;
 /** A short timeout, because a node that is catching up can execute the blocks itself instead. */

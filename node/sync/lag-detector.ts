@@ -134,8 +134,8 @@ export class LagDetector {
       let bytes = 0;
       for (let i = 0; i < SAMPLES; i += 1) {
         const sample = await this.#sample(offer, height + 1 + Math.floor((i * behind) / SAMPLES));
-        // If this node is on another branch, a snapshot would overwrite the evidence. Replaying raises the
-        // fork alarm.
+        // If this node is on another branch, installing a snapshot would overwrite the evidence. Replay
+        // instead, which raises the fork alarm.
         if (i === 0 && !equalBytes(sample.first.parentHash, hash))
           throw new ConsensusError('malformed', 'another parent');
         bytes += sample.bytes / SAMPLES;

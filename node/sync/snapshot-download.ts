@@ -56,7 +56,10 @@ export class SnapshotDownload {
     this.#pending = init.pieces.toReversed();
   }
 
-  /** Returns the number of rows. No request is in flight afterwards, because a late piece would spoil the next attempt. */
+  /**
+   * Runs the download and returns the number of rows. No request is still in flight afterwards, because a
+   * late piece would corrupt the next attempt.
+   */
   async run(): Promise<number> {
     const running = new Set<Promise<unknown>>();
     for (;;) {
@@ -87,7 +90,8 @@ export class SnapshotDownload {
 
   async #fetch(piece: OfferedPiece): Promise<void> {
     const answer = decode(await this.#request(piece), SNAPSHOT_RESPONSE_BYTES_MAX);
-    // An outline starts with a branch, so its pieces are always smaller than this one.
+    // An outline starts with a branch, so its pieces are always smaller than this one and the walk
+    // terminates.
     if (Array.isArray(answer) && typeof answer[0] === 'number') {
       this.#pending.push(...piecesOf(answer, piece, 2 ** OUTLINE_DEPTH_MAX).toReversed());
       return;
@@ -113,7 +117,7 @@ export class SnapshotDownload {
 
   /** Counts the rows if they are exactly the piece. @throws ConsensusError when they exceed the announced weight */
   #accept(piece: Piece, rows: readonly StateRow[]): boolean {
-    // A removal does not change the root, so it would pass unnoticed.
+    // Reject removals explicitly: a removal does not change the root, so the root check would not catch it.
     const isValid = (row: StateRow): row is readonly [Uint8Array, Uint8Array] =>
       row[1] !== null && isInPiece(row[0], piece);
     if (!rows.every(isValid)) return false;

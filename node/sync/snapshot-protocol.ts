@@ -13,9 +13,12 @@ export const SNAPSHOT_PROTOCOL = '/phr/state/1.0.0';
 export const SNAPSHOT_REQUEST_BYTES_MAX = 96;
 export const SNAPSHOT_RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Maximum weight, roughly in bytes, of a piece that is sent as rows. It is read or verified in some hundredths of a second. */
+/**
+ * Maximum weight, roughly in bytes, of a piece that is sent as rows. Such a piece is read or verified in tens
+ * of milliseconds.
+ */
 export const PIECE_WEIGHT_MAX = 256 * 1024;
-/** An outline of this depth names at most 1,024 pieces, in 73 kB. */
+/** Maximum depth of an outline. At this depth it lists at most 1,024 pieces, and takes up 73 kB. */
 export const OUTLINE_DEPTH_MAX = 10;
 /** The most pieces that older releases accept in a flat outline. */
 export const FLAT_PIECES_MAX = 200_000;

@@ -26,7 +26,10 @@ const HEIGHT_MIN = 4_096;
 const WEIGHT_MIN = 4 * 1024 * 1024;
 /** Requests within this time are offered the same snapshot. */
 const OFFERED_MS = 60_000;
-/** Maximum snapshots kept at once. Each prevents the reuse of disk pages that have changed since. */
+/**
+ * Maximum snapshots kept at once. Each one prevents the reuse of the disk pages that have changed since it
+ * was taken.
+ */
 const OFFERS_MAX = 3;
 /** How long a snapshot is kept after its last request. */
 const KEPT_MS = 60_000;
@@ -126,7 +129,8 @@ export class SnapshotServer {
     const whole = findPiece(state, wholePiece(state.root));
     if (last === undefined || whole === undefined) return undefined;
     const head = [last.block, last.certificate, setChangesField(application.changes())];
-    // A download may be under way at this height, and needs the numbers of its flat outline.
+    // Keep any existing flat outline for this height, because a download in progress may depend on its piece
+    // numbers.
     const offer = { ...this.#offers.get(height), state, whole, head, atMs: nowMs, askedAtMs: nowMs };
     this.#offers.set(height, offer);
     this.#cancel ??= clock.setTimeout(() => this.#forget(), KEPT_MS);

@@ -36,7 +36,7 @@ const POLL_INTERVAL_MS = 5_000;
 const POLL_STEP_MS = 50;
 /** Maximum number of times that all members are asked for offers. */
 const ROUNDS_MAX = 5;
-/** Maximum weight. The progress counts the weight twice, and must remain a safe integer. */
+/** Maximum weight of a snapshot. Progress is counted as twice the weight, and must remain a safe integer. */
 const WEIGHT_MAX = 2 ** 51;
 
 /** The state after a certified block, as a member offers it. */

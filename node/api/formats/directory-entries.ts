@@ -44,7 +44,10 @@ const IDS_MAX = 32;
 const PERSON_EVENT_KINDS = /^(person|assignment|device|recovery|guardianship|cover)\./;
 const SUBJECT_FIELDS = ['person', 'patient', 'doctor', 'doctors', 'device', 'guardian'] as const;
 
-/** A block with transactions. An idle network produces an empty block every minute. */
+/**
+ * A block that contains transactions, as opposed to the empty block that an idle network produces every
+ * minute.
+ */
 export interface NonEmptyBlock {
   readonly height: number;
   readonly transactions: number;

@@ -39,7 +39,8 @@ export interface TwoCertificates {
   /** Hashes of the two blocks. */
   readonly blocks: readonly [Uint8Array, Uint8Array];
   /**
-   * The validators that signed both blocks. There are more of them than the network can tolerate as faulty.
+   * The validators that signed both blocks. Their number exceeds the number of faults that the network
+   * tolerates.
    */
   readonly signedBoth: readonly Uint8Array[];
   /**

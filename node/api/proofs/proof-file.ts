@@ -20,8 +20,8 @@ export type ProofFormat = (typeof PROOF_FORMATS)[number];
 export type ProofFacts = Readonly<Record<string, string | number | readonly string[]>>;
 
 /**
- * Large enough for an access request's 64 items with their headers, a proof and 64 proxies' answers, in
- * base64url.
+ * Maximum size of a proof file: enough for an access request's 64 items with their headers, a proof and 64
+ * proxies' answers, in base64url.
  */
 export const PROOF_FILE_BYTES_MAX = 8 * 1024 * 1024;
 

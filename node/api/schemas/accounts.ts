@@ -64,8 +64,8 @@ export const recoveredSchema = z.object({ person: z.nullable(hex32) });
  */
 export const hardeningRequestSchema = z.strictObject({ blinded: hex32, isNew: z.boolean() });
 /**
- * `hasFormer`: the node has passphrases of an earlier release that it has not upgraded yet. `hostSignature`: the node's
- * signature over the host name that the request was sent to.
+ * `hasFormer` means that the node has passphrases from an earlier release that it has not upgraded yet.
+ * `hostSignature` is the node's signature over the host name that the request was sent to.
  */
 export const hardeningSchema = z.object({
   answers: z.array(

@@ -8,7 +8,10 @@ import { hex32 } from './fields.ts';
 
 /** Sent in `Accept`, which every release of the node tolerates and which needs no CORS permission. */
 export const RULES_MEDIA_TYPE = `application/vnd.phr.rules-${RULES_KNOWN}`;
-/** The highest rules version that a client without a declared version can support. */
+/**
+ * The rules version assumed for a client that does not declare one. Such clients support at most this
+ * version.
+ */
 const UNNAMED_RULES = 3;
 /** Clients that support this version (release 0.3.0) keep working under all later versions. */
 export const LASTING_CLIENT_RULES = 4;

@@ -8,7 +8,7 @@ export const openIdStatusSchema = z.object({
   provider: z.nullable(z.object({ name: z.string(), isDown: z.boolean(), outageHours: integer })),
   /** The user who has signed in at the provider in this browser. */
   user: z.optional(z.string()),
-  /** That user's login, if the session's account can be linked to it. */
+  /** The signed-in user's login id, if the session's account can be linked to it. */
   loginToLink: z.optional(hex32),
   /** Whether the session's account is linked. */
   isLinked: z.optional(z.boolean()),

@@ -44,7 +44,10 @@ export const basicStatusSchema = z.object({
   timeMs: integer,
   round: integer,
   phase: z.string(),
-  /** `working`: a quorum votes and blocks arrive; `stopped`: they do not; `syncing`: this node catches up. */
+  /**
+   * `working`: a quorum is voting and blocks are arriving. `stopped`: no blocks are being committed.
+   * `syncing`: this node is catching up.
+   */
   condition: z.enum(['working', 'stopped', 'syncing']),
   quorum: integer,
   reachable: integer,
@@ -67,7 +70,10 @@ export const statusSchema = z.object({
       /** The newest rules version and the release of the member's node; null if it has not reported them. */
       rules: z.optional(z.nullable(integer)),
       release: z.optional(z.nullable(z.string())),
-      /** Why a connected member casts no votes: it may have lost earlier ones, or it has stopped reporting its height. */
+      /**
+       * Why a connected member is not voting: it may have lost its earlier votes, or it has stopped reporting
+       * its height.
+       */
       silence: z.optional(z.enum(['lost-votes', 'unresponsive'])),
       /**
        * The member is not voting because its clock has jumped. This is a separate field because 0.3.0 clients
@@ -75,8 +81,8 @@ export const statusSchema = z.object({
        */
       isClockPaused: z.optional(z.boolean()),
       /**
-       * How far the member's clock is ahead of this node's. Present only if the offset can get proposals
-       * refused.
+       * How far the member's clock is ahead of this node's. Present only if the offset is large enough for
+       * proposals to be rejected.
        */
       clockAheadMs: z.optional(integer),
       /** The error code with which the member refuses to store records, such as `disk-full`. */
@@ -117,8 +123,8 @@ export const statusSchema = z.object({
   /** API routes whose last requests have all ended in an unexpected error. */
   failingRoutes: z.optional(z.array(z.string())),
   /**
-   * Number of people whose urgent email is being retried after a failure, and number whose urgent email
-   * bounced in the last day.
+   * The number of people whose urgent email is being retried after a failure, and the number whose urgent
+   * email bounced in the last day.
    */
   urgentMail: z.optional(z.object({ undelivered: integer, bounced: integer })),
   /**
@@ -207,7 +213,7 @@ export const latestEventsSchema = z.object({
   blocks: z.array(blockEventSchema),
   /** `none` if the request carried no session; `ended` and `closed` as in the stream. */
   session: z.enum(['live', 'ended', 'closed', 'none']),
-  /** Whether a message about a share has arrived since this session last asked. */
+  /** Whether a consult note has arrived since this session last polled. */
   hasAdvice: z.boolean(),
 });
 export type LatestEvents = z.infer<typeof latestEventsSchema>;

@@ -80,7 +80,7 @@ function CodeForm({
         onInput={setCode}
         lengthMax={120}
       />
-      {/* Ask for the account number only if the institution cannot tell which account the recovered keys belong to. */}
+      {/* Ask for the account number only if the institution cannot match these keys to an account. */}
       {result?.kind !== 'unknown' && person === '' ? null : (
         <TextField
           name="number"
