@@ -1,6 +1,7 @@
 /**
- * Collections that drop their oldest entry when they are full. Reading or replacing an entry does not renew it, so
- * eviction depends only on the order of insertions; delete and add an entry to renew it. Dropped values are not zeroed.
+ * Collections that drop their oldest entry when they are full. Reading or replacing an entry does not change
+ * its position, so eviction depends only on insertion order; delete and re-add an entry to make it the
+ * newest. Dropped values are not zeroed.
  */
 
 export class BoundedMap<K, V> extends Map<K, V> {

@@ -1,10 +1,11 @@
 /**
- * The base of every error that callers tell apart by its `code`. Neither the message nor the `facts` may contain
- * plaintext, keys, keywords or people's names. A subclass sets `name` itself, because minifiers rename classes.
+ * The base class of every error that callers distinguish by its `code`. Neither the message nor the `facts`
+ * may contain plaintext, keys, keywords or people's names. A subclass sets `name` itself, because minifiers
+ * rename classes.
  */
 export class CodedError<Code extends string, Facts = undefined> extends Error {
   readonly code: Code;
-  /** Details such as ids and counts. Errors of a class without facts do not have the property. */
+  /** Details such as ids and counts. The property is absent on error classes that define no facts. */
   declare readonly facts: Facts;
 
   /** The message defaults to the code. */

@@ -1,6 +1,6 @@
 /**
- * The last restart that was approved from this machine. A network that is restored twice from the same backups has no trace
- * of its first restart, and must still not use that term again.
+ * The last restart that was approved from this machine. It is saved locally because a network that is
+ * restored twice from the same backups has no record of its first restart, and must not reuse that term.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

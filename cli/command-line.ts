@@ -53,7 +53,7 @@ export async function runCommandLine(
   for (const command of allCommands(program)) {
     command.exitOverride().hook('preSubcommand', (_, subcommand) => void (current = subcommand));
     command.configureOutput({
-      // Help is our own text, so its colours need not be stripped.
+      // The help is trusted text, so its colour codes need not be stripped.
       writeOut: (text) => terminal.out(text),
       writeErr: (text) => (isJson ? undefined : io.err(text)),
       outputError: () => undefined,
@@ -78,7 +78,10 @@ export async function runCommandLine(
 
 type Action = (command: Command, parsed: Commander) => Promise<void>;
 
-/** The commander tree of a program. Without an action it only serves help, documents and completion. */
+/**
+ * Builds a program's commander tree. Without an action, the tree is used only for help, documentation and
+ * shell completion.
+ */
 export function buildProgram(line: CommandLine, action?: Action): Commander {
   const program = new Commander(line.name)
     .description(line.description)
@@ -97,13 +100,13 @@ export function buildProgram(line: CommandLine, action?: Action): Commander {
   return program;
 }
 
-/** A command and everything below it, in the order of the help. */
+/** A command and all its subcommands, in the order in which the help lists them. */
 export const allCommands = (command: Commander): Commander[] => [
   command,
   ...command.commands.flatMap(allCommands),
 ];
 
-/** The words that call a command, such as `phr member vote`. */
+/** The full invocation of a command, such as `phr member vote`. */
 export const commandPath = (command: Commander): string =>
   command.parent === null ? command.name() : `${commandPath(command.parent)} ${command.name()}`;
 
@@ -113,7 +116,8 @@ function addCommands(parent: Commander, commands: readonly Command[], action: Ac
     const added = parent
       .command(name)
       .summary(summary)
-      // Line breaks within a paragraph belong to the source file; commander wraps to the terminal.
+      // Remove the source file's line breaks within a paragraph, since commander wraps the text to the
+      // terminal.
       .description(description?.trim().replaceAll(/(?<!\n)\n(?!\n)/g, ' ') ?? asSentence(summary))
       .enablePositionalOptions(false);
     if (group !== undefined) added.helpGroup(group);
@@ -170,14 +174,14 @@ const specsOf = (specs: Command['options'] = {}): [string, OptionSpec][] =>
 
 const asSentence = (summary: string): string => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`;
 
-/** The options of a run by their long names: those on the command line, then defaults from the environment. */
+/** The option values by long name. Command-line values take precedence over defaults from the environment. */
 function optionValues(command: Command, parsed: Commander, argv: readonly string[]): OptionValues {
   const given: OptionValues = {};
   for (const owner of [parsed.parent, parsed])
     for (const option of owner?.options ?? [])
       if (owner?.getOptionValueSource(option.attributeName()) === 'cli')
         given[option.name()] = owner.getOptionValue(option.attributeName()) as OptionValues[string];
-  // Commander would parse `--out --json` as a file named "--json".
+  // Reject a value that is really an option: commander would parse `--out --json` as a file named "--json".
   for (const [name, value] of Object.entries(given))
     if (
       [value].flat().some((text) => typeof text === 'string' && text.startsWith('--') && argv.includes(text))
@@ -196,7 +200,7 @@ function optionValues(command: Command, parsed: Commander, argv: readonly string
   return values;
 }
 
-/** Commander answers a missing subcommand with the help, on standard error. */
+/** Whether commander has printed the help, as it does on standard error when a subcommand is missing. */
 const isHelpShown = (error: unknown): boolean =>
   error instanceof CommanderError && error.code === 'commander.help';
 

@@ -25,7 +25,7 @@ export interface CliIo {
   readonly askSecret?: ((question: string) => Promise<string>) | undefined;
   /** The directory for state that persists between runs. If unset, nothing is saved. */
   readonly stateDir?: string | undefined;
-  /** The base of relative paths. */
+  /** The directory against which relative paths are resolved. */
   cwd: string;
   /** Aborted on SIGINT or SIGTERM. */
   signal: AbortSignal;
@@ -90,7 +90,7 @@ export class UsageError extends CodedError<'usage'> {
 
 export const jsonLine = (value: unknown): string => `${JSON.stringify(value)}\n`;
 
-/** Ends a command that succeeded: prints the result with `--json`, and otherwise the text. */
+/** Finishes a successful command by printing the result as JSON with `--json`, and otherwise the text. */
 export function printResult({ options, io }: CommandContext, result: unknown, text: string): ExitCode {
   io.out(options.flag('json') ? jsonLine(result) : text);
   return EXIT.ok;

@@ -90,9 +90,8 @@ export const retryTimeoutOption = (options: Options): number =>
   (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * MINUTE_MS;
 
 /**
- * Connects the user's client to her own node. Keys stay in this process. The node must be in the genesis, or
- * be a proven current member.
- *
+ * Connects the user's client to the user's home node. Keys stay in this process. The node must be in the
+ * genesis, or be a proven current member.
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
 export async function connectPerson(context: CommandContext, reportStore?: ReportStore): Promise<PhrClient> {
@@ -122,7 +121,7 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
     io.err('Warning: this machine has unsent record entries or audit entries. Run "phr outbox send".\n');
 }
 
-/** Like `connectPerson`, but sends nothing. */
+/** Like `connectPerson`, but does not send queued offline work. */
 export async function openPersonClient(
   { options, io }: CommandContext,
   reportStore?: ReportStore,

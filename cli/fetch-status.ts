@@ -33,7 +33,7 @@ export async function fetchNodeStatus(
         redirect: 'error',
       });
     const detailed = await ask('/status/details');
-    // Release 0.1.0 has no details.
+    // Fall back to `/status`, because release 0.1.0 has no details route.
     const response = detailed.status === 404 ? await ask('/status') : detailed;
     const text = await response.text();
     if (!response.ok || text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };

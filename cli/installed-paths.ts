@@ -5,15 +5,18 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The development network, a program of its own. */
+/** The path of the devnet program. */
 export const devnetProgram: string = fileURLToPath(
   new URL(`../scripts/devnet/main${extname(import.meta.url)}`, import.meta.url),
 );
 
-/** The list of the pages that were built with this version. */
+/** The path of the manifest of the web app that was built with this version. */
 export const pagesManifest: string = fileURLToPath(
   new URL('../dashboard/dist/manifest.json', import.meta.url),
 );
 
-/** The manual, with the runbook, and in `monitoring/` the alert rules and the Grafana dashboard. */
+/**
+ * The directory of the manual. It contains the runbook and, in `monitoring/`, the alert rules and the Grafana
+ * dashboard.
+ */
 export const manualDirectory: string = fileURLToPath(new URL('../docs', import.meta.url));

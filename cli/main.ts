@@ -5,10 +5,15 @@ import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
 import { HEAP_FLAGS } from './heap-flags.ts';
 
-/** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/sqlite/checkpoints.ts). */
+/**
+ * The minimum SQLite version. Earlier versions can corrupt a database that one thread writes while another
+ * checkpoints it (storage/sqlite/checkpoints.ts).
+ */
 const SQLITE_VERSION_MIN = '3.51.3';
 
-/** The composition root, and the only place that imports every package. Only `phr start` loads them. */
+/**
+ * The composition root, and the only place that imports every package. They are loaded only for `phr start`.
+ */
 const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
   const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
     await Promise.all([
@@ -89,8 +94,8 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
 };
 
 /**
- * Runs the same command again under the same process id, however this run ends, unless the operator ended it. Windows has no
- * `execve`, so there the service manager restarts the node.
+ * On exit, runs the same command again under the same process id, unless the operator stopped it. Windows has
+ * no `execve`, so there the service manager restarts the node.
  */
 function restartAtExit(): void {
   process.once('exit', () => {
@@ -106,8 +111,8 @@ function restart(...nodeFlags: string[]): void {
 
 /**
  * Restarts the process with the heap flags, unless the service unit or the operator has already set them.
- * `execve` keeps only the standard descriptors, so a process that was passed another descriptor continues
- * without the flags.
+ * `execve` keeps only the standard file descriptors, so a process that was passed any other descriptor
+ * continues without the flags.
  */
 function restartWithHeapLimits(): void {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');
@@ -116,7 +121,10 @@ function restartWithHeapLimits(): void {
   if (!/max.semi.space.size/.test(flags) && !hasDescriptor) restart(...HEAP_FLAGS);
 }
 
-/** The launchers choose a suitable Node, but a service unit may start this file directly. */
+/**
+ * Checks the SQLite version. The launchers choose a suitable Node, but a service unit may bypass them and
+ * start this file directly.
+ */
 function exitIfSqliteIsUnsafe(): void {
   const { node, sqlite = '0' } = process.versions;
   if (sqlite.localeCompare(SQLITE_VERSION_MIN, 'en', { numeric: true }) >= 0) return;

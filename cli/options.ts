@@ -16,7 +16,7 @@ export class Options {
   readonly values: OptionValues;
   readonly #cwd: string;
 
-  /** @param cwd the base of relative paths */
+  /** @param cwd the directory against which relative paths are resolved */
   constructor(values: OptionValues, cwd: string) {
     this.values = values;
     this.#cwd = cwd;

@@ -43,9 +43,8 @@ import { uploadCommand } from './commands/upload.ts';
 
 /**
  * Runs `phr`.
- *
- * @param argv the words after the program's name
- * @param startNode makes the node of `phr start`; only that command calls it
+ * @param argv the arguments after the program's name
+ * @param startNode creates the node for `phr start`; no other command calls it
  * @returns the exit code: 0 ok, 1 error, 2 usage, 3 degraded, 4 unavailable, 130 stopped; never throws
  */
 export function runCli(argv: readonly string[], io: CliIo, startNode: StartNode): Promise<ExitCode> {

@@ -27,8 +27,8 @@ export function journalStoreOf(io: CliIo): OfflineStore | undefined {
 }
 
 /**
- * Resubmits revocations that a restart undid, and refers the user to `phr lost` until its report is
- * dismissed.
+ * Resubmits revocations that a network restart undid, and tells the user to run `phr lost` until its report
+ * is dismissed.
  */
 export async function warnOfRestart(client: PhrClient, io: CliIo): Promise<void> {
   if (io.stateDir === undefined) return;

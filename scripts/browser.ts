@@ -38,7 +38,7 @@ export function requireBrowsers(): void {
   findWebKit();
 }
 
-/** The first of the names, or absolute paths, that is found on the PATH. */
+/** Returns the first of these program names or absolute paths that exists, searching the PATH for names. */
 function findProgram(names: readonly string[], debianPackage: string): string {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
   const path = names.flatMap((name) => folders.map((folder) => resolve(folder, name))).find(existsSync);

@@ -55,7 +55,7 @@ async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: 
   if (!isSignedIn) return page;
   await page.getByLabel('Account name').fill(account.name);
   await page.getByLabel('Passphrase').fill(account.passphrase);
-  // Use the keyboard, because the pointer would stay hovering over a link.
+  // Use the keyboard, because a click would leave the pointer hovering over a link.
   await page.keyboard.press('Enter');
   await page.waitForURL(`**/${account.role === 'staff' ? 'doctor' : account.role}`, {
     timeout: SETTLED_TIMEOUT_MS,
@@ -120,7 +120,7 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
 /** Returns the name and size of the file, for the progress report. */
 async function savePicture(page: Page, name: string, size: typeof DESK, heightMax: number): Promise<string> {
   await page.setViewportSize(size);
-  // Graphics are redrawn for the new width after a moment.
+  // Wait for the graphics to be redrawn at the new width.
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
   await page.evaluate(() => scrollTo(0, 0));
   // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.

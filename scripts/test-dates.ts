@@ -15,8 +15,8 @@ export interface TestDay {
 const text = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10);
 
 /**
- * The end of next month, a year ahead, and the next leap day. A test that fails on these dates would fail for
- * everybody later.
+ * The end of next month, a year ahead, and the next leap day. Running on these dates catches tests that would
+ * start failing later.
  */
 export function futureTestDays(nowMs: number): TestDay[] {
   const now = new Date(nowMs);

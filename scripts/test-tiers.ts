@@ -5,7 +5,7 @@ export type Tier = 'quick' | 'standard' | 'slow' | 'long';
 
 /** The slower files that `npm test` runs. None of them may need a browser, a download or root. */
 export const CHOSEN_FILES: readonly string[] = [
-  // The demo's story on four real nodes, and the data of earlier releases.
+  // The end-to-end demo on four real nodes, and compatibility with the data of earlier releases.
   'tests/e2e/demo.test.ts',
   'tests/e2e/latest-release.test.ts',
   'tests/unit/ledger/recorded-chains.slow.test.ts',
@@ -22,7 +22,7 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/unit/crypto/attacks/distinguishers.slow.test.ts',
   // Proxy invisibility.
   'tests/property/crypto/scheme.slow.test.ts',
-  // An unalterable audit.
+  // Tamper-evident audit.
   'tests/unit/sdk/audit/audit-file.slow.test.ts',
   'tests/unit/sdk/audit/audited-reading.slow.test.ts',
   'tests/unit/sdk/tampering.slow.test.ts',

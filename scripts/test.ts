@@ -31,15 +31,15 @@ const TOOLS = join(ROOT, 'node_modules/.bin');
 
 const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
   { name: 'format', command: 'oxfmt', args: ['--check', '.'] },
-  // Parallel checkers each repeat most of the work on shared types.
+  // Use a single checker, because parallel ones each repeat most of the work on shared types.
   { name: 'types', command: 'tsc', args: ['--noEmit', '--checkers', '1'] },
   { name: 'dead code', command: 'knip', args: ['--no-progress'] },
   { name: 'lint', command: 'oxlint', args: ['--type-aware', '--deny-warnings', '.'] },
 ];
 
 /**
- * Tests with real sockets and timers wait much of the time. Two of them run at once, one with a browser and one without,
- * while the other tests use the idle processor time.
+ * Tests with real sockets and timers spend much of their time waiting. Two of them run at once, one with a
+ * browser and one without, while the other tests use the idle CPU time.
  */
 const REAL_TIME = /^tests\/(?:e2e|network)\//;
 const BROWSER = /^tests\/e2e\/dashboard\//;
@@ -136,7 +136,7 @@ async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: bool
   const withBrowser = realTime.filter((file) => BROWSER.test(file));
   const withoutBrowser = realTime.filter((file) => !BROWSER.test(file));
   const inForeground = [vitest(withBrowser, environment), vitest(withoutBrowser, environment)];
-  // Wait for one foreground run to finish. Alongside both, the other tests would get too little processor
+  // Wait for one foreground run to finish. While both are running, the other tests would get too little CPU
   // time and time out.
   await Promise.race(inForeground);
   return (await Promise.all([inBackground(), ...inForeground])).reduce(addTallies);
@@ -157,7 +157,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
     TMPDIR: scratch,
     // Vitest would otherwise write a file into the home folder.
     XDG_DATA_HOME: scratch,
-    // Hundreds of processes load the same sources.
+    // Share a compile cache, because hundreds of processes load the same sources.
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
   };
@@ -172,7 +172,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
 }
 
 const startMs = performance.now();
-// All temporary files go into this folder. Its name is short because the paths of Unix sockets are limited.
+// All temporary files go into this folder. Its name is short because Unix socket paths have a length limit.
 const scratch = await mkdtemp(join(tmpdir(), 'phr-'));
 const tally = await main(process.argv.slice(2), scratch).catch((error: unknown) => failure(String(error)));
 if (tally.failed > 0 && tally.files.length > 0) say(`temporary files are kept in ${scratch}`);

@@ -97,7 +97,8 @@ async function downloadFromUpstream(): Promise<void> {
 
 if (import.meta.main) {
   mkdirSync(FOLDER, { recursive: true });
-  // Build machines often reach only package mirrors. Debian drops old versions, but the upstream commit stays.
+  // Try Debian first, since build machines can often reach only package mirrors. GitHub is the fallback,
+  // because Debian drops old versions while the upstream commit stays available.
   const sources = { Debian: downloadFromDebian, GitHub: downloadFromUpstream };
   for (const [source, download] of Object.entries(sources)) {
     if (missingFiles().length === 0) break;

@@ -21,8 +21,8 @@ import { formatProgressLine, type ProgressContext } from '../terminal/progress.t
 
 const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
 /**
- * Bytes of state per step. The rows arrive in order, so larger steps gain nothing, and each takes ten times
- * its size in memory.
+ * The bytes of state written per step. The rows arrive in order, so larger steps are no faster, and each step
+ * uses ten times its size in memory.
  */
 const STATE_STEP_BYTES = 2 * 1024 * 1024;
 
@@ -60,7 +60,8 @@ export async function compactLedger(
   stepBytes?: number,
 ): Promise<CompactionResult[]> {
   const before = ledgerSizes(directory);
-  // The database is compacted last, and opening the ledger discards its partial copy.
+  // Skip the pages if a partial copy of the database exists. The database is compacted last, so the pages are
+  // done, and opening the ledger would discard that copy.
   if (!existsSync(join(directory, COMPACTED_FILE))) await compactPages(directory, work, stepBytes);
   const pause = createTimeSlicer(systemClock);
   for (const { bytes, total } of compactDatabase(directory, stepBytes)) {
@@ -72,7 +73,7 @@ export async function compactLedger(
   return (['state', 'database'] as const).map((part) => ({ part, before: before[part], after: after[part] }));
 }
 
-/** Rebuilds the page file from the current keys. The old file is as large as the state has ever been. */
+/** Rebuilds the page file from the current keys. The old file never shrinks from the state's peak size. */
 async function compactPages(directory: string, work: ProgressContext, stepBytes?: number): Promise<void> {
   const store = openLedgerStore(directory);
   const name = `compacted-${store.head()?.height ?? 0}.pages`;

@@ -36,7 +36,7 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
   const { dataDir } = loadConfig(options.requiredPath('config'));
   const { ledger, lock } = dataLayout(dataDir);
   if (!existsSync(join(ledger, DATABASE_FILE))) throw new UsageError('the node has no ledger yet');
-  // Run as the ledger's owner: the node could not open files created by root.
+  // Require the ledger's owner, because the node could not open files created by root.
   if (statSync(ledger).uid !== (process.getuid?.() ?? 0))
     throw new UsageError('nothing was changed: run this as the user of the node, who owns its ledger');
   const isJson = options.flag('json');

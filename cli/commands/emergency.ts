@@ -26,7 +26,7 @@ import { PATIENT_OPTION } from '../filter-options.ts';
 
 const MINUTES_DEFAULT = 120;
 const MINUTES_MAX = 72 * 60;
-/** Decrypted records are readable only by their owner. */
+/** The file modes that make decrypted records readable only by their owner. */
 const PRIVATE_MODE = 0o600;
 const PRIVATE_DIRECTORY_MODE = 0o700;
 
@@ -51,7 +51,8 @@ const list: Subcommand = async (client, { options, io }) => {
     ...(limit ? { limit } : {}),
   });
   if (older > 0) io.err(`${older} older emergencies were not checked: omit --limit to see all\n`);
-  // Each reason is a separate block. A damaged or unreachable one must not hide its emergency.
+  // Each reason is stored in a separate block. A damaged or unreachable one must not hide its emergency from
+  // the list.
   const texts = await mapConcurrently(notices, async ({ emergency }) => {
     if (emergency.text === null) return null;
     const reason = await client.emergencies.reason(emergency.id, { signal }).catch(() => undefined);
@@ -146,7 +147,8 @@ const open: Subcommand = async (client, { options, io }) => {
   const given = options.list('keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });
-  // An outdated summary is better than none, and comes with a warning.
+  // Keep the summaries even if they are outdated. An outdated summary is better than none, and a warning is
+  // printed for it.
   const summaries = opened.records.filter((one) =>
     one.keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD),
   );

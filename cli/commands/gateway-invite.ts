@@ -41,8 +41,8 @@ export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const device = readDeviceAnswer(await loadNativeBackend(), { code, answer, nowMs });
   const count = options.integer('months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
   const categories = categoriesOf(options);
-  // Undated resources, such as a laboratory's identity, come with a system's records but never with device
-  // readings.
+  // Add the undated period for systems, whose records include undated resources such as a laboratory's
+  // identity. Device readings never do.
   const months = [...monthsAround(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
   const enrolled = await client.care.enrolDevice({ ...device, patient: code.patient, categories, months });
   rmSync(codeFile);

@@ -21,7 +21,7 @@ import {
   type InstitutionEntry,
 } from '../membership/institution-entry.ts';
 
-/** With fewer than four institutions, no fault is tolerated. */
+/** The minimum number of institutions. A smaller network tolerates no faults. */
 const INSTITUTIONS_MIN = 4;
 const INSTITUTIONS_MAX = 64;
 

@@ -15,7 +15,7 @@ import { findMember } from './member/lookup.ts';
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 
 /**
- * Run by the patient to request a move to another institution, or to cancel one by naming her current
+ * Run by a patient to request a move to another institution, or to cancel a move by naming the current
  * institution.
  */
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
@@ -34,7 +34,7 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
-/** Run by an administrator to list the requests to move to her institution. */
+/** Run by an administrator to list the requests to move to the administrator's institution. */
 export const runMoveList: MoveSubcommand = async (client, args) => {
   const { signal } = args.io;
   const self = await client.people.myself({ signal });
@@ -49,8 +49,8 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
 };
 
 /**
- * Run by an administrator who has checked an identity document. Its names and birth date let other
- * institutions find the patient.
+ * Run by an administrator who has checked an identity document. The names and birth date on that document let
+ * other institutions find the patient.
  */
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { options, io } = args;

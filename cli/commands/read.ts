@@ -178,7 +178,10 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
 const LINES_NAMED_MAX = 10;
 const PROBLEMS_NAMED_MAX = 20;
 
-/** Several values may be left out of one line, as in a JSON file without line breaks. */
+/**
+ * Formats line numbers without duplicates, since several values may be skipped on one line, as in a JSON file
+ * without line breaks.
+ */
 function linesText(all: readonly number[]): string {
   const lines = [...new Set(all)];
   const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : '';

@@ -32,8 +32,8 @@ const POLL_MS = 250;
 /** How long the final approval waits for the first block before it refers the operator to `phr status`. */
 const FIRST_BLOCK_TIMEOUT_MS = 60_000;
 /**
- * How far another member's proposed term may exceed this member's own. Without a limit, one member could use
- * up all terms.
+ * How far another member's proposed term may exceed this member's own. Without a limit, one member could
+ * exhaust the range of terms.
  */
 const TERM_SLACK = 8;
 
@@ -76,7 +76,9 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
   },
 };
 
-/** Height and the start of the hash of a node's newest block: short enough to read aloud. */
+/**
+ * Formats a node's newest block as its height and the start of its hash, which is short enough to read aloud.
+ */
 const restartPointOf = ({ height, hash }: NodeStatus): string => `${height}-${hash.slice(0, 16)}`;
 
 async function fetchRestartStatus({ options, io }: CommandContext): Promise<RestartStatus> {
@@ -94,7 +96,7 @@ async function fetchRestartStatus({ options, io }: CommandContext): Promise<Rest
   return { ...answer.status, restart };
 }
 
-/** @throws when approving would be pointless, or would give up blocks that may still exist */
+/** @throws if approving would have no effect, or would abandon blocks that may still exist */
 function checkRestartPoint(status: RestartStatus, point: string, isForced: boolean): void {
   const refuse = (reason: string | undefined): void => {
     if (reason !== undefined) throw new Error(`${reason} Nothing was sent.`);
@@ -154,7 +156,8 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
   saveApproval(context.io, client.chainId, before.node, { term, height, journal: restart.journal });
   const body = { term, height, hash: fromHex(hash), journal: fromHex(restart.journal) };
 
-  // The call ends only with the restart, which may be hours away, so the node's status decides when to stop waiting.
+  // The call returns only when the network restarts, which may take hours, so use the node's status to decide
+  // when to stop waiting.
   const [done, refused] = [new AbortController(), new AbortController()];
   client.consortium.approveRestart(body, { signal: done.signal }).catch((error: unknown) => {
     if (!(error instanceof ClientError && error.api?.code === 'not-committed-in-time')) refused.abort(error);

@@ -33,7 +33,7 @@ const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'too-many-changes': "this account has reached the ledger's limit on key replacements",
 };
 
-/** The remaining tasks. The id of the patient or team follows each. */
+/** Descriptions of the remaining tasks. Each is printed with the id of its patient or team. */
 const TASKS: Readonly<Record<KeyChangeTask['kind'], string>> = {
   'own-record': 'Your record is locked with keys that you lost.',
   record: 'You must be given the keys again for patient',

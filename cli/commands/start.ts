@@ -4,7 +4,7 @@ import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts'
 import { readNodeKeyFile, type KeyLineage } from '#node/node-key.ts';
 import { whenAborted, withTimeout } from '../wait.ts';
 
-/** The inputs of a node. The caller of `runCli` supplies the backend and the logger. */
+/** The inputs needed to start a node. The caller of `runCli` supplies the backend and the logger. */
 export interface NodeStartInputs {
   config: Config;
   /** Canonical genesis bytes. */
@@ -57,8 +57,7 @@ accepted only if the configuration says devnet: true, and a real one only if it 
 }
 
 /**
- * Reads config, genesis and key and checks that they belong together.
- *
+ * Reads the configuration, the genesis and the node key, and checks that they match.
  * @throws ConfigError, NodeKeyError, LedgerError
  */
 export function readNodeStartInputs(configFile: string): NodeStartInputs {

@@ -1,8 +1,8 @@
 import type { ErrorHelp } from './error-help.ts';
 
 /**
- * Texts for `DashboardError`. This folder may not import the dashboard, so a test compares them with its
- * codes.
+ * Texts for `DashboardError`. This folder may not import the dashboard, so a test checks that the keys match
+ * its error codes.
  */
 export const DASHBOARD_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   'bind-refused': [

@@ -45,7 +45,8 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Client',
     about: 'The SDK throws these as a `ClientError`.',
-    // A call can fail after the node has received its transaction, so no code here promises that nothing changed.
+    // A call can fail after the node has received its transaction, so this text does not promise that nothing
+    // changed.
     safe: 'Each transaction takes effect completely or not at all. A write that fails may still have been committed.',
     texts: CLIENT_ERROR_TEXTS,
   },

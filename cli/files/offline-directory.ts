@@ -7,7 +7,7 @@ import type { OfflineStore } from '#client/sdk';
 
 const PARTIAL = '.new';
 
-/** Creates the directory with the first write, so that a command which only reads leaves nothing behind. */
+/** Creates the directory on the first write, so that a read-only command leaves nothing behind. */
 export function lazyOfflineDirectory(directory: string): OfflineStore {
   let store: OfflineStore | undefined;
   const open = (): OfflineStore => (store ??= openOfflineDirectory(directory));
@@ -24,7 +24,8 @@ export function openOfflineDirectory(directory: string): OfflineStore {
   return {
     list: async (prefix) => {
       const boxes = new Map<string, Uint8Array>();
-      // Partial files can be ignored: no record is released until its entry is completely written.
+      // Partial files can be ignored, because a record is not shown until its audit entry has been written
+      // completely.
       const names = (await readdir(directory)).filter(
         (name) => name.startsWith(prefix) && !name.endsWith(PARTIAL),
       );

@@ -3,9 +3,12 @@ import { isIP } from 'node:net';
 import { UsageError } from '../command.ts';
 
 const TCP_ADDRESS = /^(?:\/ip6zone\/[^/\s]+(?=\/ip6\/))?\/(ip[46]|dns[46]?)\/([^/]+)\/tcp\/([1-9]\d{0,4})$/;
-/** libp2p also dials the addresses in a name's TXT records, and a local socket such as the end of a tunnel. */
+/**
+ * Matches the other addresses that libp2p can dial: those in a name's TXT records, and a local socket such as
+ * the end of a tunnel.
+ */
 const INDIRECT_ADDRESS = /^\/(?:dnsaddr|unix)\/\S+$/;
-/** Digits and dots alone are a mistyped IP address. */
+/** Matches a host name. A name of only digits and dots is rejected as a mistyped IP address. */
 const HOST_NAME = /^(?!-|[\d.]+$)[\p{ID_Continue}-]+(?:\.[\p{ID_Continue}-]+)*\.?$/u;
 const WILDCARD = /^[0.:]+$/;
 

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { CodedError } from '#base';
 import { decodeGenesis, isDevnetName, type Genesis } from '#consensus/ledger';
 
-/** More than the largest genesis that the ledger accepts; the ledger has the exact bound. */
+/** A size limit above the largest genesis that the ledger accepts. The ledger enforces the exact limit. */
 const GENESIS_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
 export class GenesisFileError extends CodedError<'genesis-unreadable'> {
@@ -13,8 +13,7 @@ export class GenesisFileError extends CodedError<'genesis-unreadable'> {
 }
 
 /**
- * Reads a genesis file and checks that its content is sound.
- *
+ * Reads and validates a genesis file.
  * @returns the canonical bytes
  * @throws GenesisFileError, LedgerError `genesis-malformed`
  */

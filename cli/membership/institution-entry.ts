@@ -18,7 +18,10 @@ import { institutionFingerprint } from '#client/sdk';
  * addresses, and the public keys of its first administrators. The entries are combined into the genesis file.
  */
 export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
-/** Most decisions need two administrators, so an institution with three can lose one. */
+/**
+ * The recommended number of administrators. Most decisions need two, so an institution with three can afford
+ * to lose one.
+ */
 export const ADMINISTRATORS_ADVISED = 3;
 const ENTRY_FILE_BYTES_MAX = 256 * 1024;
 

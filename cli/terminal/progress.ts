@@ -54,7 +54,8 @@ export class ProgressDisplay {
     if (columns === undefined || (this.#hasLine && nowMs - this.#drawnMs < REDRAW_MS)) return;
     this.#drawnMs = nowMs;
     this.#hasLine = true;
-    // A wrapped line cannot be redrawn, and some terminals already wrap at the last column.
+    // Truncate the line, because a wrapped line cannot be redrawn. Some terminals wrap as soon as the last
+    // column is written.
     this.#io.err(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
   }
 

@@ -1,7 +1,7 @@
 import type { CliIo, TextStyle } from '../command.ts';
 
 const COLUMNS_DEFAULT = 80;
-/** Longer lines are hard to read on any terminal. */
+/** Maximum line width. Longer lines are hard to read on any terminal. */
 const COLUMNS_MAX = 100;
 const STATE_STYLES = { ok: 'green', skipped: 'yellow', warning: 'yellow', failed: 'red' } as const;
 

@@ -131,7 +131,7 @@ export class LocalOpenIdProvider {
         profile: ['name', 'preferred_username', 'groups'],
         email: ['email'],
       },
-      // The library's own pages load a font from another host.
+      // Disable the library's built-in pages, which load a font from another host.
       features: {
         devInteractions: { enabled: false },
         rpInitiatedLogout: {
@@ -196,7 +196,7 @@ export class LocalOpenIdProvider {
   }
 }
 
-/** Unlike the library's own, this store prints no warning and evicts nothing that is still valid. */
+/** An in-memory store. Unlike the library's default, it prints no warning and never evicts a valid entry. */
 function memoryAdapter(entries: Map<string, AdapterPayload>): Adapter {
   const removeWhere = (test: (entry: AdapterPayload) => boolean): void => {
     for (const [id, entry] of entries) if (test(entry)) entries.delete(id);

@@ -18,9 +18,9 @@ export async function requireFreePorts(
 }
 
 /**
- * Finds the first base port, starting at the default, whose whole block is free. Each node's last port, which
- * it does not use, is held for the life of this process, so that concurrent searches choose another block.
- *
+ * Finds the first base port, starting at the default, whose whole range is free. Each node's last port, which
+ * the node does not use, stays bound for the life of this process, so that concurrent searches choose another
+ * range.
  * @throws DevnetError `ports-taken`
  */
 export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_DEFAULT): Promise<number> {

@@ -83,7 +83,7 @@ export async function prepareDevnet(dataDir: string, plan: DevnetPlan): Promise<
   writeFileSync(genesisFile(dataDir), await devnetGenesis(plan));
 }
 
-/** Writes a node's configuration and key. A node that joins later is told its `peers`. */
+/** Writes a node's configuration and key. `peers` is set for a node that joins after the genesis. */
 export function writeNode(dataDir: string, seed: string, node: NodePlan, peers?: ConfigInput['peers']): void {
   const files = nodeFiles(dataDir, node.name);
   mkdirSync(files.directory, { recursive: true, mode: 0o700 });

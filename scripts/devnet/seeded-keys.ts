@@ -1,8 +1,8 @@
 import { derivePersonKeys, DOMAIN, hash, toHex, utf8, type Backend, type PersonKeys } from '#crypto';
 
 /**
- * Keys of a development network. They are computed from a seed that everybody may know: DEV ONLY. A node without
- * `devnet: true` refuses them.
+ * Keys for a development network. DEV ONLY: they are derived from a public seed. A node without `devnet:
+ * true` refuses them.
  */
 export function seededNodeRoot(seed: string, node: string): Uint8Array {
   return hash(DOMAIN.devnet, utf8('node'), utf8(seed), utf8(node));

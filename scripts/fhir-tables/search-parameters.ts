@@ -65,7 +65,7 @@ function elementPaths(resourceType: string, expression: string): string[] {
         .replace(/\.where\(resolve\(\) is \w+\)$/, '')
         .replace(/\.where\(system='(\w+)'\)$/, '[$1]')
         .replace(/\.deceased\.exists\(\) and .*/, '.deceased()')
-        // The only choice element that a reference parameter names without its type.
+        // This is the only choice element that a reference parameter refers to without naming its type.
         .replace(/^Consent\.source$/, '$&Reference'),
     )
     .filter((path) => path.startsWith(`${resourceType}.`))

@@ -40,7 +40,7 @@ interface CodeSystem {
 
 /** Longer value sets, such as the names of all types, are left out and not validated. */
 const CODES_MAX = 40;
-/** The one element that Medplum added to a differential. */
+/** The only element that Medplum has added to a differential. */
 const MEDPLUM_ELEMENT = 'ResearchStudy.studyDesign';
 
 export function structureTableSource(): string {

@@ -1,7 +1,7 @@
 /**
- * The verdict on one mutant: the first test that fails with it. Only the tests that reach the mutant are run,
- * plus, for a mutant in a fixture or a module-level value, those that might notice it. Running fewer tests
- * can let a mutant survive that a full run would kill, but never the reverse.
+ * The verdict on one mutant: the first test that fails with it. Only the tests that reach the mutant are run.
+ * For a mutant in a fixture or a module-level value, the tests that might be affected are run too. Running
+ * fewer tests can let a mutant survive that a full run would kill, but never the reverse.
  */
 import type { FileBaseline, TestBaseline } from './baseline.ts';
 import type { Mutant } from './instrument.ts';
@@ -149,8 +149,9 @@ export class Judge {
   }
 
   /**
-   * The file was loaded earlier for other mutants, so the test must pass again without this one. If it does
-   * not, state has leaked, and the test is repeated on a freshly loaded file.
+   * Whether the mutant caused a failure. The file was loaded earlier for other mutants, so the test must pass
+   * again with this mutant switched off. If it does not, state has leaked, and the test is repeated on a
+   * freshly loaded file.
    */
   async #isCausedByMutant(
     mutant: Mutant,

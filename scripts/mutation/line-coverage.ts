@@ -95,8 +95,9 @@ async function measure(
 }
 
 /**
- * Counters make Argon2 and the curves many times slower, and code compiled before the profiler starts gets none.
- * `--no-lazy` compiles the libraries on import, and `--no-flush-bytecode` keeps them compiled.
+ * Compiles the libraries before the profiler starts, so that they get no coverage counters, which make Argon2
+ * and the curves many times slower. `--no-lazy` compiles them on import, and `--no-flush-bytecode` keeps them
+ * compiled.
  */
 async function compileLibraries(): Promise<void> {
   const names = sourceFiles().flatMap((file) => readSource(file).match(/(?<=')@noble\/[^']+/g) ?? []);

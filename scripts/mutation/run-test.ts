@@ -6,7 +6,7 @@ import { importAfresh } from './module-hooks.ts';
 import { state } from './mutant-switch.ts';
 import { collectTests, type CollectedTest } from './test-interface.ts';
 
-/** A hung test is abandoned after this time plus a multiple of its baseline processor time. */
+/** A hung test is abandoned after this time plus a multiple of its baseline CPU time. */
 const WAIT_MS_MIN = 20_000;
 const ITERATIONS_MIN = 200_000;
 
@@ -45,7 +45,7 @@ export function seedRandomness(): void {
 
 export interface TestCost {
   readonly iterations: number;
-  /** Processor time, which is independent of other load on the machine. */
+  /** CPU time, which is independent of other load on the machine. */
   readonly ms: number;
 }
 
@@ -67,7 +67,7 @@ async function attempt(label: string, usual: TestCost, action: () => Promise<voi
   });
   try {
     await Promise.race([action(), limit]);
-    // A loop that hit the limit counts even if the test swallowed the error.
+    // A loop that hit the iteration limit counts as a failure, even if the test swallowed the error.
     return state.hasHungUp ? new Error('a loop does not end') : undefined;
   } catch (error) {
     return error ?? new Error('nothing');

@@ -27,13 +27,16 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const LIB = join(ROOT, 'lib');
 /** The build writes here and renames the folder when it is complete, so `lib/` is never half built. */
 const STAGED = `${LIB}.new-${process.pid}`;
-/** Contains machine code for each platform, so npm installs it beside the package. */
+/**
+ * This package contains native binaries for each platform, so npm installs it as a dependency instead of it
+ * being bundled.
+ */
 const NATIVE = 'sodium-native';
 /** Files that only the build and its tests read. */
 const NOT_SERVED = /(?:chunks\.json|inputs\.sha256)$/;
 
 const builtins = new Set(builtinModules);
-/** The package ships its pages already built. */
+/** Leaves the dashboard's build code out of the bundle, since the package ships its pages already built. */
 const SKIP_DASHBOARD_BUILD = {
   name: 'pages-are-built',
   resolveId: (id: string) => (id === '#dashboard/build' ? id : null),
@@ -41,7 +44,10 @@ const SKIP_DASHBOARD_BUILD = {
     id === '#dashboard/build' ? 'export const ensureBuilt = () => Promise.resolve(false);' : null,
 };
 const NATIVE_ENTRY = 'crypto/native.ts';
-/** The native backend throws the SDK's own `CryptoError`: `instanceof` would not recognise a bundled copy. */
+/**
+ * Makes the native backend throw the SDK's own `CryptoError`, because `instanceof` would not recognise a
+ * bundled copy.
+ */
 const SHARE_ERROR_CLASS = {
   name: 'share-error-class',
   resolveId: (id: string) =>
@@ -56,7 +62,7 @@ const sharePdfLibrary = (outputFolder: string) => ({
       ? { id: `./${relative(outputFolder, 'client/pdf-library.js').replaceAll(sep, '/')}`, external: true }
       : null,
 });
-/** The program ships with its own Node, but the SDK runs on the user's version. */
+/** The polyfills for the SDK. The program ships with its own Node, but the SDK runs on the user's version. */
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const POLYFILLS: Record<string, [string, string]> = {
   'Map.groupBy': [POLYFILLS_FILE, 'groupBy'],
@@ -71,9 +77,8 @@ const manifestOf = (file: string): unknown => JSON.parse(readFileSync(file, 'utf
 const CODE_SPLITTING = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
 
 /**
- * Bundles an entry into one file, or into chunks. An entry with a top-level `await` cannot be split, because it and its
- * chunks would wait for each other.
- * Returns the modules that went into it, relative to the checkout.
+ * Bundles an entry into one file, or into chunks. An entry with a top-level `await` cannot be split, because
+ * it would deadlock with its chunks. Returns the bundled modules, relative to the checkout.
  */
 async function bundle(
   entry: string,

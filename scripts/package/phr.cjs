@@ -7,7 +7,7 @@ var path = require('path');
 var runtime = require('./supported-runtime.cjs');
 var main = path.join(__dirname, 'main.js');
 
-/** Node's own rule for colours, which older releases do not export. */
+/** Replicates Node's own rule for colour support, which older releases do not export. */
 function hasColors() {
   if (!process.stdout.isTTY && process.env.FORCE_COLOR === undefined) return false;
   return require('tty').WriteStream.prototype.hasColors();

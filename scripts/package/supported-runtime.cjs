@@ -6,7 +6,8 @@ var path = require('path');
 // Earlier versions can corrupt a database that one thread writes while another checkpoints it, as the ledger does.
 // cli/main.ts checks the same minimum, because a service unit may bypass the launchers.
 var SQLITE_MIN = '3.51.3';
-// The first Node 24 with that SQLite. A higher version of another release line can still have an older one.
+// The first Node 24 release with that SQLite version. A higher Node version from another release line may
+// still have an older SQLite.
 var NODE_MIN = '24.15.0';
 
 function isAtLeast(version, minimum) {

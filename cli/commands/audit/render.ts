@@ -62,7 +62,7 @@ export async function countAudit(
 
 /**
  * Streams the counted lines in one of the formats. The same audit and range always give the same bytes. The
- * file is verified again while it is read, since the first pass kept nothing.
+ * file is verified again while it is read, since the first pass kept no data in memory.
  */
 export async function* renderAudit(
   file: AuditFile,

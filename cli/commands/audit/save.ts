@@ -9,8 +9,8 @@ import { connectPerson } from '../../connect.ts';
 import { formatProgressLine, withProgress } from '../../terminal/progress.ts';
 
 /**
- * Maximum age of an interrupted audit that is resumed. An audit is complete only up to its start, so an older
- * one would be stale.
+ * The maximum age at which an interrupted audit is resumed. An audit covers only the blocks up to the time it
+ * began, so an older one would be stale.
  */
 const RESUME_AGE_MS_MAX = DAY_MS;
 
@@ -53,7 +53,7 @@ async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, i
     return lines;
   } catch (error) {
     if (error instanceof ClientError && error.code === 'contended') {
-      // The members have changed and the file lists them at its start, so start again.
+      // The members have changed, and the partial file begins with the old member list, so start again.
       rmSync(partialFilePath(out), { force: true });
       return await writeAudit(client, patient, out, io);
     }

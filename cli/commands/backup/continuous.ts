@@ -1,6 +1,7 @@
 /**
- * A continuous backup is laid out like a data directory and updated in place. Each update writes records before the ledger
- * blocks that name them, and the manifest last, so the backup can be restored after a crash at any moment.
+ * A continuous backup is laid out like a data directory and updated in place. Each update writes records
+ * before the ledger blocks that refer to them, and the manifest last, so the backup can be restored after a
+ * crash at any point.
  */
 import { constants, cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -52,7 +53,10 @@ import {
 import { findAccountsDamage, rereadAllPacks, rereadNextPart } from './reread.ts';
 import { EARLIER_LEDGER_DIRECTORY, trackTimeJump } from './time-jump.ts';
 
-/** Marks the directory as ours before it has a manifest, and holds its lock. */
+/**
+ * A subdirectory that holds the lock, and identifies the directory as a continuous backup before it has a
+ * manifest.
+ */
 export const LOCK_DIRECTORY = 'continuous';
 /**
  * Namespace of the digests of blocks that were erased and may still need deleting from the backup. Values are
@@ -77,9 +81,9 @@ export interface ContinuousBackupInit {
 }
 
 /**
- * Updates the backup to the node's newest block, and rereads a part of it. If this or a verification has
- * found damage, it rereads everything and copies the lost data again. @throws UsageError if retrying cannot
- * help
+ * Updates the backup to the node's newest block, and rereads a part of it to check for damage. If this check
+ * or an earlier verification has found damage, it rereads everything and copies the lost data again.
+ * @throws UsageError if retrying cannot help
  */
 export async function updateContinuousBackup(
   init: ContinuousBackupInit,
@@ -183,8 +187,8 @@ function lockTarget(directory: string): () => void {
 }
 
 /**
- * Checks that the node has this block. A backup is never rolled back with its node, because it may hold the
- * only copy of the later blocks.
+ * Checks that the node still has this block. The backup is never rolled back along with its node, because it
+ * may hold the only copy of the later blocks.
  */
 function requireBlock(ledger: LedgerReader, { height, hash }: { height: number; hash: string }): void {
   const own = ledger.blockAt(height);
@@ -252,7 +256,7 @@ async function replaceLedger(
   if (damage) throw damagedSourceError(damage);
   await dropErased(store, staged, { keepsAttachments });
   mkdirSync(to, { recursive: true, mode: 0o700 });
-  // The log of a damaged database must never be replayed into the new one.
+  // Delete the write-ahead log of the damaged database, so that it is never replayed into the new one.
   rmSync(join(to, `${DATABASE_FILE}-wal`), { force: true });
   renameSync(join(staged, DATABASE_FILE), join(to, DATABASE_FILE));
   syncDirectoryNow(to);

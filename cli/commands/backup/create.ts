@@ -30,7 +30,9 @@ import { findAccountsDamage } from './reread.ts';
 
 /** The file in an unfinished backup that records its source ledger and start time. */
 const RESUME_FILE = 'begun.json';
-/** Maximum age of an interrupted backup that is resumed; after that, the operator expects a fresh one. */
+/**
+ * The maximum age at which an interrupted backup is resumed. After that, the operator expects a fresh one.
+ */
 const RESUME_AGE_MS_MAX = DAY_MS;
 export const BACKUP_DATABASES = {
   ledger: 'ledger/ledger.sqlite',
@@ -46,7 +48,7 @@ export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: numb
   onBlock: ({ count, bytes }) => show?.(() => formatProgressLine(bytes, total, `${count} encrypted blocks`)),
 });
 
-/** The error for a fresh copy that failed its checksums, and so must not be used as a backup. */
+/** The error for a new copy that failed its checksums, and so must not be used as a backup. */
 export const damagedSourceError = ({ part, place }: Damage): Error =>
   new Error(
     `the copy of the node's ${part === 'accounts' ? 'accounts' : 'ledger'} is damaged (${place}). Stop the node, run "phr check --repair" and start it again`,
@@ -66,7 +68,7 @@ interface SnapshotInit {
   readonly remote?: PackBucket | undefined;
   /** An earlier backup on the same disk, whose blocks are shared rather than copied. */
   readonly earlier?: string | undefined;
-  /** Bytes of the ledger that are made durable in one step. */
+  /** The number of ledger bytes that are copied and synced to disk in one step. */
   readonly stepBytes?: number;
 }
 
@@ -102,7 +104,8 @@ export async function createBackup(
     onHeight: (height, last) => show?.(() => `ledger: block ${height} of ${last}`),
   });
   const head = readLedgerHead(ledger)?.block;
-  // The next run would resume this empty copy, and fail even after the first block.
+  // Delete an empty copy. Otherwise the next run would resume it, and fail even after the node has its first
+  // block.
   if (head === undefined) rmSync(part, { recursive: true });
   const manifest = manifestHead(init, head);
   rmSync(dirname(join(part, BACKUP_DATABASES.accounts)), { recursive: true, force: true });
@@ -142,14 +145,15 @@ export async function createBackup(
  */
 function snapshotTime(part: string, source: string, nowMs: number): number {
   const [note, copy] = [join(part, RESUME_FILE), join(part, BACKUP_DATABASES.ledger)];
-  // A restore replaces the directory and its block file, so the ledger is identified by its inode too.
+  // A restore replaces the directory and its block file, so identify the ledger by its inode as well as its
+  // path.
   const { ino, birthtimeMs } = statSync(source);
   const ledger = `${source} ${ino} ${birthtimeMs}`;
   try {
     const begun = resumeSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
     if (begun.ledger !== ledger) throw new Error('of another ledger');
     if (isCopyComplete(copy) && Math.abs(nowMs - begun.atMs) <= RESUME_AGE_MS_MAX) return begun.atMs;
-    // Only a finished copy expires. An unfinished one is resumed only if its rows are still current.
+    // Only a finished copy expires by age. An unfinished one is resumed if its rows are still current.
     if (isCopyComplete(copy)) throw new Error('too old');
   } catch {
     rmSync(dirname(copy), { recursive: true, force: true });

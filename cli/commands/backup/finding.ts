@@ -16,7 +16,8 @@ export interface BackupFinding {
   state: 'ok' | 'warning' | 'failed';
   text: string;
   /**
-   * Whether a restore repairs this failure or continues without the data. If unset, the restore is refused.
+   * How a restore handles this failure: by repairing it, or by continuing without the data. If unset, the
+   * restore is refused.
    */
   restore?: 'repairs' | 'omits';
   missing?: Missing;

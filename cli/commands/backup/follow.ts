@@ -74,7 +74,7 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
 
 const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);
 
-/** Never start a new backup in the empty mount point of a missing disk. */
+/** Prepares the backup directory. It never starts a new backup in the empty mount point of a missing disk. */
 function prepareTarget({ directory, isGone }: ContinuousBackupNote): void {
   if (isGone)
     throw new Error(

@@ -11,7 +11,7 @@ const noteSchema = z.object({ digest: z.string(), atMs: z.int() });
 const notePath = (keyFile: string): string => `${keyFile}.backed-up`;
 const digestOf = (keyFile: string): string => toHex(sha256(readFileSync(keyFile)));
 
-/** When the key that is now in this file was last copied or confirmed. */
+/** When the key in this file was last backed up, or its backup was last confirmed. */
 export function keyBackedUpAtMs(keyFile: string): number | undefined {
   const note = tryReadJson(notePath(keyFile), noteSchema);
   return note?.digest === digestOf(keyFile) ? note.atMs : undefined;

@@ -42,7 +42,10 @@ const jumpSchema = z.strictObject({
   /** The base of the backup's ledger, if the node has installed a snapshot since the jump. */
   snapshotHeight: z.optional(z.int()),
 });
-/** Describes the last finished update. An interrupted one may have left the files further ahead. */
+/**
+ * The manifest of a continuous backup. It describes the last finished update; after an interrupted one, the
+ * files may be newer.
+ */
 const continuousSchema = z.strictObject({
   ...common,
   version: z.literal(2),

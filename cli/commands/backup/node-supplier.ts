@@ -10,8 +10,8 @@ import type { BlockSupplier } from './records.ts';
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
 const TIMEOUT_MS = 90_000;
 /**
- * Consecutive failures after which the node is no longer called, so that the backup of a frozen node still
- * finishes.
+ * The number of consecutive failures after which the node is no longer called, so that the backup of an
+ * unresponsive node still finishes.
  */
 const FAILURES_MAX = 3;
 

@@ -1,4 +1,4 @@
-/** Finds the encrypted blocks that a chain names and a backup lacks, and fetches them. */
+/** Finds the encrypted blocks that the chain refers to but that the backup lacks, and fetches them. */
 import { isLink, toHex, type CID } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { anchoredIn, attachmentsOf, decodeTransaction } from '#consensus/ledger';
@@ -177,7 +177,8 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
         height,
       }));
     return attachmentsOf(transaction).map((cid) => {
-      // A node that receives a deal after it became obsolete neither keeps nor erases its boxes.
+      // The boxes of a re-sharing deal are optional, because a node that receives the deal after it became
+      // obsolete neither stores them nor marks them as erased.
       const isOptional = transaction.kind === 'reshare.deal' && !references.isLinked(cid.multihash.digest);
       return { kind: 'attachments', cid, height, isOptional };
     });
@@ -185,7 +186,10 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
   return links.filter(({ cid }) => !references.isErased(cid.multihash.digest));
 }
 
-/** Fetches level by level, since a header names a body and a body may name its parts. Returns the links that stay incomplete. */
+/**
+ * Fetches blocks level by level, since a header links a body and a body may link its parts. Returns the links
+ * that remain incomplete.
+ */
 async function complete(
   links: readonly Link[],
   { store, supply, needed }: Collection,
@@ -229,7 +233,9 @@ export async function dropErased(
     await deleteBlocks(store, (cid) => isDueForDeletion(ledger, cid.multihash.digest, keepsAttachments));
 }
 
-/** @param keepsAttachments spares keyrings and key shares, which an earlier block may need */
+/**
+ * @param keepsAttachments keeps erased keyrings and key shares, which a restore to an earlier block may need
+ */
 export function isDueForDeletion(
   rows: Pick<LedgerReader, 'get' | 'range'>,
   digest: Uint8Array,

@@ -47,7 +47,7 @@ export async function rereadAllPacks(store: BlockStore, { signal, show }: Progre
     show?.(() => `rereading: ${count} encrypted blocks`);
     signal?.throwIfAborted();
   }
-  // The index lists a damaged block until its pack is rewritten.
+  // Compact the store, because the index lists a damaged block until its pack is rewritten.
   await store.compact({ signal });
 }
 

@@ -1,4 +1,4 @@
-/** A folder of dated backups, as `phr backup rotate` keeps it. */
+/** The name format of the dated backups in a folder that `phr backup rotate` manages. */
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBackupLog } from '#node/backup/backup-log.ts';

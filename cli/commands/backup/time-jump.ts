@@ -1,15 +1,18 @@
 /**
  * A block dated in the future stops the network, and the remedy is to restore to the block before it. Such a
- * block looks the same as the first block after an outage, since the backup's clock may have jumped too. So
- * after any long gap between two blocks, a continuous backup keeps the data for that restore until the chain
- * has run for a few more days.
+ * block is indistinguishable from the first block after an outage, since the backup machine's clock may have
+ * jumped too. After any long gap between two blocks, a continuous backup therefore keeps the data for that
+ * restore until the chain has run for a few more days.
  */
 import { DAY_MS, MINUTE_MS } from '#base';
 import { decodeBlock } from '#consensus';
 import type { LedgerReader } from '#storage';
 import type { ContinuousManifest, TimeJump } from './manifest.ts';
 
-/** An idle network makes a block every minute. Waiting out a shorter jump is faster than a restore. */
+/**
+ * The gap between blocks above which a time jump is suspected. An idle network produces a block every minute,
+ * and waiting out a shorter jump is faster than a restore.
+ */
 const GAP_MS_MAX = 10 * MINUTE_MS;
 const KEPT_MS = 3 * DAY_MS;
 

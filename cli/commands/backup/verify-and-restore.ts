@@ -23,12 +23,15 @@ import { collectAllRecords } from './records.ts';
 import { stageDatabases, type StageOptions } from './stage-databases.ts';
 import { verifyRecords } from './verify-records.ts';
 
-/** A node's bookkeeping of its stored blocks. A backup holds different blocks, so a restored node must rebuild it. */
+/**
+ * The namespaces in which a node tracks its stored blocks. A backup holds different blocks, so a restored
+ * node must rebuild them.
+ */
 const INVENTORY_NAMESPACES = ['copies-seen-through', 'bodies-read'];
 const ACCOUNTS = dirname(BACKUP_DATABASES.accounts);
 /**
- * The parts of a backup, laid out like a data directory. The ledger is moved last, so a node that has it also
- * has the rest.
+ * The parts of a backup, laid out like a data directory. The ledger is moved last, so its presence means that
+ * the other parts are in place.
  */
 const PARTS = [BACKUP_BLOCKS_DIRECTORY, ACCOUNTS, dirname(BACKUP_DATABASES.ledger)];
 
@@ -98,8 +101,9 @@ export async function restoreBackup(
     const parts = PARTS.filter(
       (part) => existsSync(join(place, part)) && (withAccounts || part !== ACCOUNTS),
     );
-    // The journal holds the node's votes for the discarded blocks, so the members would decide those blocks
-    // again. Without the journal, the node does not vote until a restart by agreement.
+    // Set the journal aside when later blocks are discarded. It holds the node's votes for them, so the
+    // members would decide the same blocks again. Without the journal, the node does not vote until a restart
+    // by agreement.
     const dropped = heightMax === undefined ? [] : [basename(dataLayout(dataDir).journal)];
     aside = swapIntoPlace(place, dataDir, parts, dropped);
   }
@@ -155,7 +159,7 @@ function forgetInventory(ledger: string): void {
   try {
     if (existsSync(ledger)) clearNamespaces(ledger, INVENTORY_NAMESPACES);
   } catch (error) {
-    // The node's own ledger may be damaged. Its repair drops these rows too.
+    // Tolerate a damaged ledger on the node. Repairing it drops these rows too.
     if (!(error instanceof StorageError) || error.code !== 'read-failed') throw error;
   }
 }
@@ -179,7 +183,7 @@ function createWorkDirectory(directory: string, name: string): string {
     mkdirSync(place, { recursive: true, mode: 0o700 });
     return place;
   } catch {
-    // Backups are often on read-only storage.
+    // Fall back to the temporary directory, since backups are often on read-only storage.
     return mkdtempSync(join(tmpdir(), 'phr-backup-'));
   }
 }

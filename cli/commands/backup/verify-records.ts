@@ -23,7 +23,7 @@ export async function verifyRecords(
   const damaged = new Set<string>();
   await using source = await openBlockstore(backup.blocks, {
     mode: 'read',
-    // A restore builds a new index from the packs.
+    // Ignore a damaged pack index, because a restore rebuilds it from the packs.
     onDamage: ({ file }) => void (file.endsWith(PACK_INDEX_FILE) || damaged.add(file)),
   });
   const snapshot = list && !isContinuous(list) ? list : undefined;

@@ -90,7 +90,9 @@ export function sampleHeights(height: number): number[] {
   return [...new Set(picked)];
 }
 
-/** Whether a stored block is well-formed, and is the one that its certificate names. It verifies no signature. */
+/**
+ * Whether a stored block is well-formed and matches the hash in its certificate. No signature is verified.
+ */
 export function isBlockConsistent({ height, block, certificate }: StoredBlock): boolean {
   try {
     const decoded = decodeBlock(block);

@@ -173,7 +173,7 @@ export async function checkNode(
   return findings;
 }
 
-/** Reports missing parts, whose own checks would find nothing wrong with an empty store. */
+/** Reports missing parts. The checks of the individual parts would accept an empty store. */
 async function checkFiles(
   backend: Backend,
   dataDir: string,

@@ -8,7 +8,10 @@ export interface LedgerView extends Disposable {
   readonly directory: string;
 }
 
-/** The ledger itself, or a temporary copy if an earlier release wrote it: that release could not open it after a migration. */
+/**
+ * Opens the ledger, or a temporary copy of it if an earlier release wrote it. Opening migrates a ledger,
+ * after which that release could no longer read it.
+ */
 export function openLedgerView(dataDir: string): LedgerView {
   const { ledger } = dataLayout(dataDir);
   if (!existsSync(join(ledger, DATABASE_FILE)) || !isLedgerOutdated(ledger, { isAtRest: true }))

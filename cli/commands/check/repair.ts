@@ -57,7 +57,7 @@ function tryRebuildIndexes(dataDir: string, log: DamageLog): boolean {
 }
 
 /**
- * Cuts the chain back to its intact part. The journal is kept, so the node signs nothing until it is past the
+ * Truncates the chain to its intact part. The journal is kept, so the node signs nothing until it is past the
  * discarded blocks.
  */
 async function shortenChain(dataDir: string, work: ProgressContext): Promise<void> {

@@ -15,7 +15,7 @@ import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { diagnoseApi, diagnoseDashboard, diagnosePorts } from './endpoints.ts';
 
-/** A node cannot start without these. */
+/** The parts without which a node cannot start. */
 const REQUIRED_PARTS: ReadonlySet<Diagnostic['part']> = new Set(['config', 'genesis', 'key']);
 
 export const doctorCommand: Command = {

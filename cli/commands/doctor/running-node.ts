@@ -8,7 +8,7 @@ import { describeNetworkCondition, isNetworkWell } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { diagnoseNetworkKey } from './network-key.ts';
 
-/** The problems that no other check of `phr doctor` finds. */
+/** The kinds of problem in the node's status that no other check of `phr doctor` covers. */
 const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set(['storage', 'holders', 'requests', 'mail']);
 
 /** Findings that need a running node: the network, the other members' clocks, releases and rules. */

@@ -18,7 +18,7 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
 export interface AttachmentCounts {
   readonly files: number;
   readonly fileBytes: number;
-  /** The number of files that a record refers to but that were erased or never finished. */
+  /** The number of files that a record refers to but that were erased or never fully uploaded. */
   readonly filesMissing: number;
 }
 

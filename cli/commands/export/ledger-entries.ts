@@ -1,4 +1,6 @@
-/** The patient's grants and accesses, as the FHIR resources that a full export adds to her records. */
+/**
+ * Converts the patient's grants and accesses to the FHIR resources that a full export adds to the records.
+ */
 import { toHex } from '#crypto';
 import { auditEventsOf, encodeResource, type ExportEntry } from '#client/clinical';
 import { recordedBy, shareConsents, type NumberedAuditLine } from '#client/sdk';
@@ -23,7 +25,7 @@ export async function* ledgerEntries(
   }
 }
 
-/** Audit lines whose recipients are read with one request. */
+/** The number of audit lines whose recipients are read in one request. */
 const RECIPIENTS_TOGETHER = 256;
 
 async function* linesWithRecipients({ client, patient, options }: ExportRun) {

@@ -54,9 +54,9 @@ export interface ExportReport {
   readonly research?: ResearchReport;
   /** The number of attached files omitted because the format does not include contents. */
   readonly filesLeftOut?: number;
-  /** Resources that the records refer to and that were never in the record. */
+  /** The number of resources that are referenced but were never part of the patient's record. */
   readonly unresolved?: number;
-  /** The first grant of the share, when a later part of it was exported. */
+  /** The id of the share's first grant, if the export used a later grant of the same share. */
   readonly partOf?: string;
   /** The reasons why records may be missing. */
   readonly gaps: readonly ChartGap['reason'][];

@@ -20,7 +20,7 @@ import { UsageError } from '../../command.ts';
 
 /** https://www.sqlite.org/rescode.html#busy */
 const SQLITE_BUSY = 5;
-/** Each box begins with a byte that says whether another follows. */
+/** The payload size of one box. The first byte of each box is a flag that says whether another follows. */
 const PIECE_BYTES = DRAFT_BYTES_MAX - 1;
 
 /** The spool file in which an export to this file keeps its opened records. */
@@ -41,8 +41,8 @@ export class FileSpool implements ExportSpool {
   readonly #put: StatementSync;
 
   /**
-   * @param grant the grant used for the export. Records opened under another authority are opened again, with
-   * their own audit lines.
+   * @param grant the grant used for the export. Records that were opened under a different grant, or without
+   * one, are opened again and get their own audit lines.
    * @throws UsageError if another export is using the file, or it is not a spool file
    */
   constructor(file: string, { root, id }: Pick<PersonKeys, 'root' | 'id'>, grant?: Uint8Array) {

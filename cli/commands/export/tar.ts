@@ -1,5 +1,5 @@
 const BLOCK_BYTES = 512;
-/** Eleven octal digits. */
+/** The largest file size that a tar header can hold: eleven octal digits. */
 export const TAR_FILE_BYTES_MAX = 8 ** 11 - 1;
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -37,7 +37,7 @@ export function tarHeader({
   return header;
 }
 
-/** Zeros up to the next block. */
+/** The zero padding up to the next tar block boundary. */
 export const tarPadding = (size: number): Uint8Array =>
   new Uint8Array((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
 

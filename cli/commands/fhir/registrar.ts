@@ -1,4 +1,7 @@
-/** `phr fhir --registrar`, for networks without care teams. It keeps working and gains no features. */
+/**
+ * The options of `phr fhir --registrar`, for networks without care teams. This mode is still supported, but
+ * gets no new features.
+ */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '#crypto';

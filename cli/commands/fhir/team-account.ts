@@ -9,7 +9,7 @@ const INDEX_FILE = 'index.sqlite';
 const PROGRESS_EVERY_MS = 10_000;
 const SQLITE = { busy: 5, corrupt: 11, notADatabase: 26 };
 
-/** Opens the index of `--index`, and logs the progress of its first pass. */
+/** Opens the index that `--index` specifies, and logs the progress of its first pass. */
 export async function openTeamAccount(
   client: PhrClient,
   directory: string,

@@ -13,7 +13,10 @@ import { UsageError } from '../../command.ts';
 
 const CHECKPOINT_BYTES_MAX = 1024 * 1024;
 
-/** Version 1 parsed files differently, so such an import starts again and skips what it already stored. */
+/**
+ * Checkpoints of version 1 are ignored because that version parsed files differently. Such an import starts
+ * again and skips what it already stored.
+ */
 const checkpointSchema = z.strictObject({
   version: z.literal(2),
   patient: z.string().regex(/^[0-9a-f]{64}$/),

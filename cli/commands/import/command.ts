@@ -260,9 +260,10 @@ async function resolveFileOptions(
     : { ...givenOptions, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);
-  // Existing scripts rely on a file about one person being imported, however the name is spelt.
+  // Import a file about a single person even if the name does not match, because existing scripts rely on
+  // that.
   const isOnlyPerson = !isAsked && answered.people === undefined && people.length === 1;
-  // Those scripts predate HL7 v2 imports, so the patient of an HL7 message is always checked.
+  // Always check the patient of an HL7 message, since no existing script can depend on HL7 v2 imports.
   const taken = isOnlyPerson && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
   if (isOnlyPerson && taken[0]?.isOther === true)
     io.err(

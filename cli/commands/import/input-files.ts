@@ -21,9 +21,10 @@ const FILES_MAX = 100_000;
 const OWN_FILES = /\.phr-(?:checkpoint|imported)(?:\.new)?$/;
 
 /**
- * The inputs that the command line names. Each data file is a separate input. The other files of a folder
- * form one more input, as do the other files among several named ones. A single file is always treated as
- * data. @throws UsageError
+ * Lists the inputs given on the command line. Each data file is a separate input. The remaining files of a
+ * folder are grouped into one input, as are the remaining files among several arguments. A single file is
+ * always treated as data.
+ * @throws UsageError
  */
 export async function listImportInputs(cwd: string, names: readonly string[]): Promise<ImportInputFile[]> {
   const inputs: ImportInputFile[] = [];

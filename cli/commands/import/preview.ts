@@ -29,7 +29,7 @@ const LISTED_MAX = 20;
 export interface ImportFileOptions
   extends ImportAnswers, Pick<OpenRecordsOptions, 'loadLocalCodes' | 'earlier'> {
   readonly format?: Exclude<ImportFormat, 'folder'>;
-  /** FHIR reference of the subject of the records that the import generates. */
+  /** The FHIR reference used as the subject of the records that the import generates. */
   readonly subject: string;
   readonly signal: AbortSignal;
   /** Shared by all files of one command. */
@@ -254,7 +254,7 @@ export function placeOf(left: SkippedImportItem): string {
   const { line, about: { column } = {}, part } = left;
   const place =
     column === undefined ? `line ${line}` : isAboutFiles(left) ? `"${column}"` : `"${column}" (line ${line})`;
-  // Names come from the file, so control characters could manipulate the terminal.
+  // Replace control characters, because the names come from the file and could manipulate the terminal.
   return [part, place]
     .filter(Boolean)
     .join(', ')

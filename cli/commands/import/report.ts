@@ -1,4 +1,4 @@
-/** The wording of an import's progress and result. */
+/** Formats an import's progress and result. */
 import { basename } from 'node:path';
 import {
   ENGLISH_DISPLAY_MESSAGES,

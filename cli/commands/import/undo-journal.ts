@@ -15,7 +15,10 @@ async function* readLines(path: string, start = 0): AsyncGenerator<string, undef
   }
 }
 
-/** A second patient gets a second journal, so that an import into the wrong record can still be undone afterwards. */
+/**
+ * The journal's path. Each patient gets a separate journal, so that an import into the wrong record can still
+ * be undone after importing into the right one.
+ */
 async function journalPath({ path }: ImportInputFile, patientId: string): Promise<string> {
   const [first, own] = [`${path}.phr-imported`, `${path}.${patientId.slice(0, 16)}.phr-imported`];
   if (existsSync(own)) return own;

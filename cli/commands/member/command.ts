@@ -131,8 +131,8 @@ async function remove(client: PhrClient, { options, io }: CommandArgs): Promise<
 }
 
 /**
- * Reports how a member's removal would affect its people. The ledger itself refuses the deciding vote only
- * from rules version 2.
+ * Reports how a member's removal would affect its users. Before rules version 2, the ledger itself does not
+ * refuse the deciding vote.
  */
 async function checkRemovalImpact(
   client: PhrClient,
@@ -267,7 +267,7 @@ function viewText(view: ConsortiumView, roster: readonly RosterEntry[]): string 
 interface RulesView {
   readonly change: RuleChange;
   readonly proposals: readonly RulesProposal[];
-  /** The status as the nodes report it, without proof. */
+  /** The status as the nodes report it; it is not proven. */
   readonly status: NodeStatus;
 }
 

@@ -33,7 +33,8 @@ export async function createNextKey({ options, io }: CommandArgs): Promise<ExitC
   const genesis = decodeGenesis(readGenesisFile(config.genesisFile));
   const [keyFile, out] = [`${config.nodeKeyFile}.next`, options.requiredPath('out')];
   if (existsSync(out)) throw new UsageError('--out names a file that exists: choose another name');
-  // A vote on an existing next key may be in progress, so keep the key and write its request again.
+  // If a next key already exists, a vote on it may be in progress, so keep the key and write its request
+  // again.
   const isNew = !existsSync(keyFile);
   if (isNew) {
     const lineage = lineageOf(config, genesis, options);

@@ -91,7 +91,7 @@ export async function finish(client: PhrClient, args: CommandContext): Promise<E
   const { id, update, missing, isWaiting } = proposal;
   if (missing > 0)
     throw new Error(`The proposal needs at least ${plural(missing, 'more vote')}. Nothing was sent.`);
-  // An idle network's newest block can be a minute old.
+  // Check the clock too, because the newest block of an idle network can be a minute old.
   if (isWaiting && Date.now() < update.finishFromMs)
     throw new Error(`The waiting period ends at ${minuteText(update.finishFromMs)}. Nothing was sent.`);
   const isKey = update.change.kind === 'node-key';

@@ -115,7 +115,7 @@ function setupPlan(options: Options): Plan {
     throw new UsageError(
       'certificate paths and the user name may contain only letters, digits and . / @ _ -',
     );
-  // The port after the API's is for monitoring.
+  // The monitoring server uses the port after the API port.
   if ([plan.apiPort, plan.apiPort + 1].includes(plan.port))
     throw new UsageError(`--port ${plan.port} is also the API or monitoring port`);
   return plan;

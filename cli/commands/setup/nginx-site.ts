@@ -8,8 +8,8 @@ interface NginxSiteOptions {
 }
 
 /**
- * An nginx site configuration. Only the start page redirects to HTTPS: a client that sends its token
- * unencrypted must fail, so that somebody notices.
+ * An nginx site configuration. Only the start page redirects to HTTPS. Other plain HTTP requests fail, so
+ * that a client that sends its token unencrypted is noticed.
  */
 export function nginxSite({ publicOrigin, apiPort, certificate, certificateKey }: NginxSiteOptions): string {
   const { hostname, port } = new URL(publicOrigin);

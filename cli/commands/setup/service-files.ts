@@ -38,7 +38,8 @@ export function serviceFiles(config: Config, options: ServiceOptions): Record<st
 }
 
 /**
- * The alert rules are read from the installed package, so that an update keeps them in step with the metrics.
+ * The Prometheus configuration. It reads the alert rules from the installed package, so that an update keeps
+ * them in sync with the metrics.
  */
 function prometheusConfig(name: string, { host, port }: NonNullable<Config['monitor']>): string {
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host;

@@ -9,8 +9,8 @@ export const sessionRequestSchema = z.strictObject({
   challenge: base64Url,
   signature: base64Url,
   /**
-   * A suspended account gets a session only if the request sets this flag. Programs do not set it, so they
-   * stop when their account is suspended.
+   * A suspended account gets a session only if the request sets this flag. An ordinary sign-in omits it, so a
+   * running program stops when its account is suspended.
    */
   toObject: z.optional(z.boolean()),
 });

@@ -25,7 +25,7 @@ export interface CallOptions {
   onProgress?: OnProgress;
 }
 
-/** The arguments are optional for a command that takes none. */
+/** The arguments of a call. They are optional if the command takes none. */
 type CallArguments<A> = undefined extends A
   ? [args?: A, options?: CallOptions]
   : [args: A, options?: CallOptions];

@@ -132,7 +132,9 @@ const records = {
     return upload(session, chart, [{ resource, category, month, keywords }], onProgress);
   },
   search: (session, query: Query) => search(session, session.client(query.via), query),
-  /** Searches with one bit of every proven response flipped in transit. The search must be rejected. */
+  /**
+   * Runs a search in which one bit of every proven response is flipped in transit. The client must reject it.
+   */
   searchTampered: (session, query: Query) => search(session, session.tamperedClient(query.via), query),
   /** Opens hits of this process's earlier searches. */
   async open(session, { records: ids, via }: { records: string[]; via?: string }, onProgress) {

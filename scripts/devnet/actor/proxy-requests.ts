@@ -1,6 +1,6 @@
 /**
- * Hand-built access requests and conversions, as a malicious delegate would send them to get more than the
- * SDK requests.
+ * Hand-built access requests and conversions, of the kind that a malicious delegate would send to obtain more
+ * than the SDK asks for.
  */
 import {
   canOpen,
@@ -34,7 +34,10 @@ interface CommittedAccess {
   height: number;
 }
 
-/** Commits an access request for hits that one part of the grant opens, without having anything converted yet. */
+/**
+ * Commits an access request for the hits that one part of the grant covers, without requesting any conversion
+ * yet.
+ */
 export async function bankAccess(
   client: PhrClient,
   grant: Uint8Array,
@@ -112,8 +115,8 @@ async function submitAccess(
 }
 
 /**
- * Copies a header with slot hints that claim this compartment. An attacker would not stop at a mismatched
- * hint, so an attempt that did would prove nothing.
+ * Copies a header, changing its slot hints to claim this compartment. A real attacker would ignore a
+ * mismatched hint, so an attempt that failed only because of the hint would prove nothing.
  */
 function withHintsOf(header: RecordHeader, compartment: DelegateCompartment): RecordHeader {
   const lane = laneIndexKey(compartment.ix, header.writer);

@@ -8,10 +8,13 @@ import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';
 const ROOT_BYTES = 32;
 
 export interface SessionInit {
-  /** The root key of a seeded person; others generate their own. */
+  /** The root key of a seeded person. If undefined, a new key is generated. */
   root: Uint8Array | undefined;
   genesisFile: string;
-  /** Where `save` writes the vault. A scenario's people need none: the seed gives their keys. */
+  /**
+   * The file to which `save` writes the vault. People in a scenario need no vault, because their keys are
+   * derived from the seed.
+   */
   vault?: { file: string; passphrase: string };
   /** The node that the person's client connects to. */
   home: string;
@@ -86,7 +89,10 @@ export class PersonSession {
     return { url: this.#node(name).url, token };
   }
 
-  /** Writes the vault under the passphrase. @returns its size */
+  /**
+   * Writes the vault, encrypted with the passphrase.
+   * @returns its size
+   */
   async save(): Promise<number> {
     if (this.#args.vault === undefined) throw new Error('the session has no vault file');
     const { file, passphrase } = this.#args.vault;

@@ -11,7 +11,7 @@ export interface Canaries {
   word(place: string): string;
 }
 
-/** A long stem is faster to find, because the search skips ahead by its length. */
+/** The stem's length. A long stem is faster to find, because the search can skip ahead by its length. */
 const STEM_BYTES = 16;
 
 export function generateCanaries(label: string): Canaries {

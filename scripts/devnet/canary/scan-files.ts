@@ -3,14 +3,16 @@ import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { findNeedles, HITS_PER_PLACE_MAX, windowOverlap, type Needle, type NeedleMatch } from './needles.ts';
 
-/** Small enough that one window stays in the processor's cache while every needle is looked for in it. */
+/**
+ * The window size. It is small enough to stay in the CPU cache while the window is searched for every needle.
+ */
 const WINDOW_BYTES = 512 * 1024;
 const ZEROS = Buffer.alloc(WINDOW_BYTES);
 
 export interface ScanResult {
   hits: NeedleMatch[];
   bytes: number;
-  /** Files, or regions of memory. */
+  /** The number of files or memory regions that were scanned. */
   parts: number;
   /** The items that could not be read, with the reasons. */
   skipped: string[];

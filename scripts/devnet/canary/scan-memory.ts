@@ -12,7 +12,7 @@ interface Region {
   readable: boolean;
   writable: boolean;
   path: string;
-  /** Bytes that are in memory or swapped out; the rest was never touched. */
+  /** The number of bytes that are resident or swapped out. The rest of the region was never accessed. */
   present: number;
 }
 
@@ -94,7 +94,7 @@ function presentStretches(pages: number | undefined, region: Region): { from: nu
 }
 
 let knownPageBytes: number | undefined;
-/** 4096 on most machines, 16384 or 65536 on some of the ARM ones. */
+/** The page size: 4096 bytes on most machines, and 16384 or 65536 on some ARM systems. */
 function systemPageBytes(): number | undefined {
   if (knownPageBytes === undefined) {
     const { stdout } = spawnSync('getconf', ['PAGESIZE'], { encoding: 'utf8' });

@@ -1,8 +1,8 @@
 /**
- * Preloaded into a devnet's processes (see `traffic.ts`). Records what this process sends over TCP, and what its HTTP
- * servers receive, which covers browsers. Each direction of a connection has its own file, so split words stay whole.
- *
- * Bytes reach the file before the socket or the server gets them, so a killed process loses nothing.
+ * Preloaded into a devnet's processes (see `traffic.ts`). Records what this process sends over TCP, and what
+ * its HTTP servers receive, which covers traffic from browsers. Each direction of a connection has its own
+ * file, so a word that is split across packets stays contiguous. Bytes are written to the file before the
+ * socket or the server gets them, so a killed process loses nothing.
  */
 import { randomUUID } from 'node:crypto';
 import { subscribe } from 'node:diagnostics_channel';
@@ -17,7 +17,8 @@ const folder = settings.get('folder') ?? '';
 const marker = join(folder, COMPLETE_MARKER);
 let bytesLeft = Number(settings.get('bytesMax'));
 
-// A node that restarts itself loads this again, and must not hide an earlier gap.
+// Write the marker only on the first load. A node that restarts itself loads this file again, and must not
+// hide an earlier gap.
 if (readdirSync(folder).length === 0) writeFileSync(marker, '');
 for (const channel of ['net.client.socket', 'net.server.socket'])
   subscribe(channel, (message) => recordSocket((message as { socket: Socket }).socket));
@@ -27,7 +28,7 @@ function recordSocket(socket: Socket): void {
   const record = (direction: Direction, chunk: Buffer | string, encoding?: BufferEncoding): void =>
     append(`${connection}.${direction}`, typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk);
 
-  // Every write to a stream ends in one of these two methods.
+  // Every write to a stream goes through one of these two methods.
   const write = socket._write.bind(socket);
   const writev = socket._writev?.bind(socket);
   socket._write = (chunk: Buffer | string, encoding, done) => {
@@ -53,7 +54,7 @@ function append(file: string, bytes: Buffer): void {
   }
 }
 
-/** Deleting a file works even when the disk is full. */
+/** Marks the recording as incomplete by deleting the marker, which works even when the disk is full. */
 function markIncomplete(): void {
   rmSync(marker, { force: true });
 }

@@ -15,7 +15,10 @@ import { seededNodeRoot, seededPersonKeys } from '../seeded-keys.ts';
 import { requireDevnetState, writeDevnetState } from '../state-file.ts';
 import { DATA_OPTION, dataDirOption } from './up.ts';
 
-/** Each vote takes a block, so the change is scheduled for a height after them. */
+/**
+ * The number of blocks until the change takes effect. Each vote takes a block, so the delay must leave room
+ * for all of them.
+ */
 const ACTIVATION_DELAY_BLOCKS = 10;
 const JOIN_TIMEOUT_MS = 180_000;
 
@@ -124,7 +127,7 @@ export async function voteUntilDecided(
       if (after?.effectiveHeight !== undefined && after.effectiveHeight !== null)
         return after.effectiveHeight;
     } catch (error) {
-      // The proposer has already voted, and only current members can vote.
+      // Ignore these refusals: the proposer has already voted, and only current members can vote.
       if (!isLedgerRefusal(error, 'already-decided-by-sender', 'institution-not-member')) throw error;
     }
   }

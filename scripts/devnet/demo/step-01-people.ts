@@ -29,7 +29,8 @@ export const peopleStep: DemoStep = {
   needs: [],
   async run(demo) {
     await assertGenesis(demo);
-    // If all processes started at once on a busy machine, none would be ready within its time limit.
+    // Limit concurrency: if all processes started at once on a busy machine, none would be ready before its
+    // timeout.
     await mapConcurrently(
       [...APPLICANTS, ...OTHERS],
       ({ name, home }) => demo.begin(name, home),

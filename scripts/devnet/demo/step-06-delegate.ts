@@ -49,8 +49,8 @@ export const delegateStep: DemoStep = {
 };
 
 /**
- * Bob tries another category, month and patient with every key that he has, even using ids that he could not
- * know.
+ * Bob tries to open another category, month and patient with every key that he has, even using record ids
+ * that he could not normally know.
  */
 async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
   const bob = demo.actor('bob');

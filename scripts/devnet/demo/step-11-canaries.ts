@@ -20,8 +20,8 @@ const MEGABYTE = 1024 * 1024;
 const SCAN_ATTEMPTS_MAX = 5;
 
 /**
- * Checks that no node holds anything from records, keywords or passphrases, and that the search would find it
- * if one did.
+ * Checks that no node holds any plaintext from records, keywords or passphrases, and that the scan would
+ * detect it if one did.
  */
 export const canariesStep: DemoStep = {
   number: 11,
@@ -93,7 +93,8 @@ function scanNodes(demo: DemoContext, needles: readonly Needle[]): ScanResult {
   const alive = aliveProcesses(requireDevnetState(demo.dataDir));
   assertEqual(alive.length, demo.nodeNames.length, 'node processes to search');
   for (const { name, id } of alive) {
-    // Every process has its command line on its stack, so a search that misses it proves nothing.
+    // Positive control: every process has its command line on its stack, so a scan that misses it is not
+    // working.
     const known = scanMemory(id.pid, [
       { encoding: 'utf-8', bytes: Buffer.from(nodeFiles(demo.dataDir, name).config) },
     ]);
@@ -120,7 +121,10 @@ async function assertTrafficControls(demo: DemoContext): Promise<void> {
   }
 }
 
-/** The positive control: a word planted in files and in a process, in every form, must be found in every form. */
+/**
+ * Positive control: a word that is planted in files and in a process, in every encoding, must be found in
+ * every encoding.
+ */
 async function assertPositiveControl(demo: DemoContext): Promise<string> {
   const control = generateCanaries('ct');
   const needles = encodedNeedles(control.stem);

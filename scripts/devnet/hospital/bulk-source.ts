@@ -1,11 +1,14 @@
-/** Stands in for another hospital's FHIR server: one fixed Bulk Data export of invented data, open to anybody on loopback. */
+/**
+ * A mock of another hospital's FHIR server. It serves one fixed Bulk Data export of fictional data on
+ * loopback, without authentication.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { CLINIC_PEOPLE, clinicIdentifier } from '../scenario/clinic-people.ts';
 import { NUMBER_SYSTEM, WARD } from './layout.ts';
 
 const TRANSACTION_TIME = '2026-01-01T00:00:00Z';
-/** One patient of the ward, and one who is not in its care. */
+/** One patient who is in the ward's care, and one who is not. */
 const PEOPLE = CLINIC_PEOPLE.filter(
   ({ account }) => account === WARD.patients[0] || account === 'mei-tanaka',
 );

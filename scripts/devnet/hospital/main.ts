@@ -1,4 +1,7 @@
-/** The process that stands in for systems outside the network: an OpenID provider, and another hospital's FHIR server. */
+/**
+ * The process that mocks the systems outside the network: an OpenID provider, and another hospital's FHIR
+ * server.
+ */
 import { LocalOpenIdProvider } from '../openid-provider.ts';
 import { CLINIC_PEOPLE, clinicDisplayName } from '../scenario/clinic-people.ts';
 import { seededPassphrase } from '../seeded-keys.ts';

@@ -12,7 +12,7 @@ import {
 import { aliveProcesses, recordProcess, requireDevnetState } from '../state-file.ts';
 
 /**
- * How long nodes get to exit gracefully. A responsive node stops waiting for its own work after half of this.
+ * How long nodes get to exit gracefully. A responsive node abandons its pending work after half of this time.
  */
 export const STOP_GRACE_MS = 5_000;
 const SIGNAL_TIMEOUT_MS = 5_000;

@@ -75,7 +75,7 @@ function readStat(pid: number): { state: string; threads: number; startTicks: nu
   } catch {
     return undefined;
   }
-  // The second field is the program's name in brackets and may itself hold spaces and brackets.
+  // The second field is the program's name in parentheses, and may itself contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const state = fields[0];
   const [threads, startTicks] = [Number(fields[17]), Number(fields[19])];

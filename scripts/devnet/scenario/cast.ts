@@ -13,8 +13,8 @@ import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 const CATCH_UP_TIMEOUT_MS = 30_000;
 
 /**
- * The people of a scenario with their keys, all in this process. Unlike the demo, a scenario proves nothing,
- * so they need no separate processes.
+ * The people of a scenario with their keys, all in this process. Unlike the demo, a scenario makes no
+ * security claims, so its people do not need separate processes.
  */
 export class ScenarioCast {
   readonly #dataDir: string;

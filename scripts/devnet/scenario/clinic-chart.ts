@@ -32,7 +32,7 @@ const SYNTHEA: Readonly<Record<string, string>> = {
   'luna-mccullough': 'Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',
   'johnnie-hermiston': 'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json',
 };
-/** Billing resources are shown on no page, and make up a fifth of a Synthea bundle. */
+/** Billing resources are omitted: no page shows them, and they make up a fifth of a Synthea bundle. */
 const LEFT_OUT = new Set(['Claim', 'ExplanationOfBenefit']);
 /** This year's visits, in days before the last reading. */
 const VISITS = [301, 214, 122, 48, 6];

@@ -70,7 +70,7 @@ const OTHERS = [
   person('rosa-marin', 'staff', 'west', { field: 'Reception' }),
 ] as const;
 
-/** People whose applications were not simply approved. */
+/** People whose applications did not end in a normal approval. */
 const APPLICANTS = [
   patient('pia-keller', 'north', '1990-07-23', 'female', { outcome: 'pending' }),
   patient('jonas-weber', 'south', '2001-02-11', 'male', { outcome: 'pending' }),

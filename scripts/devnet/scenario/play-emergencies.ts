@@ -39,8 +39,8 @@ function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
     .filter((person) => person.account === account)
     .flatMap((person) => generateChart(person, plan))
     .map(({ resource }) => ({ fullUrl: urn(), resource: parseResource(resource) }))
-    // Include only the key information, because a doctor's page does not refresh a summary with more content
-    // than it would write itself.
+    // Include only the key information, because a doctor's page does not refresh a summary that has more
+    // content than the page would write itself.
     .filter(
       ({ resource }) => resource.resourceType !== 'Observation' || resource['id'] === 'visit-0-blood-group',
     );

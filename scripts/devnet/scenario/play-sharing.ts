@@ -45,7 +45,7 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
 
 /**
  * Revokes a grant while the delegate's access request is unanswered. From that block on, every proxy refuses
- * and reports the refusal to the auditor.
+ * the request and reports the refusal to the auditor.
  */
 async function tryTooLate(
   { cast, signal }: ScenarioContext,
