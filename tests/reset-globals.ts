@@ -1,8 +1,8 @@
 import { afterAll, vi } from 'vitest';
 
 /**
- * Quick test files share one module environment, because loading it costs more than the tests, so reset its
- * globals.
+ * Resets global state after each test file. The quick test files share one module environment, because
+ * loading it takes longer than the tests.
  */
 afterAll(() => {
   vi.useRealTimers();

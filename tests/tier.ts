@@ -9,8 +9,9 @@ export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
 
 /**
- * How long a test waits for a condition before it fails. No test uses it to measure speed. A developer wants
- * to see a failure soon; unattended runs may be on an overloaded machine. `PHR_WAIT_SECONDS` overrides both.
+ * How long a test waits for a condition before it fails. No test uses it to measure speed. It is short
+ * locally so that failures show quickly, and long in unattended runs, where the machine may be overloaded.
+ * `PHR_WAIT_SECONDS` overrides both.
  */
 export const WAIT_MS =
   Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_LONG || process.env['CI'] !== undefined ? 180 : 30)) * 1000;

@@ -1,4 +1,7 @@
-/** The jobs that users wait for, end to end through the built package, beside PostgreSQL: `npm run bench:jobs -- --help`. */
+/**
+ * End-to-end benchmarks of the operations that users wait for, run through the built package and compared
+ * with PostgreSQL: `npm run bench:jobs -- --help`.
+ */
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Argument, Command, InvalidArgumentError, Option } from 'commander';

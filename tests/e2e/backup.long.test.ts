@@ -82,7 +82,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-/** The number of the patient's credentials that north stores; 0 while she has no session there. */
+/** Returns how many of the patient's credentials north stores, or 0 while she cannot sign in there. */
 const waysIn = async (): Promise<number> => {
   await connection.session.signIn();
   const { wraps } = await connection.api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, {});
@@ -131,7 +131,7 @@ describe("partial data loss on a node's disk", () => {
 });
 
 describe('a backup', () => {
-  it('can be taken of a running node, and verified without being modified', async () => {
+  it('backs up a running node, and verifies the backup without modifying it', async () => {
     const made = await run('create', backup);
     expect(made.code).toBe(0);
     expect(made.json).toMatchObject({ name: 'north' });
@@ -148,7 +148,7 @@ describe('a backup', () => {
     expect(readdirSync(join(backup, 'ledger'))).toEqual(before);
     expect((await run('create', backup)).code).toBe(2);
 
-    // The next backup shares unchanged data, and is complete without the first.
+    // An incremental backup shares unchanged data with the first backup, but does not depend on it.
     const next = join(scratch, 'next');
     expect(await run('create', next, '--since', backup)).toMatchObject({ code: 0, json: { name: 'north' } });
     expect(packFiles(join(next, 'blocks')).map((file) => statSync(file).nlink)).toContain(2);
@@ -179,7 +179,7 @@ describe('a backup', () => {
     }
   });
 
-  it('is not restored without confirmation, or into a running node', async () => {
+  it('refuses to restore without confirmation, or into a running node', async () => {
     expect((await run('restore', backup)).code).toBe(2);
     const running = await run('restore', backup, '--yes');
     expect(running.code).toBe(1);

@@ -15,7 +15,10 @@ import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
-/** The steps of `npm run demo` from the sources, one test each. package.test.ts runs them from the installed package. */
+/**
+ * Runs each step of `npm run demo` from the sources as one test. package.test.ts runs the same steps from the
+ * installed package.
+ */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
@@ -56,7 +59,7 @@ describe('the demo on four node processes', () => {
 });
 
 describe('the search for leaks', () => {
-  it('fails if a process was not recorded', async () => {
+  it('fails if the traffic of a process was not recorded', async () => {
     prepareRecorder(dataDir, 'unrecorded');
     await expect(canariesStep.run(demo)).rejects.toThrow(/unrecorded.* is incomplete/);
   });

@@ -16,8 +16,8 @@ import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
 /**
- * One person applies at two institutions, on four real nodes. The duplicate check crosses the network without
- * revealing her identity.
+ * One person applies at two institutions, on four real nodes. The duplicate check runs across the network
+ * without revealing her identity.
  */
 const dataDir = mkdtempSync(join(tmpdir(), 'phr-e2e-identity-'));
 const signal = new AbortController().signal;

@@ -97,7 +97,7 @@ describe('emergency access on four nodes', () => {
     const json = { ground: 'emergency', id: toHex(emergency), items: [], without };
     const { answers } = await askReleases(must(bob), json);
     expect(answers).toHaveLength(1);
-    // Without the doctor's help, one institution's node gets only boxes that it cannot open.
+    // Without the doctor's keys, a single institution gets only encrypted boxes that it cannot open.
     expect(await attempt(must(first), emergency)).toBe('not-found');
   });
 
@@ -149,7 +149,8 @@ describe('emergency access on four nodes', () => {
       'open',
     ]);
     nodes.pass(HOUR_MS);
-    // Nodes create a block when the latest one is old, so no transaction is needed.
+    // No transaction is needed to advance the ledger's time, because nodes create a block when the latest one
+    // is old.
     await pollUntilDefined(
       async () => (await attempt(must(bob), emergency)) === 'emergency-over' || undefined,
       'over',
@@ -229,7 +230,8 @@ function lying(name: 'south'): PhrClient {
       return response;
     const { answers, refusals } = conversionsSchema.parse(await response.json());
     const forged = await Promise.all(answers.map(forge));
-    // Put the liar first, or a threshold of honest responses would be reached without checking it.
+    // Put the forged response first. Otherwise the client would reach the threshold with honest responses and
+    // never check it.
     const isLie = (text: string, i: number): boolean => text !== answers[i];
     const ordered = [...forged.filter(isLie), ...forged.filter((text, i) => !isLie(text, i))];
     return Response.json({ answers: ordered, refusals });

@@ -29,8 +29,8 @@ const blocksOn = (name: NodeName): string[] => [...storeOf(name).keys()];
 const holdersOf = (digest: string): NodeName[] => NODE_NAMES.filter((name) => storeOf(name).has(digest));
 
 /**
- * Reads each store once for all digests, because a read hashes megabytes and blocks the nodes, which run in
- * this process.
+ * Counts the copies of each block. Each store is read only once, because a read hashes megabytes and stalls
+ * the nodes, which run in this process.
  */
 function copyCounts(digests: readonly string[], among: readonly NodeName[] = NODE_NAMES): number[] {
   const stores = among.map(storeOf);
@@ -40,7 +40,7 @@ function copyCounts(digests: readonly string[], among: readonly NodeName[] = NOD
 const waitUntilDeleted = (digests: readonly string[], what: string, among?: readonly NodeName[]) =>
   pollUntilDefined(() => copyCounts(digests, among).every((count) => count === 0) || undefined, what);
 
-/** A slice from the middle of a block, as it could appear in a page, a log or a free list. */
+/** Returns bytes from the middle of a block, to search for in database pages, logs and free lists. */
 function sliceOf(digest: string): Needle {
   const [name] = holdersOf(digest);
   const { bytes } = must(storeOf(must(name)).get(digest));
@@ -76,7 +76,7 @@ async function blocksOf(client: PhrClient, header: CID): Promise<string[]> {
   return [header, bodyCid, ...leaves].map(digestOf);
 }
 
-/** The leaves of a long body, by the digests of blocks that its list contains. */
+/** Finds the leaves of a long body by searching its root block for the digests of stored blocks. */
 function leavesIn(root: Uint8Array): CID[] {
   const all = new Set(NODE_NAMES.flatMap(blocksOn));
   const hex = toHex(root);
@@ -123,7 +123,7 @@ afterAll(async () => {
 });
 
 describe('erasure over four nodes', () => {
-  it('deletes a record everywhere, including on a node that was down, and nothing else', async () => {
+  it('deletes only the erased record from every node, including one that was down', async () => {
     failed = true;
     const [patient, doctor] = [must(maria), must(alice)];
     await doctor.care.fetchKeys(patient.keys.id);
@@ -160,7 +160,7 @@ describe('erasure over four nodes', () => {
     for (const name of NODE_NAMES) {
       const client = nodes.client(nodes.person('alice'), name);
       expect(await codeOf(client.get(long.header)), name).toBe('block-unavailable');
-      // Somebody who kept a copy cannot store it again.
+      // A client that kept a copy of the erased block cannot upload it again.
       expect(await codeOf(client.put([{ codec: 'dag-cbor', bytes: stored }])), name).toBe('forbidden');
     }
     expect(digests.flatMap((digest) => holdersOf(digest))).toEqual([]);
@@ -178,7 +178,7 @@ describe('erasure over four nodes', () => {
     const boxes = [...ofDeposit, ...ofGrant].map((box) => digestOf(box));
     await pollUntilDefined(() => copyCounts(boxes).every((count) => count > 1) || undefined, 'shares copied');
     await patient.emergencies.renew({ patient: id });
-    // The renewal started a generation, to which the running grant was extended.
+    // The key renewal started a new generation, and the running grant was extended to it.
     const running = await patient.read([stateKeys.runningGrant(must(grant).id)]);
     const { extensions } = must(readRunningGrant(running.get, must(grant).id));
     expect(extensions).toHaveLength(1);
@@ -194,7 +194,8 @@ describe('erasure over four nodes', () => {
     const hers = [...new Set(NODE_NAMES.flatMap(blocksOn))].filter((digest) => !before.has(digest));
     expect(hers.length).toBeGreaterThan(12);
     const slices = hers.map(sliceOf);
-    // Control: the same search finds all of them now, including profile, keyrings and shares.
+    // Control: before the erasure, the same scan finds all of Maria's blocks, including her profile, keyrings
+    // and shares.
     const control = await scan(slices);
     expect(new Set(control.hits.map(({ encoding }) => encoding))).toEqual(new Set(hers));
     // None of Maria's plaintext was ever stored.

@@ -1,7 +1,8 @@
 /**
- * Deletes, truncates and damages each kind of file of a node and of its backups, on four real nodes. The kinds are read from
- * the directories, so a new one is tested without an entry here. The test acts as an operator would: it does only what the
- * product's messages say, and once the product says that all is well, nothing may fail.
+ * Deletes, truncates and corrupts each kind of file in a node and its backups, on four real nodes. The kinds
+ * are discovered from the directories, so new kinds are covered automatically. The test acts as an operator
+ * would: it follows only the advice in the product's messages, and once the product reports a healthy state,
+ * every operation must succeed.
  */
 import {
   copyFileSync,
@@ -60,8 +61,8 @@ async function saveAndErase() {
  */
 async function expectWorking(): Promise<void> {
   const status = async () => {
-    // A node that has lost its vote history waits for two blocks, and an idle network makes only one a
-    // minute.
+    // Produce blocks by saving: a node that has lost its vote history waits for two blocks, and an idle
+    // network makes only one a minute.
     if (nodes.status('west')?.validators.some(({ self, silence }) => self && silence === 'lost-votes'))
       await save(nodes.client(patient.keys, 'north'));
     return await run('status');
@@ -87,7 +88,7 @@ async function expectWorking(): Promise<void> {
   );
 }
 
-/** Whether a member has a copy of some accounts. */
+/** Returns whether a member stores a backup of any accounts. */
 function isKeptAt(name: NodeName): boolean {
   using ledger = openLedgerReader(join(nodes.directoryOf(name), 'data', 'ledger'));
   return ledger.range('kept-for', new Uint8Array(0), 1).length > 0;
@@ -122,7 +123,8 @@ async function crash(): Promise<void> {
 
 /** Runs `phr check`, and follows its advice. */
 async function checkAndFollowAdvice(file: string): Promise<void> {
-  // SQLite's shared memory, an empty log and the lock belong to whoever opens the files.
+  // Ignore SQLite's shared memory file, an empty write-ahead log and the lock file, which any process that
+  // opens the database may create.
   const isData = (path: string): boolean =>
     !/-shm$|\block\./.test(path) && !(path.endsWith('-wal') && statSync(join(home, path)).size === 0);
   const contents = () => Object.entries(fingerprintFiles(home)).filter(([path]) => isData(path));
@@ -181,7 +183,10 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
       await (await saveAndErase()).erase();
       await expect.poll(() => kindsBelow(home).some((kind) => kind.endsWith('.deleted')), WAIT).toBe(true);
     };
-    /** The notes and the list of deletions exist only once something has written them. */
+    /**
+     * Actions that create the status files and the list of deletions, which do not exist until they are first
+     * written.
+     */
     const writers: Record<string, () => Promise<unknown>> = {
       '.deleted': pending,
       'backups.json': () => run('backup', 'rotate', '--backup', join(scratch, 'daily')),
@@ -233,7 +238,10 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
     return { contents: { height, blocks: (await countBlocks(store)).count, hasAccounts }, problems };
   }
 
-  /** Damages one kind of file, and expects that the verification, the status and a restore agree. Returns whether it was harmless. */
+  /**
+   * Damages one kind of file, and checks that verification, status and restore report the same result.
+   * Returns whether the damage was harmless.
+   */
   async function expectTruth(backup: string, spoil: () => void, whole: object | undefined): Promise<boolean> {
     spoil();
     const verified = await run('backup', 'verify', '--backup', backup);
@@ -269,7 +277,8 @@ describe('a backup', { timeout: 20 * WAIT_MS }, () => {
     await update();
     await save();
     await update();
-    // The repair of a ledger moves its blocks into the database, so the chain file comes first.
+    // Test the chain file first, because repairing a ledger moves its blocks from that file into the
+    // database.
     for (const kind of kindsBelow(backup).toSorted(
       (a, b) => Number(b.includes('chain')) - Number(a.includes('chain')),
     )) {
@@ -311,7 +320,7 @@ it(
   'after the repairs, every record is replicated and backed up, and no set-aside data remains',
   { timeout: 20 * WAIT_MS },
   async () => {
-    // Members take one-minute turns at making copies.
+    // Allow extra time, because members take turns of one minute to replicate records.
     const wait = { ...WAIT, timeout: WAIT_MS + 120_000 };
     await expect.poll(() => nodes.status('west')?.copies?.short, wait).toBe(0);
     await expect.poll(() => nodes.status('west')?.setAside, WAIT).toBeUndefined();

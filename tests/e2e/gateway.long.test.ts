@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 describe('a gateway process on four node processes', () => {
-  it('loses and duplicates no reading when first the gateway and then its node is killed midway', async () => {
+  it('neither loses nor duplicates a reading when the gateway and then its node are killed during an upload', async () => {
     const secrets = await devnet.secrets();
     await startGateway();
     const startMs = Date.now();
@@ -142,7 +142,7 @@ describe('the examples', () => {
     expect(await night()).toMatchObject({ uploaded: 0, anchoredBefore: 1 });
   });
 
-  it('research-export.ts writes what was shared for research, and nothing else', async () => {
+  it('research-export.ts exports only the records that were shared for research', async () => {
     const researcher = await devnet.admitResearcher();
     const name = await withAccount(researcher, 'researcher');
     const share = async (purpose: string): Promise<string> => {

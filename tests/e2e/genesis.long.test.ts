@@ -34,7 +34,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TEXT = readFileSync(join(ROOT, 'docs', 'GENESIS.md'), 'utf8');
 const HOSPITALS = ['north', 'east', 'south', 'west', 'harbour'];
 const WAIT_MS = 150_000;
-/** The whole procedure, from the first key to the first patient, takes under 15 minutes. */
+/** Half of the 15-minute limit for the whole procedure, from the first key to the first patient. */
 const HALF_MS = 450_000;
 /** Enough blocks for every vote, at one vote per block. */
 const BLOCKS_AHEAD = 14;
@@ -64,7 +64,9 @@ function blocksOf(text: string): Block[] {
 
 const blocks = blocksOf(TEXT);
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-genesis-'));
-/** More than 30 days ago, so commands need `--members` after the join. */
+/**
+ * The documented genesis time is more than 30 days ago, so commands need `--members` after a member joins.
+ */
 const genesisTime = /--time (\S+)/.exec(TEXT)?.[1] ?? '';
 /** Output of earlier commands, for the upper-case placeholders. */
 const said = {
@@ -134,7 +136,7 @@ async function run(line: string, name: string): Promise<string> {
 
 const installedPhr = (): string[] => [process.execPath, join(installed, 'node_modules/.bin/phr')];
 
-/** Commands that contact a node run on that hospital's machine. */
+/** Runs `phr`. Commands that contact a node run on that hospital's machine. */
 async function phrAt(name: string, words: string[]) {
   const cwd = join(scratch, name);
   if (!machines.areApart || !['status', 'member'].includes(words[0] ?? '')) return await phr(words, { cwd });
@@ -162,7 +164,10 @@ async function play(
 
 const after = (out: string, label: string): string => new RegExp(`${label}\\s+(\\S+)`).exec(out)?.[1] ?? '';
 
-/** Votes are refused once a change is decided, so the document lists exactly as many as are needed. */
+/**
+ * Records the values that later commands need from a command's output. The document must list exactly the
+ * required number of votes, because further votes are refused.
+ */
 function note(line: string, out: string): void {
   if (line.startsWith('phr member apply')) said.FINGERPRINT = after(out, 'fingerprint');
   if (line.startsWith('phr member admit') || line.startsWith('phr member remove'))

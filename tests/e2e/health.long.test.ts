@@ -1,4 +1,7 @@
-/** Readiness and wrong clocks on four real nodes: what the operator is told must agree with whether a save succeeds. */
+/**
+ * Tests readiness and clock skew on four real nodes. The status shown to the operator must match whether a
+ * save succeeds.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -187,7 +190,8 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
     ).toMatch(/^exit 0 The clock is confirmed/);
     await untilAllReady();
     await save('east');
-    // Correcting the clock is another jump, which the voting quorum vouches for.
+    // Correcting the clock is another jump, but it needs no confirmation because the new time agrees with the
+    // voting quorum.
     setFaults(['east'], {});
     await expect.poll(async () => Math.abs((await statusAt('east'))!.othersAheadMs!), WAIT).toBeLessThan(500);
     await untilAllReady();
@@ -196,7 +200,8 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
   it('a certified block with a future timestamp is reported immediately, and restoring a backup undoes it', async () => {
     const backup = ['--backup', join(scratch, 'continuous')];
     await run('west', 'backup', 'follow', '--once', ...backup);
-    // Nodes that start with the same wrong time cannot distinguish that from a year without power.
+    // Nodes that all start with the same wrong time cannot distinguish it from having been switched off for a
+    // year.
     await restart(THREE, { clockAheadMs: YEAR_MS });
     await expect
       .poll(async () => (await statusAt('west'))?.timeMs, WAIT)
@@ -207,12 +212,12 @@ describe('wrong clocks', { timeout: 3 * WAIT_MS }, () => {
       await expect.poll(async () => (await statusAt(name))?.futureBlock?.lastGoodHeight, WAIT).toBeDefined();
     const { height, futureBlock } = (await statusAt('west'))!;
     expect(futureBlock?.lastGoodHeight).toBeLessThan(height);
-    // For five seconds, statements that go back in time are treated as replays.
+    // Poll, because for five seconds the node treats head statements with an earlier timestamp as replays.
     await expect.poll(() => readyz('west'), WAIT).toBe(503);
     for (const command of ['status', 'doctor', 'recover'])
       expect(await run('west', command)).toMatch(/^exit 3 .*365 days in the future/);
 
-    // The backup has followed the node past the jump.
+    // The continuous backup already includes the blocks after the clock jump.
     expect(await run('west', 'backup', 'follow', '--once', ...backup)).toMatch(`height ${height}`);
     await Promise.all(NODE_NAMES.map(network.stop));
     const lastGood = String(futureBlock?.lastGoodHeight);

@@ -9,7 +9,7 @@ const address = `git+file://${repository.folder}`;
 const commandsOf = (document: string) =>
   installCommands(document).map((line) => line.replace('<git address>', address));
 
-// A new repository, so that uncommitted changes are tested too.
+// Copy the working tree into a new repository, so that uncommitted changes are tested too.
 beforeAll(async () => {
   const copy = `tar -c --null --ignore-failed-read -T - | tar -x -C '${repository.folder}'`;
   await repository.run(`git ls-files -z --cached --others --exclude-standard | ${copy}`, ROOT);

@@ -49,7 +49,10 @@ const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: {
 const reaches = (client: PhrClient, height: number) =>
   until(async () => expect((await client.head()).height).toBeGreaterThanOrEqual(height));
 
-/** Today's client enrols a patient for one stay, and a wearable for the patient whom the old programs then serve. */
+/**
+ * Uses features that the old programs do not know: the current client enrols a patient for one stay, and a
+ * wearable for the patient that the old programs will work with.
+ */
 async function useNewKinds(): Promise<void> {
   const consultant = await network.signIn('noor-jansen', NODE.south, 'keys');
   const own = await network.signIn(PATIENT, NODE.south, 'keys');

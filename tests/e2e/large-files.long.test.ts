@@ -128,7 +128,7 @@ async function reached(node: string, bytes: number): Promise<void> {
   expect(found, `${bytes} bytes at ${node}`).toBe(true);
 }
 
-/** Waits until the ledger has this many records written by the patient. */
+/** Waits until the patient has written this many records to the ledger. */
 async function committed(count: number): Promise<void> {
   const { connection, keys } = patient;
   const found = await poll(
@@ -145,7 +145,7 @@ describe('a large file', () => {
   let uploaded: Uploaded;
 
   it(
-    'is uploaded despite Ctrl-C and a node that is killed midway',
+    'completes the upload after Ctrl-C and after a node is killed midway',
     async () => {
       const first = phr('north', ['upload', file]);
       // The second part is submitted only after the first one is confirmed.
@@ -163,7 +163,7 @@ describe('a large file', () => {
       expect(err).toBe('');
       expect(code).toBe(0);
       uploaded = JSON.parse(out) as Uploaded;
-      // What was committed before Ctrl-C was not sent again.
+      // The parts committed before Ctrl-C were not sent again.
       expect(uploaded.known).toBeGreaterThanOrEqual(FILE_PART_BYTES);
       expect(uploaded.holders).toBeGreaterThanOrEqual(2);
       expect(uploaded.rssBytes).toBeLessThan(CLIENT_RSS_MAX);

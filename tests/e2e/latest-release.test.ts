@@ -1,4 +1,7 @@
-/** Today's nodes start on the data of the latest release. released-networks.test.ts has the older ones. */
+/**
+ * Starts the current nodes on the data of the latest release. released-networks.test.ts covers older
+ * releases.
+ */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { expectPatientCanWrite, expectProgramOutput, ReleasedNetwork } from './support/released-network.ts';
 

@@ -342,7 +342,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
       unchecked: [{ code: 'key-lost' }],
     });
 
-    // None of the keys that hardened this passphrase is current any more.
+    // All the keys that hardened this passphrase have been replaced, so it must be hardened again.
     const [old] = await doctor.account.wraps();
     const renewed = async () => {
       await (await signIn('bob', 'east')).account.strengthenPassphrase();
@@ -352,7 +352,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     expect((await signIn('bob', 'east')).keys.id).toEqual(bob.id);
   });
 
-  it('restores the ledger and passphrases of a node with a new key after it loses its disk', async () => {
+  it("restores a node's ledger and passphrases when it loses its disk after a key change", async () => {
     const { config, data } = nodeFiles(nodes.dataDir, 'west');
     const peers: unknown = JSON.parse(
       await succeeds(type('list', office.west[0]!, { list: 'list --peers' })),

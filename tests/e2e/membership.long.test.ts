@@ -123,7 +123,7 @@ async function depositOfTina(): Promise<void> {
   await (await clientAt('east', administrator('east-admin-1'))).emergencies.countersign(emergency);
 }
 
-/** Both of Tina's deposits as they are held now. */
+/** Returns both of Tina's deposits with their current share holders. */
 async function deposits(): Promise<EmergencySharing[]> {
   const { get } = await fixture.bob
     .at('east')
@@ -131,7 +131,10 @@ async function deposits(): Promise<EmergencySharing[]> {
   return [readSharing(get, tina.id), readRecoverySharing(get, tina.id)].flatMap((one) => one ?? []);
 }
 
-/** What Bob can read of Tina's record, and how many institutions released shares. */
+/**
+ * Reads Tina's record through Bob's emergency access, and returns the texts and how many institutions
+ * released shares.
+ */
 async function readInEmergency(): Promise<{ texts: string[]; nodes: number; liars: number }> {
   const { records, receipts, liars } = await fixture.bob.at('east').emergencies.open(emergency);
   const counts = receipts.map(
@@ -205,7 +208,7 @@ describe('institutions that join and leave a running network', () => {
       const { proxies } = verifyReceipt(nobleBackend, fixture.genesis, receipt);
       expect(proxies.map(toHex)).toContain(all.find(({ node: { name } }) => name === 'n5')!.status.node);
     }
-    // The emergency is also released by four of five, including the fifth.
+    // Emergency access also needs shares from four of the five nodes, including the new one.
     expect(await readInEmergency()).toEqual({ texts: [CARD], nodes: 4, liars: 0 });
     startDevnetNode(dataDir, 'south');
     await wait('south is back', async () => {
@@ -236,7 +239,8 @@ describe('institutions that join and leave a running network', () => {
     const approver = await clientAt('n5', administrator('n5-admin-1'), fingerprint);
     const { remaining } = await approver.people.approve(keys.id);
     expect(remaining).toBe(0);
-    // Old and new nodes agree on who registered when, without the client reading blocks.
+    // Old and new nodes agree on the order of registrations, and the client gets the list without reading
+    // blocks.
     asked.length = 0;
     const homes = (await views()).map(({ status }) => Buffer.from(status.node, 'hex'));
     const { entries } = await approver.people.listed(homes, ['patient']);
@@ -269,7 +273,7 @@ describe('institutions that join and leave a running network', () => {
     });
     await signalNode(dataDir, 'north', 'SIGKILL');
     await maria.at('east').records.upload({ patient: maria.keys.id, records: heartRateRecords(4) });
-    // Four nodes hold the old grant, so one of them may be down as well.
+    // The old grant is reshared among the four remaining nodes, so it still tolerates one node being down.
     await wait('four hold the old grant', async () => (await held('east', grant)).epoch === 2);
     await wait('four hold the deposits', async () => (await deposits()).every(({ epoch }) => epoch === 2));
     await signalNode(dataDir, 'south', 'SIGKILL');

@@ -98,7 +98,7 @@ describe('account recovery on four nodes', () => {
     const { hits } = await lost.phone.records.search(selection(lost.id));
     const opened = await lost.phone.records.openAll(hits);
     expect(opened.map(({ resource }) => new TextDecoder().decode(resource))).toEqual(['of maria']);
-    // New records use a key generation that whoever finds the old device cannot open.
+    // New records use a new key generation, which the lost device cannot decrypt.
     await lost.phone.records.upload({ patient: lost.id, records: [note('later')] });
     const later = await lost.phone.records.search(selection(lost.id));
     expect(later.hits.map(({ compartment: { generation } }) => generation).toSorted()).toEqual([0, 1]);
@@ -140,7 +140,7 @@ it.runIf(process.platform === 'linux')('a stopped node has no open files', async
     try {
       return [readlinkSync(`/proc/self/fd/${fd}`)];
     } catch {
-      return []; // The descriptor that listed the folder is already closed.
+      return []; // Ignore the file descriptor used to list the folder, which is already closed.
     }
   });
   expect(open.filter((path) => path.startsWith(nodes.directoryOf('west')))).toEqual([]);

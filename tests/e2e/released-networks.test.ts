@@ -1,4 +1,7 @@
-/** Today's nodes start on the data that an older release stored, and that release's unchanged program reads all of it. */
+/**
+ * Starts the current nodes on data stored by an older release, and checks that the unmodified program of that
+ * release can read all of it.
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   expectFirstProgramOutput,

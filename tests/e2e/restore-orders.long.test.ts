@@ -17,7 +17,7 @@ describe('four nodes restored from backups of different ages, the oldest at nort
   afterAll(() => nodes.close(false));
 
   it.each(permutations(NODE_NAMES))(
-    'resume when started in the order %s, %s, %s, %s, and every record either opens or is reported as lost',
+    'the network resumes when the nodes start in the order %s, %s, %s, %s, and every record either opens or is reported as lost',
     async (...order: NodeName[]) => {
       const writer = new Writer(await nodes.admit(order.join(), 'patient', 'north'));
       for (const name of NODE_NAMES) {

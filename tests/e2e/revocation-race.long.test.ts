@@ -20,7 +20,7 @@ import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { ApiRefusedError, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
 
 const READS = 200;
-/** A node holds back at most 64 transactions of one sender. */
+/** Limit on requests in flight. A node queues at most 64 transactions from one sender. */
 const UNDER_WAY_MAX = 32;
 /** The revocation is sent after this many successful reads, or this many reads with any outcome. */
 const READ_BEFORE = 50;
@@ -109,7 +109,7 @@ it('each of 200 reads that race a revocation either fails or has a receipt that 
   );
 });
 
-/** Commits requests before the revocation, to be used only after it. */
+/** Commits access requests before the revocation, so that the test can try to use them afterwards. */
 async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
   const { bob, grant, hits, rekey } = fixture;
   const kept: { access: Submitted; hit: Hit }[] = [];
@@ -121,7 +121,10 @@ async function bank(count: number): Promise<{ access: Submitted; hit: Hit }[]> {
   return kept;
 }
 
-/** One reader, which submits its request in turn and opens the committed records through the proxies. */
+/**
+ * Returns a reader that submits its access request in nonce order, and then opens the records through the
+ * proxies.
+ */
 function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
   const { bob, grant, hits, rekey } = fixture;
   const turns = new Turns(UNDER_WAY_MAX);
@@ -154,8 +157,9 @@ function readerOf(isRevoked: () => boolean): (i: number) => Promise<Outcome> {
 }
 
 /**
- * Checks that no proxy converts an earlier request, even the one that was paused during the revocation. Each
- * must give the revocation as its reason, since another reason (too old, a stale view) would prove nothing.
+ * Checks that no proxy re-encrypts for an earlier request, including the proxy that was paused during the
+ * revocation. Each proxy must give the revocation as its reason, since any other reason (an expired request,
+ * a stale view) would prove nothing.
  */
 async function claimBankedRefused(banked: { access: Submitted; hit: Hit }[]): Promise<void> {
   const { bob, grant } = fixture;

@@ -50,7 +50,7 @@ async function update(
   });
 }
 
-/** Names of the nodes that run today's program. Nodes of 0.1.0 report no rules version. */
+/** Returns the names of the nodes that run the current version. Nodes of 0.1.0 report no rules version. */
 const updated = async (): Promise<string[]> =>
   (await inspectNodes(dataDir)).flatMap((view) =>
     view.answers && view.status.rules !== undefined ? [view.node.name] : [],
@@ -58,7 +58,8 @@ const updated = async (): Promise<string[]> =>
 
 it('two institutions update in turn, and the network commits blocks that need votes from both releases', async () => {
   expect(await updated()).toEqual([]);
-  // Today's client gives no passphrase to a node of that release, which could test guesses against it.
+  // The current client refuses to sign in by passphrase at a 0.1.0 node, because that node could then run an
+  // offline guessing attack.
   await expect(network.signIn('elena-petrova', 3)).rejects.toMatchObject({ code: 'unreachable' });
   const doctor = await network.signIn('elena-petrova', 3, 'keys');
   await update('north', doctor, ['mei-tanaka', 'tomasz-nowak']);

@@ -99,7 +99,10 @@ async function backedUp(): Promise<void> {
 const blocksIn = async (directory: string): Promise<number> =>
   (await countBlocks(await openBlockstore(join(directory, 'blocks'), { mode: 'read' }))).count;
 
-/** Damages placed rows, which a node does not read before it is running. */
+/**
+ * Flushes the row log into the database table and corrupts the record log's rows there. A node does not read
+ * those rows until it is running.
+ */
 function damageIndex(name: string): void {
   const store = openLedgerStore(join(dataOf(name), 'ledger'));
   while (!store.scrub());
@@ -130,7 +133,7 @@ afterAll(async () => {
 });
 
 describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
-  it('sets up backups that hold more records than the node, and removes erased records from them', async () => {
+  it('sets up backups that also cover records stored at other nodes, and removes erased records from them', async () => {
     await write(32);
     for (const lines of blocksUnder('Before a disaster')) await typeAll('west', lines);
     await backedUp();

@@ -13,7 +13,10 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const [ERROR, DEPRECATED] = [1, 2];
 
-/** surface.txt lists values only, so the types that 0.3.0 exported are listed here. They include all earlier ones. */
+/**
+ * The types that 0.3.0 exported, which include those of all earlier releases. They are listed here because
+ * surface.txt has only values.
+ */
 const RELEASED_TYPES =
   `AccessReview AccountNode Act AdviceNote AdviceThread Alert AlertLimits AlertList AlertQuery AlertSource
   ApiErrorBody Assignment AttachedFile AttachedFiles AuditByteSource AuditFacts AuditFileSegment
@@ -84,7 +87,10 @@ async function diagnose(file: string, text: string) {
   return { textDocument, items };
 }
 
-/** Opens a file that imports each name on a line of its own. Returns the names that are flagged, and a way to hover. */
+/**
+ * Opens a file that imports each name on its own line. Returns the names that have diagnostics, and a
+ * function that gets a name's hover text.
+ */
 async function importAll(file: string, names: string[]) {
   const text = names.map((name) => `import { ${name} } from 'phr-mesh';\n`).join('');
   const { textDocument, items } = await diagnose(file, text);

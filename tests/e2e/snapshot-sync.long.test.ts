@@ -16,7 +16,7 @@ import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { holdsBlock } from '../support/packs.ts';
 
-/** More blocks than a node would sync one by one. */
+/** A ledger large enough that a node syncs from a snapshot instead of block by block. */
 const LEDGER = { records: 20_480, together: 16, absence: { records: 16_384, idleBlocks: 1_500 } };
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-joining-'));
 const dataDir = join(scratch, 'data');

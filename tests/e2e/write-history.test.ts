@@ -24,8 +24,8 @@ const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
 const SEED = process.env['HISTORY_SEED'] ?? 'history';
 const PATIENTS = ['maria', 'omar'];
 /**
- * The pause between one person's writes. It caps them at 3,000 records, since every check reads them all from
- * every node.
+ * The pause between one person's writes. It limits each person to 3,000 records, because every check reads
+ * all records from every node.
  */
 const PAUSE_MS = Math.max(1_500, MINUTES * 100);
 /**
@@ -139,7 +139,7 @@ async function blocksOf(client: PhrClient, header: CID): Promise<CID[]> {
 
 const storeOf = (name: NodeName): string => join(dataOf(name), 'blocks');
 
-/** Waits, as an operator would before the next disk fails, until every node reports that all copies exist. */
+/** Waits until every node reports full replication, as an operator would between disk failures. */
 async function repaired(): Promise<void> {
   const heights = NODE_NAMES.map((name) => nodes.status(name)?.height ?? 0);
   for (const name of NODE_NAMES) {
@@ -281,7 +281,7 @@ describe('write durability', () => {
     TEST_MS,
   );
 
-  /** Writes some records outside the history, and reports which disks hold their blocks. */
+  /** Writes some records separately from the main workload, and reports which disks hold their blocks. */
   const written = async (patient: Patient): Promise<{ blocks: CID[]; disks: () => NodeName[] }[]> => {
     const client = patient.at('north');
     const records = Array.from({ length: 8 }, (_, i) => {

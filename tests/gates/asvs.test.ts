@@ -8,7 +8,7 @@ describe('tests/asvs.json', () => {
     expect(asvsProblems(readAsvsRows(), CHECKOUT_FILES)).toEqual([]);
   });
 
-  it('is checked against the complete list', () => {
+  it('checks against all 70 level 1 and 183 level 2 requirements', () => {
     const levels = [...ASVS_REQUIREMENTS.values()];
     expect([1, 2].map((level) => levels.filter((each) => each === level).length)).toEqual([70, 183]);
   });
@@ -25,7 +25,7 @@ describe('the ASVS check', () => {
     code: [CODE],
     tests: [`${FILE} > issues 256-bit tokens`],
   };
-  /** A valid row for every requirement, with one replaced by the given rows. */
+  /** Returns a valid row for every requirement, except that one row is replaced by the given rows. */
   const changed = (...others: AsvsRow[]): AsvsRow[] =>
     [...ASVS_REQUIREMENTS.keys()].flatMap((id) => (id === SAMPLE ? others : [{ ...SOUND, id }]));
 
@@ -69,7 +69,7 @@ describe('the ASVS check', () => {
       [SOUND, { ...SOUND, id: '6.1', status: 'not applicable' }],
       ['6.1.1: twice', '6.1.2: twice', '6.1.3: twice'],
     ],
-  ])('reports %s, and nothing else', (_, others, problems) => {
+  ])('reports exactly the expected problems for %s', (_, others, problems) => {
     expect(asvsProblems(changed(...others), CHECKOUT_FILES)).toEqual(problems);
   });
 });

@@ -110,7 +110,7 @@ export function parseImports(text: string): ImportStatement[] {
 export function resolveImport(from: string, specifier: string): string | undefined {
   if (/^#node\/.*\.ts$/.test(specifier)) return normalize(specifier.slice(1));
   if (specifier.startsWith('#')) return normalize(ALIASES[specifier] ?? `unknown${specifier}`);
-  // A query tells the bundler how to load it; the file is the same.
+  // Strip the query string, which only tells the bundler how to load the file.
   if (specifier.startsWith('.')) return normalize(join(dirname(from), specifier.split('?')[0] ?? ''));
   return undefined;
 }

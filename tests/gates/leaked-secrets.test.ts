@@ -38,7 +38,7 @@ describe("the project's files", () => {
     expect(files.length).toBeGreaterThan(50);
   });
 
-  it('contain no machine name, registry address or key', () => {
+  it('no file contains a machine name, registry address or key', () => {
     const found = files.flatMap((name) => {
       if (statSync(join(ROOT, name)).size > TEXT_BYTES_MAX) return [];
       return forbiddenIn(readFileSync(join(ROOT, name), 'utf8')).map((what) => `${name}: ${what}`);

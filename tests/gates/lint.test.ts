@@ -5,7 +5,7 @@ import { plantedFiles, PlantedTree, ROOT, runTool } from './planted-tree.ts';
 const FOLDERS = ['base', 'crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 100;
-/** A directive that silences nothing is reported without a rule's code. */
+/** A placeholder code for unused disable directives, which the linter reports without a rule code. */
 const UNUSED_DIRECTIVE = 'unused-directive';
 
 const Report = z.object({

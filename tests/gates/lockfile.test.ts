@@ -17,16 +17,16 @@ const lockOf = (entry: object): unknown => ({
 const sound = { version: '1.0.0', integrity: 'sha512-AAAA', license: 'MIT' };
 
 describe('the installed dependencies', () => {
-  it('are pinned to exact versions', () => {
+  it('pins every dependency to an exact version', () => {
     expect(unpinnedDependencies(json('package.json'))).toEqual([]);
     expect(unpinnedDependencies(json(`${SOURCES_WORKSPACE}/package.json`))).toEqual([]);
   });
 
-  it('have integrity hashes, allowed licences and no install scripts', () => {
+  it('requires every dependency to have an integrity hash, an allowed licence and no install script', () => {
     expect(lockfileProblems(json('package-lock.json'))).toEqual([]);
   });
 
-  it('are the same in package.json and in the lock file', () => {
+  it('lists the same dependencies in package.json and in the lock file', () => {
     const groups = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
     const manifest = json('package.json') as Record<string, unknown>;
     const locked = (json('package-lock.json') as { packages: Record<string, Record<string, unknown>> })
@@ -34,7 +34,7 @@ describe('the installed dependencies', () => {
     for (const group of groups) expect(locked?.[group], group).toEqual(manifest[group]);
   });
 
-  it('are each listed once', () => {
+  it('lists each dependency only once', () => {
     const { dependencies, devDependencies, optionalDependencies } = json('package.json');
     const bundled = json(`${SOURCES_WORKSPACE}/package.json`).dependencies;
     const names = [dependencies, devDependencies, optionalDependencies, bundled].flatMap(Object.keys);

@@ -22,7 +22,7 @@ async function storedAt(holders: number[], count: number, length = 100): Promise
   return blocks.map(({ cid }) => cid);
 }
 
-/** Which of the blocks node 0 has after one prefetch. */
+/** Prefetches the blocks once at node 0, and returns which of them it then has. */
 async function prefetched(cids: CID[]): Promise<boolean[]> {
   const { blocks } = mesh.node(0).network;
   await blocks.prefetch(cids, { signal });

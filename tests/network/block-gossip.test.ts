@@ -16,8 +16,9 @@ const backend = await createNativeBackend();
 const [OLDER, PROPOSER, RELAY, FAR, CONTROL] = [0, 1, 2, 3, 4];
 
 /**
- * Real drivers on libp2p hosts in a line, where PROPOSER is the only validator. RELAY, FAR and CONTROL take no direct
- * messages, so they cannot sync. OLDER and CONTROL do not know the topic, like earlier releases.
+ * Runs real consensus drivers on libp2p hosts connected in a line, with PROPOSER as the only validator.
+ * RELAY, FAR and CONTROL receive no direct messages, so they cannot sync. OLDER and CONTROL do not subscribe
+ * to the gossip topic, like earlier releases.
  */
 test('a node with no link to the proposer keeps up through gossip alone', async () => {
   const drivers: ConsensusDriver[] = [];

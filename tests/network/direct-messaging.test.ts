@@ -34,7 +34,7 @@ describe('direct messages', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('arrive in order, attributed to the member that sent them', async () => {
+  it('delivers messages in order, attributed to the member that sent them', async () => {
     const { network, id } = mesh.node(0);
     for (let index = 0; index < 40; index += 1) network.direct.send(mesh.node(1).id, text(String(index)));
     await untilTrue(() => heard.length === 40);
@@ -44,7 +44,7 @@ describe('direct messages', () => {
     expect(heard.every(({ at, from }) => at === 1 && Buffer.compare(from, id) === 0)).toBe(true);
   });
 
-  it('reach every other member when broadcast, even when empty or large', async () => {
+  it('broadcasts a message to every other member, even an empty or large one', async () => {
     mesh.node(1).network.direct.broadcast(new Uint8Array(0));
     mesh.node(1).network.direct.broadcast(new Uint8Array(1 << 20).fill(7));
     await untilTrue(() => heard.length === 4);
@@ -52,7 +52,7 @@ describe('direct messages', () => {
     expect(heard.filter(({ bytes }) => bytes.byteLength === 1 << 20)).toHaveLength(2);
   });
 
-  it('skip the members that a broadcast excludes', async () => {
+  it('skips the members that a broadcast excludes', async () => {
     mesh.node(0).network.direct.broadcast(text('some'), [mesh.node(1).id]);
     mesh.node(0).network.direct.broadcast(text('all'));
     await untilTrue(() => heard.length === 3);
@@ -62,13 +62,13 @@ describe('direct messages', () => {
     expect(texts).toEqual([['all'], ['some', 'all']]);
   });
 
-  it('are refused by the sender when they exceed the size limit', () => {
+  it('refuses to send a message that exceeds the size limit', () => {
     expect(() => mesh.node(0).network.direct.broadcast(new Uint8Array((1 << 20) + 1))).toThrow(
       expect.objectContaining({ code: 'frame-too-large' }),
     );
   });
 
-  it('wait in a bounded queue for a slow peer, dropping the oldest and delaying no other peer', async () => {
+  it('queues a bounded number of messages for a slow peer, dropping the oldest and delaying no other peer', async () => {
     const gate = Promise.withResolvers<void>();
     hold = gate.promise;
     const { network } = mesh.node(0);
@@ -94,7 +94,7 @@ describe('direct messages', () => {
     expect(heard.filter(({ at }) => at === 1).at(-1)?.bytes[0]).toBe(599 & 255);
   });
 
-  it('are queued within the same bounds for a peer that is down, and the newest arrive when it returns', async () => {
+  it('queues a bounded number of messages for a peer that is down, and delivers the newest when it returns', async () => {
     await mesh.node(2).network.stop();
     await untilTrue(() => mesh.node(0).network.connected().length === 1);
     const before = mesh.node(0).network.direct.backlog(mesh.node(2).id).dropped;
@@ -112,7 +112,7 @@ describe('direct messages', () => {
     expect(back.at(-1)).toBe(`away ${FRAMES_MAX + 9}`);
   });
 
-  it('keep arriving after a handler throws', async () => {
+  it('keeps delivering messages after a handler throws', async () => {
     mesh.node(1).network.direct.onMessage(() => {
       throw new Error('handler');
     });
@@ -123,7 +123,8 @@ describe('direct messages', () => {
   });
 
   it('an oversized frame closes the stream, and later messages still arrive', async () => {
-    // The two sides have different limits, so that one sends what the other must refuse.
+    // Give the sender a higher limit than the receiver, so that it can send a frame that the receiver must
+    // refuse.
     const other = await Mesh.start(
       2,
       (index) => ({ limits: { directFrameBytesMax: index === 0 ? 5000 : 1000 } }),
@@ -146,7 +147,7 @@ describe('direct messages', () => {
 });
 
 describe('transactions forwarded to a proposer', () => {
-  it('use their own stream, and reach only connected members that support the protocol', async () => {
+  it('sends transactions on a separate stream, and only to connected members that support the protocol', async () => {
     const heard: string[] = [];
     const mesh = await Mesh.start(2, undefined, (network) => {
       network.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));

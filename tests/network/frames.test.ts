@@ -46,7 +46,7 @@ describe('frame buffer', () => {
 });
 
 describe('a stream', () => {
-  it('fails a write immediately if it closed without an error while bytes were unsent', async () => {
+  it('fails a write immediately if the stream closed without an error while bytes were unsent', async () => {
     const stream = Object.assign(new EventTarget(), {
       status: 'open',
       writeBufferLength: 0,
@@ -146,7 +146,7 @@ describe('frame stream between two hosts', () => {
       for (; sent < 400; sent += 1) await sender.write(frame, never);
       await sender.close(never);
     })();
-    // The sender stalls by itself, so wait until nothing has moved for 40 polls.
+    // Backpressure stalls the sender, so wait until it has made no progress for 40 polls.
     let [still, before] = [0, -1];
     await untilTrue(() => {
       still = sent === before ? still + 1 : 0;

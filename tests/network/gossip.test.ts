@@ -55,7 +55,7 @@ describe('gossip in a fully connected network', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('reaches every member once and not its sender', async () => {
+  it('delivers a message once to every member except its sender', async () => {
     await mesh.node(0).network.gossip.publish(TOPIC, text('news'));
     await untilTrue(() => seen.length >= 3);
     await quiet();
@@ -133,7 +133,7 @@ describe('gossip along a line of three', () => {
   });
 
   it.each(['junk', 'later', 'fault'])(
-    'is not forwarded when the validator does not accept a "%s" message',
+    'does not forward a "%s" message that the validator does not accept',
     async (kind) => {
       for (let index = 0; index < 10; index += 1) {
         await mesh.node(0).network.gossip.publish(TOPIC, text(`${kind} ${index}`));

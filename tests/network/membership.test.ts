@@ -21,7 +21,7 @@ describe('connections between members', () => {
   });
   afterAll(async () => mesh.stop());
 
-  it('keeps no connection to a non-member that dials, and serves it no protocol', async () => {
+  it('drops the connection of a non-member that dials in, and serves it no protocol', async () => {
     const stranger = await mesh.stranger();
     const { network, blockstore } = mesh.node(0);
     const { cid, bytes } = randomBlock();
@@ -43,7 +43,8 @@ describe('connections between members', () => {
     }
     await untilTrue(() => stranger.getConnections().length === 0);
     expect(network.connected()).toHaveLength(2);
-    // The non-member was refused during the handshake, so the host never had it as a peer to disconnect.
+    // The non-member was rejected during the handshake, so it never became a peer that had to be
+    // disconnected.
     expect(mesh.node(0).log.some(({ event }) => event === 'non-member-hung-up')).toBe(false);
     const peersOf = mesh.nodes.flatMap((node) => node.log.filter(({ event }) => event === 'peer-up'));
     expect(JSON.stringify(peersOf)).not.toContain(stranger.peerId.toString());

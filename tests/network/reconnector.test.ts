@@ -9,8 +9,8 @@ import { Mesh, recordingLogger, text } from './mesh.ts';
 afterEach(() => void vi.useRealTimers());
 
 /**
- * Runs heartbeats against a member that answers no ping. `hasSentMessage` says whether it sent a message before
- * each.
+ * Runs heartbeats against a member that never answers pings. `hasSentMessage` says whether the member sent a
+ * message before each heartbeat.
  */
 async function kept(connections: number, hasSentMessage: readonly boolean[]) {
   vi.useFakeTimers();

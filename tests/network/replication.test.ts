@@ -122,7 +122,10 @@ describe('replication', () => {
         .network.request(mesh.node(to).id, REPLICA_PROTOCOL, encode(value), { bytesMax: 1 << 20 }),
       1 << 20,
     );
-  /** An uploader that is not among the first holders, so that every receipt comes over the wire. */
+  /**
+   * Uploads from a node that is not among the record's first holders, so that every receipt comes over the
+   * network.
+   */
   const uploadUnplaced = async (
     make: () => Sealed,
   ): Promise<{ record: Sealed; from: number; holders: number[] }> => {
@@ -210,7 +213,7 @@ describe('replication', () => {
     expect(signers(receipts)).toEqual([0, 1]);
   });
 
-  it('replaces a dead holder with the next one', async () => {
+  it('replaces an unreachable holder with the next node in the placement order', async () => {
     await start(4);
     const { record, from, holders } = await uploadUnplaced(() => sealed(2));
     await mesh.node(holders[0]!).network.stop();
@@ -295,7 +298,7 @@ describe('replication', () => {
     expect(failure).toMatchObject({ code: 'block-unavailable' });
   });
 
-  it('signs nothing for another chain, another patient or a malformed header', async () => {
+  it('refuses to sign a receipt for another chain, another patient or a malformed header', async () => {
     await start(2);
     const record = sealed(1, somebodyElse);
     const junk = randomBlock();
@@ -337,7 +340,7 @@ describe('replication', () => {
     expect(cut).toMatchObject({ remoteCode: 'malformed' });
   });
 
-  it('does not wait for a straggler once f+1 have signed', async () => {
+  it('does not wait for a slow holder once f+1 holders have signed', async () => {
     stragglerMs = 50;
     try {
       await start(4);
@@ -376,7 +379,7 @@ describe('replication', () => {
     ).toMatchObject({ code: 'aborted' });
   });
 
-  it("sends a transaction's attachments to all reachable members, and resolves when f+1 have them", async () => {
+  it("sends a transaction's attachments to all reachable members, and resolves when f+1 have stored them", async () => {
     await start(4);
     const boxes = [randomBlock(1200), randomBlock(3000)];
     for (const { cid, bytes } of boxes) await mesh.node(1).network.blocks.put(cid, bytes);
@@ -391,7 +394,7 @@ describe('replication', () => {
     });
   });
 
-  it('fails to spread blocks when too few members store them, or nobody has them', async () => {
+  it('fails to distribute blocks when too few members store them, or when no node has them', async () => {
     await start(4);
     const box = randomBlock(1200);
     await mesh.node(0).network.blocks.put(box.cid, box.bytes);

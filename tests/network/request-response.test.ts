@@ -68,19 +68,19 @@ describe('requests', () => {
     from = 1,
   ) => mesh.node(from).network.request(mesh.node(0).id, protocol, bytes, { bytesMax: 200_000, ...options });
 
-  it('return a response of any size up to the limits', async () => {
+  it('returns a response of any size up to the limits', async () => {
     for (const length of [0, 1, 70_000, 100_000]) {
       const bytes = new Uint8Array(length).fill(length & 255);
       expect(await ask('/phr/echo/1.0.0', bytes)).toEqual(bytes);
     }
   });
 
-  it('tell the handler which member is asking, as authenticated by the connection', async () => {
+  it('passes the authenticated identity of the requesting member to the handler', async () => {
     expect(await ask('/phr/who/1.0.0', text('')))?.toEqual(mesh.node(1).id);
     expect(await ask('/phr/who/1.0.0', text(''), {}, 2)).toEqual(mesh.node(2).id);
   });
 
-  it('run concurrently without their responses being mixed up', async () => {
+  it('handles concurrent requests without mixing up their responses', async () => {
     const answers = await Promise.all(
       Array.from({ length: 30 }, async (_, index) =>
         textOf(await ask('/phr/echo/1.0.0', text(`request ${index}`))),
@@ -97,13 +97,13 @@ describe('requests', () => {
     expect(JSON.stringify([failure, odd, mesh.node(0).log, mesh.node(1).log])).not.toContain('Lopez');
   });
 
-  it('are refused before being read if they are oversized', async () => {
+  it('refuses an oversized request before reading it', async () => {
     const failure = await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(100_001)));
     expect(failure).toMatchObject({ code: 'stream-closed' });
     expect(await ask('/phr/echo/1.0.0', text('still there'))).toEqual(text('still there'));
   });
 
-  it('fail if the response exceeds the limit of the caller or the handler', async () => {
+  it("fails a request whose response exceeds the caller's or the handler's limit", async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', new Uint8Array(5000), { bytesMax: 4999 })),
     ).toMatchObject({
@@ -115,11 +115,11 @@ describe('requests', () => {
     });
   });
 
-  it('are refused for a protocol that has no handler', async () => {
+  it('refuses a request for a protocol that has no handler', async () => {
     expect(await captureRejection(ask('/phr/unknown/1.0.0', text('')))).toMatchObject({ code: 'refused' });
   });
 
-  it('time out, whichever side notices first', async () => {
+  it('times out a request, whichever side notices first', async () => {
     expect(await captureRejection(ask('/phr/late/1.0.0', text(''), { timeoutMs: 30 }))).toMatchObject({
       code: 'timeout',
     });
@@ -140,7 +140,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('free'))).toEqual(text('free'));
   });
 
-  it('stop waiting when the caller aborts, signal the handler, and hold their slot until the handler ends', async () => {
+  it("stops waiting when the caller aborts, signals the handler, and keeps the request's slot until the handler ends", async () => {
     gate = Promise.withResolvers<void>();
     aborted = 0;
     const giveUp = new AbortController();
@@ -157,7 +157,7 @@ describe('requests', () => {
     expect(await ask('/phr/slow/1.0.0', text('c'))).toEqual(text('c'));
   });
 
-  it('are not sent if the signal is already aborted', async () => {
+  it('does not send a request if its signal is already aborted', async () => {
     expect(
       await captureRejection(ask('/phr/echo/1.0.0', text('x'), { signal: AbortSignal.abort() })),
     ).toMatchObject({

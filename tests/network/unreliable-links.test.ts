@@ -78,7 +78,7 @@ it('a member is reached at its second address when the first drops all traffic, 
   await untilTrue(() => downs > 0 && one.connected().length === 1 && two.connected().length === 1);
 });
 
-it('over 256 kbit/s with delay and loss, everything arrives and votes do not wait for a large message', async () => {
+it('on a lossy, high-latency 256 kbit/s link, every message arrives and a large message does not delay votes', async () => {
   const [one, two] = await pair({ delayMs: 50, bytesPerSecond: 32_000, lostEach: 50 });
   const heard: string[] = [];
   two.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));

@@ -6,7 +6,7 @@ import { sha256, toHex } from '#crypto';
 export const FILE_FAULTS = {
   deleted: (file: string): void => rmSync(file),
   truncated: (file: string): void => truncateSync(file, statSync(file).size >> 1),
-  /** Flips a bit in the middle of the bytes that are in use. An empty file gets bytes. */
+  /** Flips a bit in the middle non-zero byte. A file without any is overwritten with garbage. */
   damaged: (file: string): void => {
     const bytes = readFileSync(file);
     const used = [...bytes.keys()].filter((at) => bytes[at] !== 0);

@@ -20,7 +20,7 @@ export function storedBlocks(store: string): Map<string, Section & { file: strin
     for (const section of scanPack(readOrEmpty(file), 0, () => undefined))
       if (!dead.has(section.offset)) blocks.set(section.key, { ...section, file });
   }
-  // Compaction may have moved blocks to a new pack.
+  // Scan again if a new pack has appeared, because compaction may have moved blocks into it.
   return packFiles(store).at(-1) === packs.at(-1)?.file ? blocks : storedBlocks(store);
 }
 

@@ -1,4 +1,4 @@
-/** The SDK and `phr` of release 0.3.0, exactly as that release built them. */
+/** The SDK and `phr` builds that shipped in release 0.3.0. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import type * as Sdk from '#node/client';
 const ROOT = join(import.meta.dirname, '../..');
 
 export interface ReleasedPrograms {
-  /** Typed as today's package, which still has every name of that release. */
+  /** Typed as the current package, which still exports every name of that release. */
   readonly sdk: typeof Sdk;
   readonly backend: Backend;
   /** The file that Node runs as `phr`. */

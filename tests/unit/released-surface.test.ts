@@ -1,6 +1,7 @@
 /**
- * Every name that a release offered still exists. Each release lists its names, one per line, in
- * tests/fixtures/released/<release>/surface.txt. If this test fails, restore the name; never edit the list.
+ * Checks that every public name of an earlier release still exists. Each release lists its names, one per
+ * line, in tests/fixtures/released/<release>/surface.txt. If this test fails, restore the name; never edit
+ * the list.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Command } from 'commander';
@@ -33,7 +34,10 @@ import { backend, genesisOf, node } from './ledger/consortium.ts';
 const FIXTURES = new URL('../fixtures/released/', import.meta.url);
 const RELEASES = readdirSync(FIXTURES).filter((name) => name !== 'README.md');
 
-/** The lists were taken from help texts. These two lines are flags of other commands that a help text mentions. */
+/**
+ * Entries that were listed by mistake. The lists were extracted from help texts, and these two are flags of
+ * other commands that a help text mentions.
+ */
 const NEVER_OFFERED: Record<string, string[]> = {
   '0.1.0': ['phr keys --administrator'], // phr init --administrator
   '0.2.0': ['phr devnet env --silent'], // npm run --silent
@@ -46,7 +50,10 @@ const MODULES = new Map<string, object>([
   ['phr-mesh', sdk],
   ['phr-mesh/native', native],
 ]);
-/** The classes behind `client.records` and the like. A part that loads lazily is a proxy, which claims every name. */
+/**
+ * The classes behind `client.records` and similar properties. They are checked directly, because a lazily
+ * loaded part is a proxy that appears to have every member.
+ */
 const CLIENT_PARTS = {
   account: client.Account,
   advice: Consults,
@@ -103,7 +110,7 @@ function hasName(owner: object | undefined, path: string): boolean {
   if (member === undefined) return true;
   const value: unknown = Reflect.get(owner, name);
   if (typeof value === 'function' && member in (value.prototype ?? {})) return true;
-  // Every function has a `name` and a `length`, which must not pass for a member.
+  // Every function has a `name` and a `length`, which must not count as members.
   return typeof value === 'function'
     ? Object.hasOwn(value, member) && !(member in Function.prototype)
     : member in Object(value);

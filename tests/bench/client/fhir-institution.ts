@@ -99,7 +99,7 @@ async function buildIndex(directory: string, network: FakeNetwork, node: string)
 
 async function measure(directory: string, patients: number): Promise<Record<string, number>> {
   const network = await seedHospital(directory, patients);
-  // Wait for the record log, because a real node has built it by the time a server starts.
+  // Wait until the record log is built, as it would be on a real node by the time a server starts.
   while (network.recordLog.read(network.chainId, [], 1) === undefined);
   const node = await serveNode(network);
   rmSync(join(directory, 'running'), { recursive: true, force: true });

@@ -113,8 +113,8 @@ async function measured(question: string, ask: () => Promise<number>, runs = RUN
 }
 
 /**
- * The in-memory server of @medplum/fhir-router, with the same resources. It takes 100 MB, so it is not a
- * dependency.
+ * Opens the in-memory server of @medplum/fhir-router with the same resources. The package takes 100 MB, so it
+ * is not a dependency.
  */
 async function openReference(
   folder: string,

@@ -44,7 +44,10 @@ const blockWith = (text: string): string =>
   [...guide.matchAll(/```sh\n([^`]*)```/g)].find(([block]) => block.includes(text))?.[1] ??
   assert.fail(`INTEGRATION.md has no command with ${text}`);
 
-/** Each person is admitted elsewhere, has a panel and seven single results, and is discharged. One message in 100 is critical. */
+/**
+ * Builds a message about an unrelated person. Each person is admitted elsewhere, has a panel and seven single
+ * results, and is discharged. One message in 100 is critical.
+ */
 function aboutSomebodyElse(i: number): string {
   const [person, step, now] = [
     Math.floor(i / MESSAGES_PER_PERSON),

@@ -19,7 +19,7 @@ import { createTeam } from '../../unit/sdk/support/region.ts';
 
 const SAVE_EVERY = 1_000;
 /**
- * A client keeps every patient's keys and slows down with thousands, so each client enrols only this many.
+ * Patients enrolled per client. A client caches every patient's keys and slows down once it has thousands.
  */
 const PATIENTS_PER_CLIENT = 50;
 
@@ -30,8 +30,8 @@ export function saveHospital(directory: string, network: FakeNetwork): void {
 }
 
 /**
- * The steps of `cards.enrol`, without the costly parts that the server never reads: the administrators'
- * profile, the card's key boxes, and the desk's check of its own boxes.
+ * Returns a function that enrols a patient like `cards.enrol`, but skips the expensive parts that the server
+ * never reads: the administrators' profile, the card's key boxes, and the desk's check of its own boxes.
  */
 function openDesk(network: FakeNetwork, team: Uint8Array): (i: number) => Promise<void> {
   const { backend, genesisBytes: genesis } = network;

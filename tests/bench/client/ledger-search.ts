@@ -281,7 +281,7 @@ const { grant } = await alice.sharing.grant({
 const { terms } = await bob.sharing.open(grant);
 for (const one of [clinic, await openClinic(1)]) await growth(one);
 network.state = fill(network.state, POSTINGS);
-// One more block certifies the filled state.
+// Commit an empty block to certify the filled state.
 network.commit([]);
 const hits = await searches(
   clinic,

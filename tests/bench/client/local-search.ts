@@ -127,8 +127,8 @@ async function morning(network: FakeNetwork, administrator: PhrClient, doctor: P
 }
 
 /**
- * Simulates a lifetime on the network: time passes, access ends repeatedly, and each record is written at its
- * own time.
+ * Simulates a patient's lifetime on the network: the clock advances, access is revoked repeatedly, and each
+ * record is written on the date that it describes.
  */
 async function ofAge(network: FakeNetwork): Promise<void> {
   const { keys, records: own, care } = await registerAndApprove(network, 'olga', 'patient');

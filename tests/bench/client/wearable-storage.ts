@@ -18,10 +18,7 @@ interface Size {
 }
 
 const fixture = await GatewayFixture.open();
-/**
- * Whether somebody is watching the patient. Once the gateway has an answer, it checks again after a minute of
- * real time.
- */
+/** Whether somebody is watching the patient. The gateway caches the answer for a minute of real time. */
 let watched = false;
 fixture.wire = (path, send) =>
   path.endsWith('/watched') ? Promise.resolve(Response.json({ watched })) : send();

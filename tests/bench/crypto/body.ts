@@ -12,7 +12,7 @@ import {
 import { clientBody } from './client-body.ts';
 import { compareOperations, printTable } from './measure.ts';
 
-/** With the end marker, this is exactly a padded length, so padding costs nothing. */
+/** The plaintext length. With the end marker it is exactly a padded length, so no padding is added. */
 const LENGTH = 32 * 1024 * 1024 - 1;
 const ROUNDS = 11;
 
@@ -141,7 +141,10 @@ const source = async function* () {
     yield await Promise.resolve(plaintext.subarray(at, at + (1 << 20)));
 };
 
-/** The whole path without hashing: seals without computing links, and opens with precomputed hashes. */
+/**
+ * A variant of `bodies` that skips hashing: it seals without computing links, and opens with precomputed
+ * hashes.
+ */
 function unhashed(bodies: Bodies, known: ReadonlyMap<Uint8Array, Uint8Array>): Bodies {
   const none = new Uint8Array(32);
   return { ...bodies, sha256: (bytes) => known.get(bytes) ?? none };
@@ -175,7 +178,8 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
     }
     if (length !== LENGTH) throw new Error('the body lost bytes');
   };
-  // Compare in pairs, because with many operations garbage collection pauses would hit them at random.
+  // Compare two operations at a time. With more, garbage collection pauses would be attributed to them at
+  // random.
   const pair = async (base: () => unknown, ours: () => unknown) => {
     const { spent, ratio } = await compareOperations({ base, ours }, ROUNDS);
     const share = `${(100 / ratio('ours', 'base')).toFixed(0)} %`;
@@ -189,12 +193,12 @@ async function rowsOf(backend: Backend, name: string, bodies: Bodies, raw: Raw):
   ): Promise<string[]> => {
     const streamed = await pair(() => raw[what](bytes, false), ours(apart, false));
     const kept = await pair(() => raw[what](bytes, true), ours(apart, true));
-    // Sealed output is sent and dropped, while opened output is kept whole.
+    // Sealed output is discarded as if it had been sent, while decrypted output stays in memory.
     const byClient = await pair(
       () => raw[what](bytes, what === 'open'),
       () => client[what](clientApart),
     );
-    // An opened record is one array, as is the output of one cipher call, so both pay for fresh memory.
+    // Compare with a single cipher call, which also has to allocate one array for the whole plaintext.
     const byOneCall = await pair(
       () => raw.openWhole(message),
       () => client.open(clientApart),

@@ -1,14 +1,18 @@
 export type Operations = Readonly<Record<string, () => unknown>>;
 
-/** Runs per turn. The first ones refill the caches that another operation evicted. */
+/**
+ * Consecutive runs of an operation per round. The first runs warm the CPU caches after the previous
+ * operation.
+ */
 const RUNS_PER_TURN = 4;
 
 const median = (list: readonly number[]): number =>
   list.toSorted((a, b) => a - b)[Math.floor(list.length / 2)] ?? Number.NaN;
 
 /**
- * Times every operation in every round, in milliseconds. Operations take turns within a round, so that load
- * on the machine affects them all. A turn counts as its fastest run, and the first rounds are only a warm-up.
+ * Times every operation in every round, in milliseconds. Operations are interleaved within a round, so that
+ * load on the machine affects them all. Each sample is the fastest of several runs, and the first rounds are
+ * only a warm-up.
  */
 async function samples(operations: Operations, rounds: number): Promise<Record<string, number[]>> {
   const spent: Record<string, number[]> = {};

@@ -25,7 +25,7 @@ const bodies = native.bodies ?? webBodies;
 const compact = (...parts: readonly Uint8Array[]): string => Buffer.concat(parts).toString('latin1');
 const seen = { pairs: new Set<string>(), capsules: new Set<string>(), commitments: new Set<string>() };
 
-/** The native backend, recording every key and nonce of its body cipher. */
+/** Wraps the native backend to record every key and nonce that its body cipher uses. */
 const watched: Backend = {
   ...native,
   bodies: {

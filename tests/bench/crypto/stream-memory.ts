@@ -30,8 +30,8 @@ const rssMb = () => process.memoryUsage.rss() / 1e6;
 const before = rssMb();
 let peak = before;
 /**
- * This program's peak memory. The system's usual figure would include the parent's memory from before it
- * started.
+ * Returns this process's peak memory. The usual maximum RSS figure would include memory inherited from the
+ * parent process.
  */
 async function highestMb(): Promise<number> {
   const status = await readFile('/proc/self/status', 'utf8').catch(() => '');
@@ -41,7 +41,7 @@ async function highestMb(): Promise<number> {
 const note = () => {
   peak = Math.max(peak, rssMb());
 };
-/** The file is written and read through one buffer each way, as a careful program would. */
+/** Use one buffer for writing and one for reading, as a memory-conscious program would. */
 const piece = new Uint8Array(1_000_000).fill(1);
 const block = new Uint8Array(1024 * 1024);
 const [given, taken] = [createHash('sha256'), createHash('sha256')];

@@ -120,7 +120,7 @@ async function openChart(): Promise<void> {
 
 console.log('| job | kB | units | seconds | load |');
 console.log('| --- | --- | --- | --- | --- |');
-// The renderer's process must exist before its time is read.
+// Load a page first, so that the renderer process exists when its CPU time is read.
 await page.goto('/');
 await measure('sign in on a new device, to the first home page ever', signIn, AFTER_SIGN_IN_MS);
 await measure('then the first screen of the chart', openChart);

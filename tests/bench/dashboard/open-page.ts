@@ -36,7 +36,7 @@ export class OpenPage {
   ) {
     this.#baseUrl = node.baseUrl;
     this.#role = role;
-    // With a timeout, the agent closes an idle connection before the server does.
+    // The timeout makes the agent close an idle connection before the server does.
     const send = leanFetchOver(new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX, timeout: 60_000 }));
     this.client = createClient({
       ...node,

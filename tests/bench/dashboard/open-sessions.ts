@@ -97,7 +97,10 @@ function potassium(isUrgent: boolean) {
   };
 }
 
-/** Every write is for a different patient, so that each urgent value is the first in its chart. */
+/**
+ * Creates a ward. Every write is for a different patient, so that each urgent value is the first in its
+ * chart.
+ */
 async function openWard(number: number, pages: OpenPage[], laboratory: PhrClient): Promise<Ward> {
   const [lead, ...others] = pages.map(({ client }) => client);
   if (lead === undefined) throw new Error('an empty ward');

@@ -95,7 +95,7 @@ async function printTable(name: string, table: Table): Promise<void> {
   const sizes = table.sizes.split(',').map(Number);
   const columns: Row[][] = [];
   for (const size of sizes) {
-    // Builds the world unless a saved one exists.
+    // Build the test data unless a saved copy exists.
     await table.open(size);
     columns.push(await measureInNewProcess(name, size));
   }

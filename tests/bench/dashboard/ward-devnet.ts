@@ -31,7 +31,7 @@ export interface WardDevnet extends RealisticWorld {
   readonly plan: DevnetPlan;
 }
 
-/** The last stay began yesterday. Every node holds every record. */
+/** Starts the devnet. The most recent hospital stay began yesterday, and every node stores every record. */
 export async function startWardDevnet(
   cleanup: AsyncDisposableStack,
   size: Parameters<typeof buildWard>[0],

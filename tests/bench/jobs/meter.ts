@@ -47,7 +47,10 @@ export interface Result extends TrafficCounts {
   readonly load: number;
 }
 
-/** A job's cost includes the background work that it triggers, and excludes the servers' idle usage. */
+/**
+ * Creates a meter. A job's cost includes the background work that it triggers, and excludes the servers' idle
+ * usage.
+ */
 export async function createMeter(
   system: System,
   sampler: UnitSampler,

@@ -1,6 +1,6 @@
 /**
- * A temporary PostgreSQL cluster on loopback: a primary and two standbys. A commit returns only once all
- * three have it.
+ * A temporary PostgreSQL cluster on loopback: a primary and two standbys. A commit returns only once it is
+ * replicated to both standbys.
  */
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -118,7 +118,10 @@ export async function startPostgres(
   };
 }
 
-/** Sums the scheduler's nanoseconds for these processes and their children, because a job can take less than a clock tick. */
+/**
+ * Sums the CPU time of these processes and their children from the scheduler's nanosecond counters, because a
+ * job can take less than a clock tick.
+ */
 function cpuCounter(parents: readonly number[]): () => number {
   const nanoseconds = new Map<string, number>();
   return () => {

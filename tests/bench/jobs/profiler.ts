@@ -1,4 +1,7 @@
-/** CPU profiles of single jobs. Nodes preload this file with a folder in its query; SIGUSR2 then starts and stops a profile. */
+/**
+ * CPU profiling of individual jobs. Nodes preload this file with the output folder in its query string;
+ * SIGUSR2 then starts and stops a profile.
+ */
 import { renameSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { join } from 'node:path';

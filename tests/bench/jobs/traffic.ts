@@ -38,7 +38,7 @@ export class Traffic {
     return answer;
   }
 
-  /** The runtime's `fetch`, counted and delayed. */
+  /** Wraps the runtime's `fetch` to count requests and add latency. */
   fetch(rttMs: number): typeof fetch {
     return (url, init = {}) => {
       const path = new URL(url as string).pathname
@@ -50,7 +50,7 @@ export class Traffic {
         const bytes = new Uint8Array(await response.arrayBuffer());
         this.#counts.upBytes += Buffer.byteLength((init.body ?? '') as string);
         this.#counts.downBytes += bytes.length;
-        // Building a second Response would count as the client's work.
+        // Use a stub reader, because constructing a second Response would be measured as the client's work.
         const parts = [bytes].values();
         const reader = { read: () => Promise.resolve(parts.next()), cancel: () => Promise.resolve() };
         const { ok, status, headers } = response;

@@ -20,7 +20,7 @@ export class UnitSampler implements Disposable {
     this.#samples.push(sample as Sample);
   });
 
-  /** The mean in milliseconds, without the highest and lowest tenth. */
+  /** Returns the mean sample in milliseconds, excluding the highest and lowest 10%. */
   between(fromMs: number, toMs: number): number {
     const sorted = this.#samples
       .filter(({ atMs }) => atMs >= fromMs - MARGIN_MS && atMs <= toMs + MARGIN_MS)

@@ -25,7 +25,10 @@ export interface Sizes {
   readonly shared: number;
 }
 
-/** A patient's history up to this month, oldest first: one visit a month, or more once forty years are full. */
+/**
+ * Generates a patient's history up to this month, oldest first: one visit a month, or more if the records
+ * would otherwise span over forty years.
+ */
 export function history(count: number): UploadRecord[] {
   const visits = Math.ceil(count / VISIT.length);
   const months = Math.min(visits, MONTHS_MAX);

@@ -1,7 +1,8 @@
 /**
- * What one audit line adds to the state and to the blocks, by the number of records that it names.
+ * Measures how much one audit line adds to the state and to the blocks, by the number of records that it
+ * lists.
  *
- *   node tests/bench/ledger/audit-growth.ts
+ * `node tests/bench/ledger/audit-growth.ts`
  */
 import { readAuditCount, readsOf } from '#consensus/ledger';
 import { openClinic, wearableReadings } from '../../unit/sdk/support/clinic.ts';

@@ -117,7 +117,10 @@ function ours(): Measured {
   };
 }
 
-/** The peer's proof nodes are byte strings. The keys of a batch share the nodes that they have in common. */
+/**
+ * Wraps the reference trie. Its proof nodes are byte strings, and nodes common to several keys of a batch are
+ * counted once.
+ */
 async function peer(modules: string): Promise<Measured> {
   const load = createRequire(pathToFileURL(`${modules}/`));
   const { createMPT, createMerkleProof, verifyMerkleProof } = (await import(

@@ -63,8 +63,8 @@ const nodes = INSTITUTIONS.map((name) => {
 const nonces = new Map<PersonKeys, number>();
 
 /**
- * Signs a transaction, submits it to one node and a moment later to all, and waits for its block at the
- * first.
+ * Signs a transaction, submits it to one node and a moment later to all nodes, and waits until the first node
+ * commits it.
  */
 async function submit<K extends TransactionKind>(
   at: number,

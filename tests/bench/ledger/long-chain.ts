@@ -46,13 +46,14 @@ const silent = {
 };
 
 /**
- * The headers of a patient's first two records. If a node is absent, she erases the first in the meantime.
+ * The headers of a patient's first two records. In the absent-node scenario, the first record is erased
+ * during the absence.
  */
 export const FIRST_HEADERS = [utf8('erased'), utf8('kept')] as const;
 
 /**
- * Prepares devnet data from `makeChain` for all nodes but the first, which has no ledger. With `absence`, the
- * second has the ledger from before its absence. Returns the height.
+ * Prepares devnet data from `makeChain` for every node except the first, which has no ledger. With `absence`,
+ * the second node gets the ledger as it was before its absence. Returns the height.
  */
 export async function prepareJoin(
   dataDir: string,
@@ -82,7 +83,7 @@ interface ChainInit {
   readonly backend: Backend;
   readonly plan: DevnetPlan;
   readonly genesis: Uint8Array;
-  /** The ledger's directory, which is created. */
+  /** The directory to create for the ledger. */
   readonly directory: string;
   readonly records: number;
   /** Records per transaction; each block has one transaction from every patient. */

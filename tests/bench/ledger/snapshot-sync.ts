@@ -20,7 +20,7 @@ const RECORDS = Number(process.argv[2] ?? 100_000);
 const TOGETHER = Number(process.argv[3] ?? 16);
 const IDLE_BLOCKS = Number(process.argv[4] ?? 10_000);
 const ASK_MS = 100;
-/** The share of a core that an idle node uses. */
+/** The fraction of a CPU core that an idle node uses. */
 const IDLE_SHARE = 0.05;
 /** The unit of processor time in /proc. */
 const TICKS_A_SECOND = 100;
@@ -69,7 +69,8 @@ async function measure(name: string): Promise<void> {
     console.log(`  ${what} after ${seconds.toFixed(1)} s, ${ofProcessor.toFixed(1)} s of its processor time`);
   };
   startDevnetNode(dataDir, name);
-  // The progress counts each piece twice, so a quarter of the total is half of the state.
+  // The progress counter counts each piece twice, so a quarter of its total means that half of the state has
+  // arrived.
   await until(
     name,
     ({ joining: took, height: at }) => at >= height || (took !== undefined && took.done >= took.all / 4),

@@ -1,10 +1,12 @@
 /** The measurements that `state-size.ts` takes for one size of state. */
 export interface StateMeasurements {
   readonly keys: number;
-  /** Processor time, like all times here. The first start builds the pages. */
+  /** Start-up time. All times here are CPU times. The first start also builds the pages. */
   readonly startMs: number;
   readonly firstStartMs: number;
-  /** The growth of the process including garbage, and the ledger's peak memory after garbage collection. */
+  /**
+   * The growth in process memory including garbage, and the ledger's peak memory after garbage collection.
+   */
   readonly memoryMiB: number;
   readonly heldMiB: number;
   readonly blockMs: number;

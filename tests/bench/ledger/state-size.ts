@@ -87,8 +87,8 @@ function heldMiB(): number {
 const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.length >> 1] ?? Number.NaN;
 
 /**
- * Fills the state as a joining node does: rows arrive and go into pages. The rows are not kept, since nothing
- * here reads them.
+ * Fills the state as a joining node does, by storing incoming rows in pages. The rows themselves are not
+ * kept, since nothing here reads them.
  */
 function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
@@ -102,7 +102,9 @@ function fill(directory: string, keys: number): void {
   store.close();
 }
 
-/** The start-up time, including the changes of the newest blocks that are not in pages yet. */
+/**
+ * Measures the start-up time, including the replay of recent changes that have not been written to pages yet.
+ */
 function startMsOf(directory: string, root: Uint8Array): number {
   const store = openLedgerStore(directory);
   const begun = processorMs();

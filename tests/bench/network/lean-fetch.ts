@@ -1,9 +1,9 @@
 import { Agent, request } from 'node:http';
 
 /**
- * A minimal `fetch` for a node's client, over HTTP/1.1 with keep-alive. The runtime's own `fetch` uses three
- * times as much of the processor on which the nodes are measured. etcd is called in a similar way; see
- * `EtcdCluster`.
+ * A minimal `fetch` for a node's client, over HTTP/1.1 with keep-alive. The runtime's built-in `fetch` uses
+ * three times as much CPU, which it would take from the nodes being measured. The etcd client is similarly
+ * lightweight; see `EtcdCluster`.
  */
 export const leanFetchOver =
   (agent: Agent): typeof fetch =>

@@ -58,8 +58,8 @@ function p50(samples: readonly number[]): number {
 }
 
 /**
- * A client at a node, with keys from the plan or derived from a name. A benchmark does not confirm member
- * changes.
+ * Creates a client connected to a node, with keys from the plan or derived from a name. The client does not
+ * ask for confirmation of membership changes.
  */
 async function clientAt(fixture: RaceFixture, name: string, keys: PersonKeys): Promise<PhrClient> {
   const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === name);
@@ -127,7 +127,7 @@ async function settled(
     const all = [...grants, ...deposits.flatMap((one) => one ?? [])];
     if (all.every((one) => one.epoch === epoch)) return all.map((one) => one.sharesHeight);
     if (performance.now() > endMs) throw new Error(`not all of epoch ${epoch} within ${WITHIN_MS / 1000} s`);
-    // Polling costs the node processor time too.
+    // Pause between polls, because polling also uses the node's CPU.
     await delay(LOOK_MS);
   }
 }

@@ -49,7 +49,10 @@ const SENDERS = 64;
  * same warm-up.
  */
 const WARM_ROUNDS = 2;
-/** A shared machine's speed varies by a third between minutes, so our nodes and etcd take turns. */
+/**
+ * The length of each system's turn. A shared machine's speed varies by a third from minute to minute, so the
+ * runs of our nodes and etcd are interleaved.
+ */
 const TURN_SECONDS = 3;
 const RECORDS = 64;
 const TAGS = 8;
@@ -111,7 +114,8 @@ function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unkno
 }
 
 /**
- * Every response in `turns` is for a committed transaction. The nodes' idle usage between turns counts too.
+ * Runs `turns` and reports its costs. Every response counts as one committed transaction. The nodes' idle
+ * usage between turns is included.
  */
 async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   const heightBefore = await height();

@@ -95,7 +95,7 @@ export function blockstoreContract(
       expect(listed.toSorted()).toEqual(blocks.map(({ cid }) => cid.toString()).toSorted());
     });
 
-    it('does nothing for an aborted call', async () => {
+    it('does nothing when the signal is already aborted', async () => {
       const { cid, bytes } = block(10);
       await store.put(cid, bytes);
       const signal = AbortSignal.abort();

@@ -52,7 +52,7 @@ async function register(page: Page): Promise<void> {
   );
   await page.goBack();
   await eventually(() => page.getByLabel(uiText('public.register.family')).inputValue()).toBe('Keller');
-  // Another tab does not get the answers.
+  // The form's answers are not available in another tab.
   const other = await page.context().newPage();
   await other.goto('/register/patient');
   await eventually(() => other.getByLabel(uiText('public.register.family')).inputValue()).toBe('');
@@ -70,7 +70,7 @@ async function register(page: Page): Promise<void> {
 }
 
 describe('an account', () => {
-  it('is created in the browser, and opens once the institution has approved it', async () => {
+  it('creates an account in the browser, which the user can sign in to once the institution approves it', async () => {
     const { page, context } = await fixture.window();
     await register(page);
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
@@ -91,7 +91,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('opens with the passphrase alone', async () => {
+  it('signs in with the passphrase alone', async () => {
     const { page, context } = await fixture.window();
     await signInWithForm(page, NAME, FIRST);
     await page.waitForURL((url) => url.pathname === '/patient');
@@ -107,7 +107,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('opens with a passkey alone', async () => {
+  it('signs in with a passkey alone', async () => {
     const { page, context } = await fixture.window();
     const devtools = await context.newCDPSession(page);
     await devtools.send('WebAuthn.enable');
@@ -153,7 +153,7 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('gets new keys when a patient enters a recovery code, and the old code and passphrase stop working', async () => {
+  it("replaces a patient's keys when she enters a recovery code, which invalidates the old code and passphrase", async () => {
     const { page, context } = await fixture.window();
     await page.goto('/recover/code');
     await page
@@ -236,7 +236,7 @@ describe('an account', () => {
       delegate: bytes('delegate'),
       possession: bytes('possession'),
     };
-    // The recovery code derives the keys in the file, and the file alone opens nothing.
+    // The recovery code derives the keys listed in the file, and the file alone cannot decrypt anything.
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(written)).publicKeys.sign).toEqual(keys.sign);
     expect(JSON.stringify(file)).not.toContain(written.replaceAll('-', ''));
     const administrator = await fixture.client(fixture.node().administrators[0]!);
@@ -273,7 +273,7 @@ describe('an account', () => {
 });
 
 describe('sessions', () => {
-  it('can be ended from another device, which locks the window immediately', async () => {
+  it('ends a session from another device, which locks its window immediately', async () => {
     const [here, there] = [await fixture.window(), await fixture.window()];
     for (const { page } of [here, there]) {
       await signInWithForm(page, NAME, SECOND);
@@ -288,7 +288,7 @@ describe('sessions', () => {
     await there.context.close();
   });
 
-  it('can be ended by signing out on the page or on the lock screen', async () => {
+  it('ends the session on sign-out from the page or from the lock screen', async () => {
     for (const from of ['page', 'lock'] as const) {
       const { page, context } = await fixture.window();
       await page.clock.install();

@@ -34,7 +34,7 @@ const field = (key) => `//*[@id=//label[starts-with(., "${uiText(key)}")]/@for]`
 const press = (key) => browser.click(`//button[normalize-space()="${uiText(key)}"]`);
 const follow = (text) => browser.click(`//main//a[contains(., "${text}")]`);
 const see = (text) => browser.waitFor(`//main//*[contains(., "${text}")][not(*[contains(., "${text}")])]`);
-/** Reloads the page, so a signed-in session has to be resumed. */
+/** Does a full page load, which forces a signed-in session to be resumed. */
 const load = (path) => browser.goto(fixture.node().dashboardUrl + path);
 const accountName = ({ keys }) => toHex(keys.id).slice(0, 12);
 

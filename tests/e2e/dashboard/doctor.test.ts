@@ -189,7 +189,7 @@ describe('a doctor in charge', () => {
     expect(await page.locator('main').innerText()).not.toContain('Palpitations');
   });
 
-  it('stops an imported prescription in two clicks, and answers the patient’s correction of another medicine', async () => {
+  it('stops an imported prescription in two clicks, and responds to the patient’s correction of another medicine', async () => {
     const medicine = (text: string) => ({
       resourceType: 'MedicationRequest',
       status: 'active',
@@ -363,7 +363,7 @@ describe('a doctor in charge', () => {
     await alice.getByText(/^Stopped$/).waitFor();
     await bob.getByText(uiText('doctor.granted.over')).first().waitFor();
     await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
-    // The network refuses too, not just the page.
+    // The network also refuses access, independently of the page.
     const { sharing } = await fixture.client('bob', 'east');
     const [grant] = await sharing.received();
     await expect(sharing.search({ grant: grant!.id, keywords: '*' })).rejects.toSatisfy((error) =>
@@ -468,7 +468,7 @@ describe('a second opinion', () => {
     const page = await doctorAt('alice', 'north');
     await navigateInApp(page, `/doctor/patients/${patient}`);
     await page.getByRole('link', { name: uiText('doctor.patient.delegate'), exact: true }).click();
-    // Two clicks: one opens the list, and one chooses.
+    // Choosing a recipient takes two clicks: one to open the list, and one to select.
     await page
       .getByLabel(uiText('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });

@@ -176,7 +176,7 @@ async function walk(page: Page, visit: FormVisit, act: (step: number) => Promise
 function everyForm(): FormVisit[] {
   /** The forms that need an entry to act on. */
   const edited: Record<string, string> = { resolve: records.condition, refute: records.condition };
-  // The import form has only files and answers about them, which cannot be restored.
+  // Skip the import form: it holds only files and answers about them, which cannot be restored from a draft.
   const kinds = Object.keys(CHART_FORMS).filter((kind) => kind !== 'import');
   const paths = kinds.map((kind) => `${chart}?form=${kind}${edited[kind] ? `&record=${edited[kind]}` : ''}`);
   return [
@@ -278,7 +278,8 @@ describe('a ward round', () => {
     await navigateAndWait(page, '/about');
     await navigateAndWait(page, `${chart}?form=reading`);
     await button(page, uiText('clinical.draft.discard')).waitFor();
-    // The field shows only minutes, so only a time taken at saving can be later than this second.
+    // The time field has minute precision, so a stored time after this second proves that the time was taken
+    // on saving.
     const savedAfterMs = Math.ceil(Date.now() / 1000) * 1000;
     await page.waitForFunction((atMs) => Date.now() >= atMs, savedAfterMs);
     await button(page, uiText('patient.reading.add')).click();

@@ -65,7 +65,7 @@ describe('page loading', () => {
     const files = appFiles(received);
     expect(files.filter(([, length]) => length === 0)).toEqual([]);
     const got = files.map(([name]) => name);
-    // The cards come after the first paint, outside the budget.
+    // The home page's cards load after the first paint, and do not count towards the size budget.
     const later = [...new BundleGraph().filesFor([HOME_CARDS_SOURCE])]
       .map((name) => `/${name}`)
       .filter((name) => !expected.includes(name));
@@ -149,7 +149,7 @@ describe('an unsent form', () => {
     await page.waitForURL((url) => url.pathname === '/doctor');
   });
 
-  it('is stored encrypted in the browser and restored after a reload', async () => {
+  it('stores an unsent form encrypted in the browser, and restores it after a reload', async () => {
     await navigateInApp(page, note);
     await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill(CANARY);
     await eventually(() => countOf(page, 'drafts')).toBe(1);
@@ -173,7 +173,7 @@ describe('an unsent form', () => {
     await page.unroute('**/api/v1/transactions');
   });
 
-  it("is available in the user's second tab, but not after a long idle time or a browser restart", async () => {
+  it("restores a draft in the user's second tab, but not after a long idle time or a browser restart", async () => {
     const context = page.context();
     const box = await page.evaluate(() => localStorage.getItem('phr-session') ?? '');
     /** Opens a tab with the browser's existing storage. */
@@ -205,14 +205,14 @@ describe('an unsent form', () => {
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
     await eventually(() => page.evaluate(() => localStorage.getItem('phr-session'))).not.toBeNull();
-    // The user need not interact with the first tab before opening another.
+    // A second tab works even if the user has not interacted with the first one.
     const next = await context.newPage();
     await next.goto(note);
     await next.getByText(/^Draft restored from/).waitFor();
     await next.close();
   });
 
-  it('is not visible to another person in the same browser', async () => {
+  it('hides a draft from another user of the same browser', async () => {
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
     await page
       .getByRole('dialog')
@@ -234,7 +234,7 @@ describe('an unsent form', () => {
     expect(await countOf(page, 'drafts')).toBe(1);
   });
 
-  it('is deleted if its owner chooses so when signing out', async () => {
+  it('deletes a draft if its owner chooses to when signing out', async () => {
     await signInWithForm(page, 'alice', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/doctor');
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
@@ -244,7 +244,7 @@ describe('an unsent form', () => {
     expect(await countOf(page, 'drafts')).toBe(0);
   });
 
-  it('is deleted once it is sent', async () => {
+  it('deletes a draft once the form is submitted', async () => {
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.waitForURL((url) => url.pathname === '/patient');
     await navigateInApp(page, '/patient/records?form=reading');
@@ -258,7 +258,7 @@ describe('an unsent form', () => {
 });
 
 describe('a node with an outdated ledger', () => {
-  it('is rejected on a later visit, with a clear message', async () => {
+  it('rejects the node on a later visit, with a clear message', async () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
     await page.getByText(uiText('patient.home.lead')).waitFor();
@@ -308,13 +308,13 @@ describe('when the node is unreachable', () => {
     expect(
       paths.filter((path) => path !== '/' && !/^\/assets\/.+\.[\w-]{7}\.(js|css|svg)$/.test(path)),
     ).toEqual([]);
-    // Page, icon, styles, script, worker, and the start page with its parts.
+    // The HTML page, icon, styles, script and worker, plus the start page and its chunks.
     expect(paths.length).toBeGreaterThanOrEqual(7);
     await served.dashboard.stop();
     await page.reload();
     await page.getByText(uiText('shell.away.title')).waitFor();
     await page.getByLabel(uiText('public.sign-in.name')).waitFor();
-    // An uncached page cannot be shown, but it appears by itself as soon as the node responds.
+    // An uncached page cannot be shown offline, but loads automatically as soon as the node responds.
     await page
       .getByRole('link', { name: uiText('shell.footer.verify') })
       .first()

@@ -111,7 +111,7 @@ function emitBlocks(services: FakeServices, from: number, to: number): void {
 }
 
 describe('the live view', () => {
-  it('shows the network, contacts only the node and violates no policy', async () => {
+  it('shows the network status, contacts only its own node and causes no content security policy violation', async () => {
     const served = await serve();
     emitBlocks(served.services, 110, 128);
     const asked = outside.requests.length;
@@ -321,7 +321,7 @@ describe('accessibility', () => {
 });
 
 describe('browser security mechanisms', () => {
-  it('keep the session cookie out of reach of scripts', async () => {
+  it('prevents scripts from reading the session cookie', async () => {
     const served = await serve();
     const maria = personOf('maria');
     served.services.addAccount(maria);

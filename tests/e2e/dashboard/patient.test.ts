@@ -117,7 +117,7 @@ describe('adding records', () => {
     await page.getByRole('link', { name: /Blood pressure\s*128\/83/ }).waitFor();
   });
 
-  it('shows an image from memory with its own type, and its encrypted form', async () => {
+  it('shows a decrypted image from memory with its MIME type, and lets the user view the encrypted record', async () => {
     await open('/patient/records?form=document', 'My record');
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
     await page.getByLabel(uiText('patient.document.name')).fill('Photo of a mole');
@@ -154,7 +154,7 @@ describe('adding records', () => {
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // The preview comes first, and stores nothing.
     await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
-    // The second anchor waits, so that the pause comes in the middle however fast the import is.
+    // Delay the second anchor, so that the pause happens mid-import however fast the import is.
     const paused = Promise.withResolvers<void>();
     await page.context().route('**/receipts', async (route) => {
       const { headers } = route.request().postDataJSON() as { headers: string[] };
@@ -171,7 +171,7 @@ describe('adding records', () => {
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
     await button(uiText('patient.import.resume')).click();
     await page.getByText(uiText('patient.import.done.partly')).waitFor();
-    // A batch whose response was abandoned is already in the record.
+    // A batch whose response was abandoned on pausing has already been stored, so it counts as known.
     const labels = await page.locator('.summary dt').allInnerTexts();
     const counts = (await page.locator('.summary dd').allInnerTexts()).map(Number);
     const of = (label: string) => counts[labels.indexOf(label)] ?? 0;
@@ -286,7 +286,7 @@ describe('sharing', () => {
 });
 
 describe('who has seen my data', () => {
-  it('has an entry for what the doctor opened, with its block, signers and assurance', async () => {
+  it('lists the records that the doctor opened, with the block, its signers and the assurance level', async () => {
     await open('/patient/accesses', 'Who has seen my data');
     await page.getByLabel(uiText('patient.accesses.seen')).check();
     const line = page.getByRole('link', {
@@ -306,7 +306,7 @@ describe('who has seen my data', () => {
     expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
-  it('can be downloaded as a self-verifying file and as a table', async () => {
+  it('downloads the audit log as a self-verifying file and as a table', async () => {
     await open('/patient/accesses', 'Who has seen my data');
     const { name, bytes } = await all.downloadsOf(() =>
       button(uiText('patient.accesses.save.proof')).click(),

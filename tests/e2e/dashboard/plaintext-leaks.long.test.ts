@@ -33,8 +33,8 @@ import { uiText } from './support/ui-text.ts';
 /** Canaries for user input. The stem is in every name, passphrase, note, reason and keyword of this test. */
 const typed = generateCanaries('typed');
 /**
- * Control canaries, which are sent to a node on purpose and must be found everywhere that is searched for the
- * others.
+ * Control canaries, which are deliberately sent to a node. They must be found in every place that is scanned
+ * for the real canaries.
  */
 const control = generateCanaries('shown');
 const NEEDLES = encodedNeedles(typed.stem);
@@ -166,7 +166,7 @@ describe('entering secret text in the browser', () => {
     const lines = async (): Promise<string[]> =>
       (await alice.audit.whoHasSeen(fromHex(patient))).lines.map(({ kind, action }) => `${kind} ${action}`);
     expect(await lines()).not.toContain('access.report print');
-    // The audit entry is on the ledger no matter how printing is started.
+    // The print is recorded in the audit log however it was started.
     await page.pdf();
     await eventually(lines).toContain('access.report print');
     await page.context().close();

@@ -5,8 +5,8 @@ import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
 /**
- * A user applies, forgets her passphrase and loses everything, without a mouse. Each test continues from the
- * previous one.
+ * A keyboard-only workflow: a user applies, forgets her passphrase, and then loses all her credentials. Each
+ * test continues from the previous one.
  */
 export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void {
   const account = `jule-${Date.now()}`;
@@ -43,7 +43,8 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await follow(uiText('public.recover.code'));
     await type(uiText('public.recover.code.label'), code);
     await enter();
-    // An applicant keeps her keys, and gets no passphrase that would outlast the approval.
+    // A pending applicant keeps her keys after using the recovery code, and is not asked to set a new
+    // passphrase.
     await hear(uiText('account.application.title'));
     await navigateAndWait(page, '/account/recovery');
     // The account name loads after the form.

@@ -30,13 +30,14 @@ function administratorWorkflow(): void {
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
       expect(text).not.toContain(fixture.account('pia-keller').passphrase);
-      // The following holds even though nobody pressed "Look for other registrations".
+      // The page shows no "cannot be found" warning, even though nobody pressed "Look for other
+      // registrations".
       await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
       await page.getByRole('heading', { name: uiText('administrator.history.title') }).waitFor();
       expect(await page.getByText(uiText('administrator.person.unfindable')).count()).toBe(0);
     });
 
-    it("cannot approve a doctor alone: it takes a second administrator's vote", async () => {
+    it("requires a second administrator's vote to approve a doctor", async () => {
       const first = await fixture.inEnglish('north-admin-1');
       await navigateAndWait(first, `/administrator/approvals/${id('viktor-hahn')}`);
       expect(await first.getByText('1 of 2 approvals').count()).toBe(1);
@@ -50,7 +51,7 @@ function administratorWorkflow(): void {
       await second.getByText(uiText('administrator.decided.approved.text')).waitFor();
     });
 
-    it('must give a reason to refuse', async () => {
+    it('requires a reason to refuse an application', async () => {
       const page = await fixture.inEnglish('north-admin-2');
       await navigateAndWait(page, `/administrator/approvals/${id('samir-nasser')}`);
       await keyboardUser(page).choose(uiText('administrator.decide.refuse'));
@@ -231,7 +232,7 @@ function scenarioAsThePagesLeaveIt(): void {
   });
 }
 
-/** Workflows that change the clinic's data, and so run after the walk over all pages. */
+/** Workflows that change the clinic's data, and therefore run after the tests that visit every page. */
 export function describeRoleWorkflows(clinic: () => ClinicFixture): void {
   beforeAll(() => {
     fixture = clinic();

@@ -67,14 +67,14 @@ beforeAll(async () => {
   visits = routeVisits(fixture, await findParameters(windowOf));
 });
 
-// Each person visits their routes, two people at a time.
+// Visit each person's routes, with two people running concurrently.
 beforeAll(async () => {
   const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
   const walker = async (): Promise<void> => {
     for (let next = rounds.shift(); next !== undefined; next = rounds.shift()) {
       const page = await windowOf(next[0]);
       for (const [at, [pattern, { path }]] of next[1].entries()) await look(page, pattern, path, at === 0);
-      // Leave the page, since an open one would reload after every block that the others cause.
+      // Leave the page, because an open page would reload after every block that the other users cause.
       await navigateAndWait(page, '/recover');
     }
   };
@@ -82,7 +82,10 @@ beforeAll(async () => {
 }, WALK_TIMEOUT_MS);
 afterAll(async () => fixture?.close());
 
-/** Each page is opened once for all checks, because opening costs as much as all of them together. */
+/**
+ * Runs all checks on one page. The page is opened only once, because loading it takes as long as all the
+ * checks together.
+ */
 async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
   const note = (kind: keyof typeof found, faults: string[]): void =>
     void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
@@ -94,8 +97,8 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   }
   note('marked', await faultsOf(page));
   if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
-  // The slow tier checks the other colour schemes and widths on each person's first page, and the long tier
-  // on every page.
+  // Other colour schemes and widths are checked on each person's first page in the slow tier, and on every
+  // page in the long tier.
   if (!isFirst && !IS_LONG) return;
   note('marked', await faultsOfAppearances(page, isFirst));
   await switchLanguage(page, 'ar');
@@ -165,13 +168,13 @@ describe('every route', () => {
     expect(found.marked).toEqual([]);
   });
 
-  it('runs from right to left in Arabic, and fits the window', () => {
+  it('uses a right-to-left layout in Arabic, and fits the window', () => {
     expect(found.arabic).toEqual([]);
   });
 
   it('prints a record with its banner and contents, and no controls', () => {
     expect(found.printed).toEqual([]);
-    // A record and a series, each for patient, guardian, doctor and colleague.
+    // Eight printouts: a record and a series for each of the patient, guardian, doctor and colleague.
     expect(printed).toBe(8);
   });
 

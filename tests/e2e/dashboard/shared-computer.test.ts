@@ -17,7 +17,10 @@ let token: string;
 const signOutButton = (page: Page) => page.getByRole('button', { name: uiText('shell.sign-out') });
 const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
 
-/** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
+/**
+ * Sends a request with the browser's session token, as an attacker who copied the cookie would, and returns
+ * the status.
+ */
 const statusOfSession = async (): Promise<number> => {
   const headers = { authorization: `Bearer ${token}` };
   return (await fetch(`${fixture.node().apiUrl}/api/v1/session/wrapping-key`, { headers })).status;
@@ -47,7 +50,8 @@ afterEach(() => context.close());
 describe('at a shared computer', () => {
   it('an offline sign-out closes every tab, and the next page load ends the session', async () => {
     await context.setOffline(true);
-    // The simulated outage is lifted while a tab closes, and a keepalive request then reaches the node.
+    // Make `fetch` fail too: offline emulation stops while a tab closes, which would let a keepalive request
+    // reach the node.
     for (const page of [first, second])
       await page.evaluate(() => {
         window.fetch = () => Promise.reject(new TypeError('offline'));
@@ -64,7 +68,7 @@ describe('at a shared computer', () => {
     await expect.poll(statusOfSession).toBe(401);
   });
 
-  it('a lock covers every tab and ends the session, and one unlock opens them again', async () => {
+  it('locking one tab locks all tabs and ends the session, and one unlock restores them all', async () => {
     const [credential] = await patient.account.wraps();
     const removal = await first.evaluate(async (lookup) => {
       const init = { method: 'POST', headers: { 'content-type': 'application/json' } };
@@ -83,7 +87,8 @@ describe('at a shared computer', () => {
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
 
-    // The tab that took over the session knows the account name too.
+    // The second tab, which inherited the session, also knows the account name, so it asks only for the
+    // passphrase.
     await second.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
     await second.getByRole('button', { name: uiText('shell.locked.action') }).click();
     for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });

@@ -13,7 +13,10 @@ beforeAll(async () => {
 });
 afterAll(async () => fixture.close());
 
-/** Changes the hash of the members that this browser has stored. Resolves to false while it has stored no change of members. */
+/**
+ * Corrupts the membership hash that this browser has stored. Resolves to false if the browser has not stored
+ * a membership change yet.
+ */
 const alterStoredMembers = (page: Page): Promise<boolean> =>
   page.evaluate(
     () =>
@@ -27,7 +30,8 @@ const alterStoredMembers = (page: Page): Promise<boolean> =>
           all.addEventListener('success', () => {
             const [kept] = all.result as { trust?: { fromHeight: number } }[];
             isAltered = (kept?.trust?.fromHeight ?? 0) > 1;
-            // The large height stops the page from overwriting this with the real members.
+            // Store a very large height, so that the page does not overwrite the entry with the real
+            // membership.
             const trust = { ...kept?.trust, hash: new Uint8Array(32) };
             if (isAltered) heights.put({ ...kept, height: 1_000_000, trust });
           });
@@ -68,7 +72,7 @@ it('users can sign in, recover accounts and register after a member joins a netw
   expect(id).toMatch(/^[0-9a-f]{64}$/);
   await applicant.context().close();
 
-  // A browser that has verified other members refuses this node's history.
+  // A browser that has verified a different membership rejects this node's history.
   await expect.poll(() => alterStoredMembers(returning)).toBe(true);
   await signInWithForm(returning, name, JOURNEY_PASSPHRASE);
   await returning.getByText(uiText('error.proof-invalid.another-history.message')).waitFor();

@@ -157,7 +157,7 @@ afterAll(async () => {
   await Promise.all([provider?.stop(), fixture?.close()]);
 });
 
-it('refuses an account that matches no rule', async () => {
+it('refuses a user who matches no access rule', async () => {
   await page.goto(`${base}/staff`);
   await inspect('provider', 'Hospital sign-in');
   await signIn('cook');

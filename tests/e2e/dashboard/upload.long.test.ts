@@ -46,8 +46,8 @@ const goOn = () => button('Resume: Scan of the knee');
 describe('a document of 40 MB in the browser', () => {
   it('the upload can be paused, survives a node crash, and resumes without resending stored parts', async () => {
     const { fixture } = all;
-    // This does not depend on speed: the blocks after the first one and a half parts wait until the button is
-    // pressed.
+    // Hold back all blocks after the first one and a half parts until the button is pressed, so that the test
+    // does not depend on speed.
     const pressed = Promise.withResolvers<void>();
     let sent = 0;
     await page.context().route('**/api/v1/store', async (route) => {
@@ -94,12 +94,12 @@ describe('a document of 40 MB in the browser', () => {
     await page.getByRole('link', { name: uiText('patient.document.open') }).click();
   });
 
-  it('is listed in the record, and downloads unchanged', async () => {
+  it('lists the document in the record, and downloads it unchanged', async () => {
     await page.getByRole('heading', { level: 1, name: 'Scan of the knee' }).waitFor();
     // A test cannot operate the system's save dialog, so use the path for browsers that have none.
     await page.evaluate(() => Reflect.deleteProperty(globalThis, 'showSaveFilePicker'));
     const saved = await all.downloadsOf(() => button(uiText('record.file.save')).click());
-    // Browsers differ in the types that they know.
+    // The extension varies, because browsers recognise different MIME types.
     expect(saved.name).toMatch(/^Scan of the knee\.(dcm|bin)$/);
     expect(digestOf(saved.bytes)).toBe(digestOf(bytes));
     expect(all.fixture.complaints).toEqual([]);
@@ -122,7 +122,7 @@ describe('a document of 40 MB in the browser', () => {
     writeFileSync(other, randomBytes(SMALL - 1));
     const left = page.getByText(uiText('patient.upload.left'));
     for (const title of ['Film of the heart', 'Film of the lung']) {
-      // Use new content each time, or the earlier upload would be found.
+      // Use new content each time, or the upload would be deduplicated against the earlier one.
       writeFileSync(film, randomBytes(SMALL));
       await begin(title, film);
       await expect.poll(keptDrafts).toBe(1);
@@ -141,8 +141,8 @@ describe('a document of 40 MB in the browser', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.upload.discard'), exact: true })
       .click();
-    // The upload's row disappears only after it is erased and forgotten. A reload before that would restore
-    // it.
+    // Wait until the upload's row disappears, which happens once it is erased and removed from the saved
+    // list. An earlier reload would restore it.
     await lineOf('Film of the lung').waitFor({ state: 'detached' });
     const erased = page.locator('.notice', { hasText: uiText('patient.upload.discarded') });
     expect(await erased.innerText()).toMatch(/Film of the lung\s+Saved securely/);
@@ -171,7 +171,7 @@ describe('several documents', () => {
 });
 
 describe('an imported file', () => {
-  it('is described in plain words, not by FHIR types', async () => {
+  it("describes the file's contents in plain words instead of FHIR types", async () => {
     const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
     const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
     await navigateInApp(page, '/patient/records?form=import');

@@ -7,7 +7,7 @@ import { XSS_CORPUS, XSS_PASSPHRASE, XssFixture, xssPayload } from './support/xs
 import { uiText } from './support/ui-text.ts';
 
 let all: XssFixture;
-/** Everything that any page has shown, as text. */
+/** The accumulated text of every page visited. */
 let shown = '';
 
 beforeAll(async () => {

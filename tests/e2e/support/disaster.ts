@@ -42,7 +42,7 @@ export class Disaster {
     return phr([...words, '--config', nodeFiles(this.#network.dataDir, name).config]);
   }
 
-  /** Runs a command as the person with this root key, on a machine that survives. */
+  /** Runs a command as the person with this root key, on a machine unaffected by the disaster. */
   act(root: Uint8Array, node: NodeName, words: string[], signal = new AbortController().signal) {
     const code = join(this.#scratch, `${toHex(root).slice(0, 8)}.code`);
     writeFileSync(code, recoveryCodeOf(root));
@@ -110,7 +110,7 @@ export class Disaster {
     return (await this.look(running[0]!)).point;
   }
 
-  /** The first three of the running nodes approve. */
+  /** Approves the network restart at the first three running nodes. */
   async restart(point: string, running: readonly NodeName[] = NODE_NAMES): Promise<void> {
     const flags = running.length < NODE_NAMES.length ? ['--anyway'] : [];
     let last = { out: '' };

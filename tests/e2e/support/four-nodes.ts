@@ -34,7 +34,7 @@ import { WAIT_MS } from '../../tier.ts';
 export const NODE_NAMES = ['north', 'east', 'south', 'west'] as const;
 export type NodeName = (typeof NODE_NAMES)[number];
 
-/** On a busy machine, nodes may briefly lose contact with each other. */
+/** A long retry timeout, because nodes on a busy machine may briefly lose contact with each other. */
 export const LONG_RETRY = { patienceMs: 180_000 };
 
 interface Running {
@@ -221,7 +221,7 @@ export class FourNodes {
     return [of(1), of(2)];
   }
 
-  /** Registers a person, and has as many of her institution's administrators approve as needed. */
+  /** Registers a person, and collects the required approvals from her institution's administrators. */
   async admit(name: string, role: 'patient' | 'doctor', home: NodeName): Promise<PhrClient> {
     const client = this.client(this.person(name), home);
     await client.people.register({ role, home: this.keysOf(home).id }, LONG_RETRY);

@@ -149,7 +149,8 @@ export class GatewayDevnet {
   async startGateway(segmentSeconds: number, more: readonly string[] = []): Promise<void> {
     const home = ['--data', this.home, '--passphrase-file', this.passphraseFile];
     const port = ['--port', String(this.gatewayPort)];
-    // In most tests nobody watches the readings, and the machine may be slow.
+    // Shorten the quiet interval, because in most tests nobody watches the readings and the machine may be
+    // slow.
     const segment = ['--segment-seconds', String(segmentSeconds), '--quiet-minutes', '1'];
     const child = this.#spawn(['gateway', 'run', ...home, ...port, ...segment, ...more]);
     this.#gateway = child;

@@ -5,7 +5,7 @@ interface WriteOutcome {
   readonly length: number;
   /** The height of its block; undefined until it is acknowledged. */
   height: number | undefined;
-  /** The height from which the record must be gone. */
+  /** The height from which the record must no longer be readable. */
   erasedHeight: number | undefined;
   /** Whether its erasure was requested but not yet confirmed. */
   isLeaving: boolean;
@@ -47,7 +47,10 @@ export class HistoryChecker {
     this.#of(name).erasedHeight = height;
   }
 
-  /** Describes the problems with a full read. `of` is the prefix of the names that it should have shown. */
+  /**
+   * Returns the problems found in a full read. `of` is the name prefix of the records that the read should
+   * include.
+   */
   problems(of: string, { height, contents }: ObservedRead): string[] {
     const problems: string[] = [];
     const seen = new Set<string>();

@@ -40,7 +40,7 @@ export class UserShell {
       npm_config_prefix: this.prefix,
       npm_config_prefer_offline: 'true',
       npm_config_audit: 'false',
-      // The documented commands must also work where git addresses are disabled by default.
+      // Disable git dependencies, because the documented commands must also work where that is the default.
       npm_config_allow_git: 'none',
     };
   }

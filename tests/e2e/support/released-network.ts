@@ -1,4 +1,7 @@
-/** Runs the networks that earlier releases stored in tests/fixtures/released/, and the programs written against them. */
+/**
+ * Runs the network snapshots of earlier releases in tests/fixtures/released/, and the programs written
+ * against those releases.
+ */
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -54,7 +57,10 @@ export class ReleasedNetwork {
     await prepareDevnet(this.dataDir, this.plan);
   }
 
-  /** Starts all four nodes with the given `phr`, by default today's. Unlike `devnet up`, this builds no pages. */
+  /**
+   * Starts all four nodes with the given `phr`, by default the current one. Unlike `devnet up`, this does not
+   * build the dashboard.
+   */
   async start(entry = NODE_ENTRY): Promise<void> {
     this.#portLock = await lockPorts(this.plan.basePort);
     await requireFreePorts(this.plan);
@@ -78,14 +84,15 @@ export class ReleasedNetwork {
     // Vote at a single node, so that each voter sees the proposal.
     const names = this.plan.nodes.slice(0, 3).flatMap(({ administrators }) => administrators.slice(0, 2));
     const [proposer, ...voters] = await Promise.all(names.map((name) => this.signIn(name, 0, 'keys')));
-    // Nodes that have just started commit blocks of their own, which can overtake the proposed height.
+    // Retry, because freshly started nodes commit their own blocks, and the chain may pass the proposed
+    // height.
     let hash!: Uint8Array;
     await until(async () => {
       const fromHeight = (await proposer!.head()).height + 6;
       ({ hash } = await proposer!.consortium.proposeRules({ version, fromHeight }));
     });
     for (const voter of voters) await voter.consortium.vote(hash);
-    // An idle network makes one block a minute, so each attempt adds one.
+    // Send a transaction on each attempt to produce a block, since an idle network makes only one a minute.
     const doctor = await this.signIn('alice-berg', 0, 'keys');
     const { id: patient } = seededPersonKeys(doctor.backend, this.plan.seed, 'ove-lindqvist');
     await until(async () => {
@@ -148,7 +155,7 @@ export function unpackFirstPhr(network: ReleasedNetwork): string {
   return program;
 }
 
-/** What `phr status` prints about a node. Rejects unless the exit code is 0. */
+/** Returns the output of `phr status` for a node. Rejects unless the exit code is 0. */
 export function releasedStatusOutput(phr: string, network: ReleasedNetwork, node: string): Promise<string> {
   return runNodeProgram(
     phr,
@@ -160,7 +167,7 @@ export function releasedStatusOutput(phr: string, network: ReleasedNetwork, node
   );
 }
 
-/** Runs the program of release 0.1.0 and compares its output with what it printed then. */
+/** Runs the program of release 0.1.0, and compares its output with the output recorded at that release. */
 export async function expectFirstProgramOutput(network: ReleasedNetwork): Promise<void> {
   type Output = Record<string, { accesses: number }>;
   const { seed, basePort } = network.plan;
@@ -174,7 +181,7 @@ export async function expectFirstProgramOutput(network: ReleasedNetwork): Promis
   }
 }
 
-/** Runs the program of a later release, which must print exactly what it printed then. */
+/** Runs the program of a later release, and expects exactly the output recorded at that release. */
 export async function expectProgramOutput(network: ReleasedNetwork): Promise<void> {
   const stdout = await runNodeProgram(
     `--import=${import.meta.resolve('./package-from-sources.ts')}`,

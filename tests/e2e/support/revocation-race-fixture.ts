@@ -145,7 +145,7 @@ export interface RaceFixture {
   readonly rekey: number;
 }
 
-/** Maria and her doctor at north, Bob at east with a grant on four of her records. */
+/** Sets up Maria and her doctor at north, and Bob at east with a grant on four of her records. */
 export async function openRaceFixture(
   dataDir: string,
   plan: DevnetPlan,

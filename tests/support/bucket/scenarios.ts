@@ -81,7 +81,7 @@ export function bucketScenarios(backend: () => RequestListener): void {
 }
 
 function moving(newBucket: NewBucket): void {
-  test('moves the oldest packs to the bucket, and recalls them', async () => {
+  test('moves the oldest packs to the bucket, and downloads them back', async () => {
     const s3 = await newBucket();
     const node = await openNode({ ...s3.settings, localGigabytes: 4000 / 1e9 });
     await node.store.putBatch(BLOCKS);
@@ -187,7 +187,7 @@ function outages(newBucket: NewBucket): void {
     expect(await node.readable([FIRST])).toBe(1);
   });
 
-  test('wrong or missing settings lose no pack unless the operator abandons the bucket', async () => {
+  test('wrong or missing bucket settings lose no pack unless the operator abandons the bucket', async () => {
     const s3 = await newBucket();
     const first = await offloadedNode(s3);
     await first.store.close();

@@ -3,14 +3,14 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { BoundedMap, BoundedSet, CodedError, KeyedQueue, SerialQueue, sleep } from '#base';
 
 describe('BoundedMap and BoundedSet', () => {
-  it('drop the oldest entry, even if it was read or replaced since', () => {
+  it('evicts the oldest entry, even if it was read or replaced after insertion', () => {
     const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3);
     expect([map.get('a'), map.size]).toEqual([3, 2]);
     expect([...map.set('c', 4).keys()]).toEqual(['b', 'c']);
     expect([...new BoundedSet(2).add('a').add('b').add('a').add('c')]).toEqual(['b', 'c']);
   });
 
-  it('stay bounded when the oldest key is undefined', () => {
+  it('stays bounded when the oldest key is undefined', () => {
     expect([...new BoundedSet(1).add(undefined).add(0)]).toEqual([0]);
   });
 });
@@ -32,7 +32,7 @@ describe('SerialQueue', () => {
 });
 
 describe('KeyedQueue', () => {
-  it('holds back only the tasks with the same key, and continues after a failure', async () => {
+  it('serialises only tasks with the same key, and continues after a failure', async () => {
     const [queue, first] = [new KeyedQueue(), Promise.withResolvers<void>()];
     const ended: string[] = [];
     const failed = queue.run('a', () => first.promise);

@@ -187,7 +187,7 @@ describe('phr audit', () => {
     );
   });
 
-  it('writes no lines from a truncated or extended file', async () => {
+  it('exports nothing from an audit file that is truncated or has trailing bytes', async () => {
     for (const bytes of [
       long.subarray(0, -1),
       long.subarray(0, long.length / 2),
@@ -199,7 +199,7 @@ describe('phr audit', () => {
     }
   });
 
-  it('leaves no partial table, no matter when it is stopped', async () => {
+  it('never leaves a partial table when an export is interrupted', async () => {
     const words = ['audit', 'export', 'long.cbor', '--genesis', 'genesis.cbor', '--out', 'long.ndjson'];
     for (const turns of [1, 4, 7]) {
       const stop = new AbortController();

@@ -94,7 +94,7 @@ describe('restoring a backup', () => {
 });
 
 describe('an integrity check', () => {
-  it('keeps its progress on a backup when interrupted, and cleans up when it finishes', async () => {
+  it('keeps its progress when the check of a backup is interrupted, and cleans up when it finishes', async () => {
     const scratch = scratchDirectory();
     const places = (): number[] => [dirname(trial.directory), scratch].map((one) => readdirSync(one).length);
     await expect(verifyBackup(trial, undefined, brokenAt(/1 encrypted blocks/))).rejects.toThrow('aborted');

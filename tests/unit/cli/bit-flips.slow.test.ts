@@ -44,7 +44,7 @@ function contentsOf(dataDir: string) {
   }
 }
 
-/** Half of the rows are placed and half are in the row log. */
+/** Half of the rows are flushed to the database table, and half are still in the row log. */
 beforeEach(async () => {
   original = scratchDirectory();
   const chain = new TestChain(join(original, 'ledger'));

@@ -110,7 +110,7 @@ describe('arguments', () => {
 });
 
 describe('explain', () => {
-  it('knows every code of every package', async () => {
+  it('explains every error code of every package', async () => {
     const codes = [
       ...CRYPTO_ERROR_CODES,
       ...REFUSAL_CODES,
@@ -149,7 +149,7 @@ describe('explain', () => {
     },
   );
 
-  it('rejects unknown codes, including the property names that every object has', async () => {
+  it('rejects unknown codes, including inherited object property names', async () => {
     for (const code of ['no-such-code', 'constructor', '__proto__'])
       expect((await phr(['explain', code])).code).toBe(1);
   });

@@ -61,7 +61,7 @@ function agedNode(): ReturnType<typeof writeNodeFiles> {
   return node;
 }
 
-/** Everything that a node reads from a ledger, taken from a copy. */
+/** Reads everything that a node needs from a copy of the ledger. */
 function contentsOf(ledger: string): object {
   const directory = scratchDirectory();
   cpSync(ledger, directory, { recursive: true });
@@ -128,7 +128,7 @@ function brokenAt(words: string, count: number): ProgressContext {
 const megabytesIn = (line = ''): number => Number(/([\d.]+) MB/.exec(line)?.[1]);
 
 describe('phr compact', () => {
-  it('reclaims the space of deleted data, keeps everything else, and leaves a running node alone', async () => {
+  it('reclaims the space of deleted data, keeps everything else, and refuses to run on a running node', async () => {
     const { config, dataDir, ledger } = agedNode();
     mkdirSync(join(dataDir, 'before-restore-1'));
     const release = lockDirectory(dataDir);
@@ -285,7 +285,7 @@ it('a copy of a ledger that is being written is consistent, and indexes all its 
   };
   const file = join(directory, 'ledger.sqlite');
   await copyLedger(join(running, 'ledger.sqlite'), file, { stepBytes: 2048, onRows });
-  // The log grew while the reader was open, and is truncated when it restarts.
+  // The write-ahead log grew while the reader was open, and is truncated when SQLite next resets it.
   const log = (): number => statSync(join(running, 'ledger.sqlite-wal')).size;
   expect(log()).toBeGreaterThan(200_000);
   await expect.poll(() => (store.put('links', uint32(0), uint32(0)), log())).toBeLessThanOrEqual(80_000);

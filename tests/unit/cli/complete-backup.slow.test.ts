@@ -39,7 +39,7 @@ let directory: string;
 /** Blocks that no member will serve. */
 const withheld = new Set<string>();
 
-/** The node holds no block itself, so everything comes from the other members. */
+/** Supplies blocks as the other members would. The node under test stores no blocks itself. */
 const supply: BlockSupplier = async (cids, target) => {
   for (const cid of cids)
     if (!withheld.has(String(cid))) await target.put(cid, clinic.network.blocks.get(String(cid))!);
@@ -229,7 +229,7 @@ describe('a continuous backup', () => {
     expect((await restore()).problems).toEqual([]);
   });
 
-  it('never follows a node that has rolled back or switched to another branch', async () => {
+  it('refuses to follow a node that has rolled back or switched to another branch', async () => {
     const older = scratchDirectory();
     cpSync(files.dataDir, older, { recursive: true });
     await write();
@@ -243,7 +243,7 @@ describe('a continuous backup', () => {
     expect(readBackupManifest(directory)).toEqual(manifest);
   });
 
-  it('fails verification after losing a record, and is then restored only on request', async () => {
+  it('fails verification after losing a record, and then restores only with explicit confirmation', async () => {
     const header = await write();
     await update();
     await (await openBlockstore(join(directory, 'blocks'), { mode: 'archive' })).delete(header);
@@ -338,7 +338,7 @@ describe('a damaged continuous backup', () => {
       'a digit of its manifest changes',
       () => flipBytesIn(inBackup('backup.json'), utf8(readBackupManifest(directory).hash)),
     ],
-  ])('is repaired by the next update when %s', async (_, spoil) => {
+  ])('repairs the backup on the next update when %s', async (_, spoil) => {
     spoil();
     expect((await restore()).problems).not.toEqual([]);
     const onDamage = vi.fn();
@@ -361,7 +361,7 @@ describe('a damaged continuous backup', () => {
     expect(await run('verify')).toMatchObject({ code: 0 });
   });
 
-  it('remembers a lost pack even if the next update fails', async () => {
+  it('still records a pack as lost if the next update fails', async () => {
     packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
     vi.spyOn(DurableBlockstore.prototype, 'put').mockRejectedValueOnce(new StorageError('disk-full'));
     await expect(update()).rejects.toMatchObject({ code: 'disk-full' });
@@ -391,7 +391,7 @@ describe('restoring a damaged backup', () => {
     await createBackup(init());
   });
 
-  it('succeeds without the accounts, or on request with only the intact ones', async () => {
+  it('restores without the accounts if they are not requested, and otherwise restores the intact ones with --anyway', async () => {
     flipBytesIn(join(directory, 'accounts', 'accounts.sqlite'), PASSKEYS[0]!.box);
     expect((await restore(directory, { withAccounts: false })).problems).toEqual([]);
     expect(await run('restore', '--yes')).toMatchObject({

@@ -37,7 +37,7 @@ it.each([
     ['accounts', 'blocks', 'journal'],
     ['journal', 'accounts', 'blocks'],
   ],
-  // An empty disk means a new node, which fetches everything.
+  // A node with an empty disk is treated as new and fetches everything, so nothing is reported as lost.
   [['ledger', 'journal'], []],
 ])('on a disk without %j, reports %j as lost', (removed, lost) => {
   const directory = dataOf();

@@ -191,7 +191,7 @@ describe('the advice for a stalled network', () => {
     expect(text).toContain(APPROVAL);
   });
 
-  it('recommends neither a restart nor a vote under rules that allow neither', async () => {
+  it('recommends neither a restart nor a vote when the rules version supports neither', async () => {
     const text = await advice({ rules: rules3 }, ['south', 'west']);
     expect(text).toContain('needs version 4 of the ledger rules');
     expect(text).not.toMatch(/phr recover|phr member adopt/);
@@ -317,7 +317,7 @@ describe('phr doctor', () => {
     expect(member('abab')).toMatchObject({ state: 'failed', text: expect.stringContaining('not resolve') });
   });
 
-  it('distinguishes its own ports from those of another program or a node with another key', async () => {
+  it('distinguishes ports used by its own node from ports used by another program or another node', async () => {
     await listenOn(createServer(), ports['north']);
     const taken = await doctor();
     expect(taken.of('ports')[0]).toMatchObject({

@@ -25,7 +25,7 @@ async function bundleBy(client: PhrClient, options: CallOptions = {}) {
   return { report, text: Buffer.concat(parts).toString() };
 }
 
-describe('an export', () => {
+describe('resuming an export', () => {
   /** Simulates Ctrl-C after this many records. */
   const brokenAt = async (client: PhrClient, count: number): Promise<void> => {
     const stop = new AbortController();

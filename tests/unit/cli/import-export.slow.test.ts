@@ -125,7 +125,8 @@ describe('an import into the network', () => {
     }
     const { report, failure } = await importAs(peter, patient);
     expect(failure).toBeUndefined();
-    // The count is at least what earlier runs reported; an abandoned response may add more.
+    // At least the records that earlier runs reported are present. There may be more if a run was interrupted
+    // before it got a response.
     expect(report.alreadyPresent).toBeGreaterThanOrEqual(told);
     expect(report.alreadyPresent + report.stored + report.duplicates).toBe(luna.entries);
     const { report: exported } = await exportAs(peter, 'ndjson', { patient });
@@ -290,7 +291,7 @@ describe('phr import and phr export', () => {
     ],
     ['an invalid day', ['upload', '--date', '2026-02-30', 'a.json'], /--date takes year/],
     ['an invalid month', ['export', '--out', 'o', '--from', 'May'], /YYYY-MM/],
-  ])('report %s with exit code 2', async (_, words, said) => {
+  ])('exits with code 2 for %s', async (_, words, said) => {
     writeFileSync(join(folder, 'a.json'), '{}');
     mkdirSync(join(folder, 'bare'), { recursive: true });
     const { code, err, out } = await phr(words, { cwd: folder });
@@ -299,7 +300,7 @@ describe('phr import and phr export', () => {
     expect(out).toBe('');
   });
 
-  it('report an empty file as empty', async () => {
+  it('reports an empty file as empty', async () => {
     writeFileSync(join(folder, 'nothing.csv'), '');
     const { code, err } = await phr(['import', '--node', 'http://x', 'nothing.csv'], { cwd: folder });
     expect(code).toBe(2);
@@ -325,7 +326,7 @@ describe('phr import and phr export', () => {
     expect(out.match(/about Anna Muster: 1/g)).toHaveLength(2);
   });
 
-  it('exit with 4 and the address if the node is unreachable, and name the file that a passphrase fails to open', async () => {
+  it('exits with code 4 and the address if the node is unreachable, and names the file that a passphrase fails to open', async () => {
     writeFileSync(join(folder, 'pass'), 'correct horse battery\n');
     writeFileSync(join(folder, 'other'), 'another horse battery\n');
     writeFileSync(join(folder, 'genesis'), clinic.network.genesisBytes);

@@ -83,7 +83,7 @@ it.each(IMPORT_INPUTS)(
         at = found;
       }
     }
-    // Programs read the output line by line, with one line per file.
+    // The output has exactly one line per file, because programs parse it line by line.
     expect(out.trimEnd()).not.toContain('\n');
     const reasons = looked.leftOut.map(({ column, code: reason }) =>
       [column, reason].filter(Boolean).join(' '),
@@ -103,7 +103,7 @@ it.each(IMPORT_INPUTS)(
     const page = await onPage(file, content, answers);
     expect(page.records).toBe(stored.length);
     const kinds = looked.stored.map(({ what, value, unit, type }) => {
-      // A bound such as "< 2.22 mmol/L" counts under its unit, and a meter's "Low" under its name.
+      // Count a bounded value such as "< 2.22 mmol/L" by its unit, and a meter's "Low" by its name.
       const shown = unit ?? /^[<>≤≥]=?\s*[\d.]+\s+(.+)$/.exec(String(value))?.[1];
       if (shown !== undefined) return `${what} ${shown}`;
       return what === 'Blood glucose' ? what : type;
@@ -128,7 +128,7 @@ it.each(IMPORT_INPUTS)(
   },
 );
 
-it("takes a day's step count from only one table of a folder, but from any table imported by itself", async () => {
+it("imports a day's step count from only one table of a folder, but from every table that is imported separately", async () => {
   mkdirSync(join(folder, 'samsung'));
   writeFileSync(join(folder, 'samsung/step_daily_trend.csv'), SAMSUNG_DAYS);
   writeFileSync(join(folder, 'samsung/tracker.pedometer_step_count.csv'), SAMSUNG_WALKS);
@@ -141,7 +141,7 @@ it("takes a day's step count from only one table of a folder, but from any table
   expect(await counts('samsung/tracker.pedometer_step_count.csv')).toEqual([[112, 98]]);
 });
 
-it('writes its whole output to a pipe that accepts only part at a time', async () => {
+it('writes its whole output to a pipe that accepts only partial writes', async () => {
   const rows = Array.from({ length: 1500 }, (_, i) => `2026-02-03T07:00:00Z,x${i}`);
   writeFileSync(join(folder, 'wrong.csv'), `time,pulse\n${rows.join('\n')}\n`);
   const main = join(import.meta.dirname, '../../../cli/main.ts');

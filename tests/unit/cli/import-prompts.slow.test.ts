@@ -109,8 +109,8 @@ it("a non-interactive import stores the records of the patient or the file's onl
   const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
   expect(await owner()).toBeUndefined();
   expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1, err: '' });
-  // Once the record holds a stranger's data, it must identify its owner, because the patient's doctors cannot
-  // read her application.
+  // Once the record contains another person's data, it must include a Patient resource for its owner, because
+  // the owner's doctors cannot read her registration.
   const [hers] = await client.records.openAll([(await owner())!]);
   expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
     name: [{ family: 'Keller', given: ['Maria'] }],

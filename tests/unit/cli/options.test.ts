@@ -41,7 +41,7 @@ async function parse(text: string): Promise<unknown> {
 }
 
 describe('options', () => {
-  it('may appear before or after the subcommand', async () => {
+  it('accepts options before or after the subcommand', async () => {
     const values = { emergency: 'e', out: 'list', keyword: ['a', 'b'], json: true };
     expect(await parse('emergency open --emergency e --out list --keyword a --keyword=b --json')).toEqual(
       values,
@@ -78,7 +78,7 @@ describe('options', () => {
 });
 
 describe('defaults from the environment', () => {
-  it('apply unless the command line gives the option or another way to sign in', async () => {
+  it('uses environment defaults unless the command line gives the option or another sign-in method', async () => {
     vi.stubEnv('PHR_NODE_URL', 'n');
     vi.stubEnv('PHR_ACCOUNT', 'anna');
     vi.stubEnv('PHR_KEYSTORE', '');
@@ -92,7 +92,7 @@ describe('defaults from the environment', () => {
     expect(await parse('keys --out o --public q')).toEqual({ out: 'o', public: 'q' });
   });
 
-  it('are not mistaken for node settings or misspelt settings', async () => {
+  it('does not treat these variables as node settings or as misspelt settings', async () => {
     const variables = allCommands(buildProgram(line)).flatMap(({ options }) =>
       options.flatMap(({ envVar }) => envVar ?? []),
     );

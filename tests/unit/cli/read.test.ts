@@ -40,7 +40,7 @@ describe('phr read', () => {
     return file;
   };
 
-  it('reports a line once, no matter how many of its entries are skipped', async () => {
+  it('reports a line only once, however many of its entries are skipped', async () => {
     const entry = [...bundle.entry, ...[1, 2, 3].map((id) => ({ resource: { id } }))];
     const { err } = await phr(['read', saved('one-line.json', JSON.stringify({ ...bundle, entry }))]);
     expect(err).toContain('line 1 (3 times)');
@@ -99,7 +99,7 @@ describe('phr read', () => {
     }
   });
 
-  it('keeps trailing zeros, and shifts no date', async () => {
+  it('keeps trailing zeros, and does not shift dates', async () => {
     const inr = JSON.stringify(
       sampleObservation('INR', {
         effectiveDateTime: '2026-12-10T23:30:00-05:00',

@@ -196,7 +196,7 @@ describe('export, then import', () => {
     });
   });
 
-  it('stores no duplicates of a file that was imported without origins', async () => {
+  it('stores no duplicates when re-importing a file whose records were first stored without their origin', async () => {
     const client = await newPatient();
     const resource = { resourceType: 'Medication', id: '1', code: { text: 'Warfarin' } };
     const text = JSON.stringify(resource, undefined, 2);

@@ -11,7 +11,7 @@ import { phr } from './run-phr.ts';
 
 const TLS = `${tlsFiles()}/`;
 const PASSPHRASE = 'seven quiet lanterns above';
-/** Anna's keys and a passphrase. */
+/** A folder with Anna's keys and a passphrase file. */
 let brought: string;
 let cwd: string;
 beforeAll(async () => {
@@ -163,7 +163,7 @@ describe('phr setup', () => {
 });
 
 describe('the service files', () => {
-  it('quote folders with spaces and special characters, and can reach programs in a home directory', () => {
+  it('quotes folders with spaces and special characters, and allows access to programs in a home directory', () => {
     const directory = '/srv/our node 100%';
     const init = {
       program: ['/usr/bin/node', '/opt/phr'],
@@ -183,7 +183,7 @@ describe('the service files', () => {
     ).toContain('ProtectHome=read-only');
   });
 
-  it('forward the host name with its port, as browsers send it', () => {
+  it('forwards the host name with its port, as browsers send it', () => {
     const files = { apiPort: 7401, certificate: '/c.pem', certificateKey: '/k.pem' };
     const site = nginxSite({ publicOrigin: 'https://phr.example:8443', ...files });
     expect(site).toContain('listen 8443 ssl');

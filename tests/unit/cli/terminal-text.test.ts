@@ -23,7 +23,7 @@ describe('text on a terminal', () => {
     }
   });
 
-  it('wraps between words, and keeps a finding on one line in a pipe', () => {
+  it('wraps at word boundaries, and keeps each finding on one line when the output is piped', () => {
     expect(wrapLine('  The node cannot be reached.', 20)).toBe('  The node cannot be\n  reached.');
     const printed = (outColumns?: number): string => {
       let out = '';

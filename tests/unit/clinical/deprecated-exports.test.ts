@@ -1,4 +1,7 @@
-/** Functions that only programs of the first release use must behave as they did in that release. */
+/**
+ * Functions that are kept only for programs written against the first release must behave as they did in that
+ * release.
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { auditEventOf, encodeResource, flagsOf, LOINC, UCUM } from '#client/clinical';

@@ -77,7 +77,7 @@ describe('a full export bundle', () => {
 
 describe('ndjson', () => {
   it.each(SYNTHEA_BUNDLES)(
-    'has a line for every resource of $name, and loses only white space',
+    'writes one line for every resource of $name, changing only white space',
     async ({ url }) => {
       const entries = readBundleEntries(url);
       const lines = text(await joined(ndjsonOf(entries))).split('\n');

@@ -30,7 +30,7 @@ const resources: Resource[] = [
 ];
 
 describe('the resources that the product writes', () => {
-  it('include at least one of every type that has a schema', () => {
+  it('the samples include at least one resource of every type that has a schema', () => {
     const types = new Set(resources.flatMap((one) => [one.resourceType, ...entryTypes(one)]));
     expect([...types].toSorted()).toEqual(Object.keys(RESOURCE_SCHEMAS).toSorted());
   });
@@ -68,19 +68,19 @@ describe('the external validators', () => {
     ['a string in place of a number', { valueQuantity: { value: 'seventy' } }],
     ['an unknown member', { valueQuantitty: { value: 70 } }],
     ['a category that is not a list', { category: { text: 'vital signs' } }],
-  ])('report %s', (_, change) => {
+  ])('the validators report %s', (_, change) => {
     const broken = JSON.parse(JSON.stringify({ ...heartRate, ...change })) as unknown;
     expect([...fhirPackageErrors(broken), ...medplumErrors(broken)]).not.toEqual([]);
   });
 
-  it('report a vital sign without its category, and a blood pressure without its components', () => {
+  it('the validators report a vital sign without its category, and a blood pressure without its components', () => {
     expect(medplumErrors({ ...heartRate, category: undefined })).not.toEqual([]);
     const pressure = resources.find((one) => JSON.stringify(one['code'])?.includes('85354-9'));
     expect(medplumErrors(pressure)).toEqual([]);
     expect(medplumErrors({ ...pressure, component: undefined })).not.toEqual([]);
   });
 
-  it("accept HL7's examples of the types that we write", () => {
+  it("the validators accept HL7's examples of the types that we write", () => {
     const types = new Set<string>(Object.keys(RESOURCE_SCHEMAS));
     // Excluded examples: one has line breaks in its base64, and the bundle holds types whose definitions are
     // not loaded.
@@ -113,7 +113,7 @@ describe('our own schemas', () => {
     ['no subject', { subject: undefined }],
     ['a time without a zone', { effectiveDateTime: '2026-11-22T08:00:00' }],
     ['a missing category', { category: undefined }],
-  ])('refuse %s without quoting the content', (_, change) => {
+  ])('rejects %s without quoting the content', (_, change) => {
     const broken = { ...reading, ...change } as Parameters<typeof encodeResource>[0];
     expect(() => encodeResource(broken)).toThrow(expect.objectContaining({ message: 'profile-violated' }));
   });
@@ -133,7 +133,7 @@ describe('our own schemas', () => {
       'a narrative that is not one of our lists',
       { resourceType: 'Patient', text: { status: 'generated', div: '<script>' } },
     ],
-  ])('refuse %s', (_, broken) => {
+  ])('rejects %s', (_, broken) => {
     expect(() => encodeResource(broken as Parameters<typeof encodeResource>[0])).toThrow('profile-violated');
   });
 });
@@ -150,7 +150,7 @@ describe('exports of grants and audit lines', () => {
     ]);
   });
 
-  it('mark revoked and expired grants as inactive', () => {
+  it('marks revoked and expired grants as inactive', () => {
     expect(consentOf({ ...SAMPLE_GRANT_FACTS, isRevoked: true }, AUTHORED_START_MS).status).toBe('inactive');
     expect(consentOf(SAMPLE_GRANT_FACTS, SAMPLE_GRANT_FACTS.expiresAtMs).status).toBe('inactive');
   });
@@ -189,7 +189,7 @@ describe('exports of grants and audit lines', () => {
     },
   );
 
-  it('mark emergencies, and only emergencies, with DICOM code 110127', () => {
+  it('marks only emergency accesses with DICOM code 110127', () => {
     const codes = (purpose?: string) =>
       auditEventsOf(SAMPLE_AUDIT_FACTS, {
         ...AUDIT_CONTEXT,

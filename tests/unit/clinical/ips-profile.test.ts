@@ -157,8 +157,8 @@ it('a summary of a long record is the same when it is read in small batches', as
     valueQuantity: { value: 60 + (i % 40), system: 'http://unitsofmeasure.org', code: '/min' },
     ...more,
   });
-  // Apart from the patient's pulses, the other person has more records than she does. Her newest pulse was
-  // later marked as an error, and the next one is a fetus's.
+  // The other person has more records than the patient, not counting her pulses. The patient's newest pulse
+  // was later marked as entered in error, and the next one belongs to a fetus.
   const all = [
     ...his,
     pulse(0),

@@ -194,18 +194,18 @@ describe('an abnormal flag', () => {
     expect(flags(observation(quantity(value)))).toEqual(expected);
   });
 
-  it('is not set if the unit does not match', () => {
+  it('sets no flag if the unit does not match', () => {
     expect(flags(observation(quantity(300, '/h')))).toEqual([]);
   });
 
-  it('is the same for a temperature in Fahrenheit and in Celsius', () => {
+  it('sets the same flag for a temperature in Fahrenheit and in Celsius', () => {
     const code = { coding: [{ system: LOINC, code: '8310-5' }] };
     const warm = (value: number) => ({ resourceType: 'Observation', code, ...quantity(value, '[degF]') });
     expect(flags(warm(101))).toEqual(['high']);
     expect(flags(warm(98.6))).toEqual([]);
   });
 
-  it('prefers the reference range to the table, and the interpretation to both', () => {
+  it('prefers the reference range to the built-in table, and the interpretation to both', () => {
     const referenceRange = [{ low: { value: 40 }, high: { value: 120 } }];
     expect(flags(observation({ ...quantity(110), referenceRange }))).toEqual([]);
     const interpretation = [{ coding: [{ code: 'N' }] }];
@@ -216,7 +216,7 @@ describe('an abnormal flag', () => {
     ]);
   });
 
-  it('is set for several ranges only if they all agree, and converts a range in another unit', () => {
+  it('sets a flag from several ranges only if they all agree, and converts a range in another unit', () => {
     const ranges = (...highs: number[]) => highs.map((value) => ({ high: { value } }));
     expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 95) }))).toEqual(['high']);
     expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 105) }))).toEqual([]);
@@ -225,7 +225,7 @@ describe('an abnormal flag', () => {
     expect(flags(observation({ ...quantity(121), referenceRange: hertz }))).toEqual(['high']);
   });
 
-  it('depends on age: 62 is slow for a newborn, and 135 is normal', () => {
+  it('takes age into account: a heart rate of 62 is low for a newborn, and 135 is normal', () => {
     const patient = { resourceType: 'Patient', birthDate: new Date().toISOString().slice(0, 10) };
     const keywords = (value: number) =>
       keywordsOf(observation(quantity(value)), { ...context, patient }).join(' ');
@@ -233,7 +233,7 @@ describe('an abnormal flag', () => {
     expect(keywords(135)).not.toContain('flag:');
   });
 
-  it('is not set for an entry made in error, or for a fetus', () => {
+  it('sets no flag for an entry made in error, or for a fetus', () => {
     for (const members of [{ status: 'entered-in-error' }, { focus: [{ display: 'Fetus' }] }]) {
       const found = keywordsOf(observation({ ...quantity(158), ...members }), context).join(' ');
       expect(found).not.toMatch(/flag:|range:/);
@@ -249,24 +249,28 @@ describe('an abnormal flag', () => {
 });
 
 describe('searchTermsOf', () => {
-  it.each(SYNTHEA_BUNDLES)('finds all records of a kind in $name by an everyday word for it', ({ url }) => {
-    const resources = readBundleEntries(url).map(({ resource }) => resource);
-    for (const [typed, type] of [
-      ['Vaccinations', 'Immunization'],
-      ['bills', 'Claim'],
-      ['hospital', 'Organization'],
-      ['زيارة', 'Encounter'],
-    ] as const) {
-      const terms = searchTermsOf(typed);
-      const unfound = resources.filter((resource) => {
-        const keywords = keywordsOf(resource, context);
-        return (
-          resource.resourceType === type && !terms.every((term) => term.some((one) => keywords.includes(one)))
-        );
-      });
-      expect(unfound).toEqual([]);
-    }
-  });
+  it.each(SYNTHEA_BUNDLES)(
+    'finds all records of a kind in $name by the everyday name of that kind',
+    ({ url }) => {
+      const resources = readBundleEntries(url).map(({ resource }) => resource);
+      for (const [typed, type] of [
+        ['Vaccinations', 'Immunization'],
+        ['bills', 'Claim'],
+        ['hospital', 'Organization'],
+        ['زيارة', 'Encounter'],
+      ] as const) {
+        const terms = searchTermsOf(typed);
+        const unfound = resources.filter((resource) => {
+          const keywords = keywordsOf(resource, context);
+          return (
+            resource.resourceType === type &&
+            !terms.every((term) => term.some((one) => keywords.includes(one)))
+          );
+        });
+        expect(unfound).toEqual([]);
+      }
+    },
+  );
 });
 
 describe('searchKeywordsOf', () => {

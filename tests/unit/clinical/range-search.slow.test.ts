@@ -59,7 +59,7 @@ describe('numeric ranges as keywords', () => {
     expect(finds('8310-5>=38', measure(TEMPERATURE, { value: 38 }, context))).toBe(true);
   });
 
-  it("use the vital sign's standard unit, regardless of the reading's unit", () => {
+  it("uses the vital sign's standard unit, regardless of the reading's unit", () => {
     const imported = {
       resourceType: 'Observation',
       code: { coding: [{ system: 'http://loinc.org', code: '8310-5' }] },
@@ -70,7 +70,7 @@ describe('numeric ranges as keywords', () => {
     expect(finds('loinc:8310-5<40', imported)).toBe(true);
   });
 
-  it('cover both components of a blood pressure, each under its own code', () => {
+  it('indexes both components of a blood pressure, each under its own code', () => {
     const pressure = measureBloodPressure({ value: 151 }, { value: 92 }, context);
     expect(finds('8480-6>=140', pressure)).toBe(true);
     expect(finds('8462-4>=140', pressure)).toBe(false);
@@ -78,13 +78,13 @@ describe('numeric ranges as keywords', () => {
     expect(keywords(pressure).length).toBeLessThanOrEqual(64);
   });
 
-  it('combine with words and codes, where every term must match', () => {
+  it('combines ranges with words and codes, and requires every term to match', () => {
     expect(finds('heart 8867-4>=100', heartRate(120))).toBe(true);
     expect(finds('heart 8867-4>=100', heartRate(80))).toBe(false);
     expect(finds('weight 8867-4>=100', heartRate(120))).toBe(false);
   });
 
-  it('use ten keywords per value, and at most two per level for a range or for sampled data', () => {
+  it('uses ten keywords per value, and at most two per level for a range or for sampled data', () => {
     expect(keywords(heartRate(72)).filter((keyword) => keyword.startsWith('range:'))).toHaveLength(10);
     for (let bound = 0; bound < 1100; bound += 13)
       for (const query of [`8867-4>=${bound}`, `8867-4=${bound}..${bound + 77}`]) {
@@ -94,7 +94,7 @@ describe('numeric ranges as keywords', () => {
       }
   });
 
-  it('are not created for a value with a comparator, another unit or an unknown code', () => {
+  it('creates no range keywords for a value with a comparator, another unit or an unknown code', () => {
     const quantity = { value: 5, system: 'http://unitsofmeasure.org', code: '/min' };
     const reading = (code: string, extra: object) => ({
       resourceType: 'Observation',
@@ -246,7 +246,7 @@ describe('sampled data', () => {
     );
   });
 
-  it('uses the finest level that fits: exact for a few values, and buckets of eight beats for a whole day', () => {
+  it('uses the finest bucket size that fits: exact values for a few samples, and buckets of eight beats for a whole day', () => {
     const level = (values: number[]): string[] => [
       ...new Set(numeric(day('8867-4', values)).flatMap((one) => /^span:[^/]+\/(\d)/.exec(one)?.[1] ?? [])),
     ];
@@ -300,7 +300,7 @@ describe('convertUnit', () => {
   ])('%f %s converted to %s is %f', (value, from, to, expected) => {
     expect(convertUnit(value, ucumOf(from), to)).toBeCloseTo(expected, 6);
   });
-  it('does not convert between quantities', () => {
+  it('does not convert between units of different quantities', () => {
     expect(convertUnit(1, 'kg', 'cm')).toBeUndefined();
     expect(convertUnit(1, 'constructor', 'cm')).toBeUndefined();
     expect(convertUnit(1, 'kg', '__proto__')).toBeUndefined();

@@ -24,7 +24,10 @@ const pulse = {
 };
 const patient = { resourceType: 'Patient', id: 'p1', gender: 'female', birthDate: '1958-03-14' };
 
-/** A Patient and a reading with this text in every place where FHIR, or a careless user, would put it. */
+/**
+ * Builds a Patient and a reading with this text in every field where FHIR allows it or a careless user might
+ * put it.
+ */
 const with_ = (secret: string): Resource[] => [
   {
     ...patient,

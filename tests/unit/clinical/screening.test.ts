@@ -1,4 +1,4 @@
-// The expected outcomes are model-labelled.
+// The expected outcomes were labelled by a model.
 import { describe, expect, it } from 'vitest';
 import {
   createRecordContext,
@@ -40,8 +40,8 @@ const contextOf = (resources: Resource[], birthDate = '1958-04-12') => ({
 });
 
 /**
- * Returns `urgent`, `fine`, or the reason why the value was not checked, plus `, review` if it goes to a
- * doctor. The chart must agree.
+ * Returns `urgent`, `fine`, or the reason why the value was not checked, followed by `, review` if it is sent
+ * to a doctor. Also checks that the chart shows the same result.
  */
 function outcome(resource: Resource, birthDate?: string, ...beside: Resource[]): string {
   const context = contextOf([resource, ...beside], birthDate);
@@ -57,7 +57,7 @@ describe('an urgent value', () => {
     'x10E3/uL|×10⁹/L|10*9/L|x 10^9/l|10**9/L|x10(3)/mcL|E9/L|G/L|Gpt/l|/nl|K/cumm|Thous/uL|1000/µL|10*3{cells}/uL|10^9 cells/L'.split(
       '|',
     ),
-  )('is found in a platelet count of 8 %s, and not in one of 250', (unit) => {
+  )('flags a platelet count of 8 %s as urgent, but not a count of 250', (unit) => {
     expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual(['urgent', 'fine']);
   });
 
@@ -137,7 +137,7 @@ describe('an urgent value', () => {
     ['adjusted calcium', result('Corrected calcium', [3.6, 'mmol/L'])],
     ['acidosis', result('2744-1', [6.9, '[pH]'])],
     ['a corrected result', result('2823-3', [7.5, 'mmol/L'], { status: 'corrected' })],
-  ])('is found in %s', (_, resource) => expect(outcome(resource)).toBe('urgent'));
+  ])('detects an urgent value in %s', (_, resource) => expect(outcome(resource)).toBe('urgent'));
 });
 
 describe('a value that cannot be checked', () => {
@@ -187,7 +187,9 @@ describe('a value that cannot be checked', () => {
     ],
     ['a pH without a specimen', 'test', result('pH', [5.5])],
     ['a sensor that has come off', 'implausible', result('8867-4', [0, '/min'], SENSED)],
-  ])('is marked for %s as "%s"', (_, expected, resource) => expect(outcome(resource)).toBe(expected));
+  ])('marks %s as unchecked, with the reason "%s"', (_, expected, resource) =>
+    expect(outcome(resource)).toBe(expected),
+  );
 
   it('a result inherits the specimen of its report', () => {
     const report = (text: string) => ({
@@ -266,7 +268,7 @@ describe('alerts and reviews', () => {
   const screen = (resource: Resource, ...beside: Resource[]) =>
     screenRecord(resource, contextOf([resource, ...beside]));
 
-  it("use the date of a result's report, even if an export has added a timestamp to the result", () => {
+  it("uses the date of a result's report, even if an export has added a timestamp to the result", () => {
     expect(screen(potassium, report(RESULT_TIME)).findings).toHaveLength(1);
     for (const one of [potassium, { ...potassium, issued: RESULT_TIME }]) {
       expect(screen(one, report('2014-05-06')).findings).toEqual([]);
@@ -274,7 +276,7 @@ describe('alerts and reviews', () => {
     }
   });
 
-  it('raise an alert for an undated manual entry, and send an undated import to review', () => {
+  it('raises an alert for an undated manual entry, and sends an undated import to review', () => {
     expect(screen(potassium).findings).toHaveLength(1);
     expect(screen(withOrigin(potassium, { file: 'old.json' }))).toMatchObject({
       findings: [],
@@ -283,12 +285,15 @@ describe('alerts and reviews', () => {
     });
   });
 
-  it.each(['cancelled', 'entered-in-error'])('are not raised for a result that is %s', (status) => {
-    for (const one of [potassium, result('Ammonia', [300, 'umol/L'], flag('H'))])
-      expect(screen({ ...one, status })).toMatchObject({ findings: [], unchecked: [], needsReview: false });
-  });
+  it.each(['cancelled', 'entered-in-error'])(
+    'raises no alert or review for a result that is %s',
+    (status) => {
+      for (const one of [potassium, result('Ammonia', [300, 'umol/L'], flag('H'))])
+        expect(screen({ ...one, status })).toMatchObject({ findings: [], unchecked: [], needsReview: false });
+    },
+  );
 
-  it('are not raised for an old result', () => {
+  it('raises no alert or review for an old result', () => {
     expect(
       screen(result('Ammonia', [300, 'umol/L'], flag('CH'), { effectiveDateTime: '2025-01-01' })).needsReview,
     ).toBe(false);

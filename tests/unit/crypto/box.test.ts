@@ -19,7 +19,7 @@ describe.each(backends)('sealed boxes on $name', (backend) => {
   };
   const failed = expect.objectContaining({ code: 'open-failed', message: 'open-failed' });
 
-  it('opens for the recipient, from this sender, in this context', () => {
+  it('opens a box with the right recipient, sender and context', () => {
     expect(openBox(backend, init)).toEqual(utf8('seeds'));
     expect(box.length).toBe(BOX_OVERHEAD_BYTES + 5);
   });

@@ -33,7 +33,7 @@ describe('compartments', () => {
       expect.objectContaining({ code: 'key-invalid' }),
     );
   });
-  it('gives a writer kit that holds neither the opening scalar nor the keys of other lanes', () => {
+  it('creates a writer kit that contains neither the opening scalar nor the keys of other lanes', () => {
     const compartment = compartmentOf();
     const kit = writerKit(nativeBackend, compartment, alice.id, 3);
     const other = writerKit(nativeBackend, compartment, bob.id, 3);

@@ -48,7 +48,7 @@ const encoding = expect.objectContaining({ code: 'encoding' });
 describe('an X-Wing public key', () => {
   const { seal } = alice.publicKeys;
 
-  it('has 768 coefficients below 3329, and is refused if any one is larger', () => {
+  it('rejects a key if any of its 768 coefficients is 3329 or more', () => {
     const withCoefficient = (at: number, value: number) => {
       const key = Uint8Array.from(seal);
       const byte = 3 * (at >> 1);
@@ -67,7 +67,7 @@ describe('an X-Wing public key', () => {
     }
   });
 
-  it('ends in an X25519 point that is not of low order (oracle: a failing exchange)', () => {
+  it('rejects a key whose X25519 point has low order (oracle: a failing exchange)', () => {
     const zero = new Uint8Array(32);
     const p = zero.map((_, i) => (i === 0 ? 0xed : i === 31 ? 0x7f : 0xff));
     const order8 = [
@@ -97,7 +97,7 @@ describe('an X-Wing public key', () => {
 });
 
 describe('a compartment', () => {
-  it('accepts exactly the name forms of the scheme', () => {
+  it('accepts exactly the name formats that the scheme defines', () => {
     for (const good of [
       { category: 'x'.repeat(64) },
       { category: '-a-9' },
@@ -192,13 +192,14 @@ describe('links', () => {
       expect(() => parseLink(other.toString())).toThrow(encoding);
     }
     expect(parseLink(raw.toString()).equals(raw)).toBe(true);
-    // The same link in another base is a different text, and only one form is accepted.
+    // The same link in another multibase encoding is rejected, because only the canonical form is accepted.
     expect(() => parseLink(`F${Buffer.from(raw.bytes).toString('hex').toUpperCase()}`)).toThrow(encoding);
   });
 });
 
 describe('a record', () => {
-  // One byte of padding, none, a whole new unit; one byte before, at and after the end of a chunk.
+  // Boundary lengths: one byte of padding, no padding, and a whole extra padding unit; then one byte before,
+  // at and after the end of a chunk.
   const lengths = [
     0,
     1,
@@ -246,7 +247,7 @@ describe('a recovery code', () => {
     }
   });
 
-  it('may be padded with up to 224 spaces and hyphens in total', () => {
+  it('accepts a code padded with spaces and hyphens to at most 224 characters', () => {
     expect(rootFromRecoveryCode(code.padEnd(224, ' '))).toEqual(root);
     expect(() => rootFromRecoveryCode(code.padEnd(225, ' '))).toThrow(refused);
     expect(rootFromRecoveryCode(code.replaceAll('-', ' -\t'))).toEqual(root);
@@ -326,7 +327,7 @@ describe('bytes', () => {
     expect(compareBytes(bytes(), bytes())).toBe(0);
   });
 
-  it('are copied for Web Crypto if their memory is shared, and otherwise passed as they are', async () => {
+  it('copies bytes for Web Crypto only if their memory is shared', async () => {
     const own = bytesOf('own');
     expect(plainBuffer(own)).toBe(own);
     const shared = new Uint8Array(new SharedArrayBuffer(32));

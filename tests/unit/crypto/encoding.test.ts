@@ -27,7 +27,7 @@ import { readFile } from 'node:fs/promises';
 const encoding = expect.objectContaining({ code: 'encoding' });
 
 describe('canonical encoding', () => {
-  it('refuses every other encoding of a value', () => {
+  it('rejects every non-canonical encoding of a value', () => {
     const forms: Record<string, string> = {
       'a long integer': '1801',
       'an indefinite list': '9f01ff',
@@ -74,7 +74,7 @@ describe('canonical encoding', () => {
 });
 
 describe('links', () => {
-  it('match their block and nothing else', () => {
+  it('a link matches only its own block', () => {
     const bytes = utf8('block');
     const cid = linkOf('raw', bytes);
     expect(matchesLink(cid, bytes)).toBe(true);
@@ -124,7 +124,7 @@ describe('hashes', () => {
         return [length, Buffer.from(part)];
       }),
     );
-  it('are the standard functions over tagged, length-prefixed parts (oracle: node:crypto)', () => {
+  it('computes standard hash functions over tagged, length-prefixed parts (oracle: node:crypto)', () => {
     const parts = [utf8('one'), new Uint8Array(0), utf8('three')];
     const message = frame(utf8(DOMAIN.vote), ...parts);
     expect(toHex(hash(DOMAIN.vote, ...parts))).toBe(createHash('sha256').update(message).digest('hex'));

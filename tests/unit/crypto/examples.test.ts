@@ -9,7 +9,7 @@ it('the collusion example shows that t proxies recover the granted compartment a
   const { stdout } = await promisify(execFile)(process.execPath, ['--no-warnings', path]);
   expect(stdout).toContain('The drill holds.');
   expect(stdout).not.toContain('UNTRUE');
-  // Both outcomes occur, so neither an example that recovers nothing nor one that opens everything can pass.
+  // Check for both outcomes, so that the test fails if the example recovers either nothing or everything.
   expect(stdout).toMatch(/3 proxies and Bob pool[^\n]*\n[^\n]*: recovered/);
   expect(stdout).toMatch(/2 proxies and Bob pool[^\n]*\n[^\n]*: not recovered/);
   expect(stdout).toMatch(/granted\): opens/);

@@ -103,7 +103,7 @@ describe('a key box', () => {
       expect(await openKeyBox({ ...generation, ...moved }, maria, box)).toBeUndefined();
   });
 
-  it('neither opens nor passes another reader’s check when it is altered', async () => {
+  it('a modified box neither opens nor passes another reader’s verification', async () => {
     const other = sealKeyBox(nobleBackend, { ...generation, secret: bytes(9) }, reader);
     for (const wrong of [
       other,
@@ -142,7 +142,7 @@ describe('a supplement', () => {
     expect(openBoth(generation, block)).toEqual(parts);
   });
 
-  it('cannot be mistaken for a checkpoint, which has its own tag and no mark', () => {
+  it('a supplement cannot be confused with a checkpoint, which has a different tag and no owner mark', () => {
     const checkpoint = sealCheckpoint(nobleBackend, generation, parts);
     const context = [generation.commitments.summary, checkpoint.slice(4, 36)];
     const keys = kdf(tag('generation-checkpoint'), secretsOf(generation).summary, context, 88);

@@ -95,7 +95,7 @@ describe('the oblivious PRF', () => {
     }
   });
 
-  it('refuses to evaluate the identity, invalid bytes, an empty list or too many elements', () => {
+  it('refuses to evaluate the identity element, invalid bytes, an empty list or too many elements', () => {
     const point = blindIdentity(nobleBackend, PIA).blinded;
     const bad = [[], [new Uint8Array(32)], [new Uint8Array(32).fill(255)], [point, point, point]];
     for (const blinded of bad)

@@ -31,7 +31,9 @@ import {
 const laboratory = compartmentOf();
 const WORDS = Array.from({ length: 12 }, (_, i) => `loinc:${4000 + i}-1`);
 
-/** The tags of `count` records with these words, in the lane of one writer, as the ledger shows them. */
+/**
+ * Returns the search tags, as they appear on the ledger, of records with these words in one writer's lane.
+ */
 function lane(ixLane: Uint8Array, words: readonly string[]): readonly string[] {
   const counts = new Map<string, number>();
   return words.map((word) => {
@@ -45,7 +47,7 @@ describe("another writer's lane", () => {
   const mine = laneIndexKey(laboratory.ix, eve.id);
   const hers = laneIndexKey(laboratory.ix, watch.id);
 
-  it('cannot be squatted, since its next tags cannot be derived from another kit for the same compartment', () => {
+  it("a writer cannot squat another writer's lane, because its next tags cannot be derived from her own kit", () => {
     const next = new Set(
       WORDS.flatMap((word) =>
         lane(
@@ -75,7 +77,7 @@ describe("another writer's lane", () => {
     expect(equalBytes(kit.ixLane, mine)).toBe(true);
   });
 
-  it("cannot be written to with another writer's kit, signature or name", async () => {
+  it("a writer cannot write to another writer's lane by claiming that writer's id or relabelling her own kit", async () => {
     const record = {
       chainId: CHAIN,
       recordId: bytesOf('squat'),
@@ -111,7 +113,8 @@ describe("another writer's lane", () => {
     const alone = lane(hers, words);
     const others = [mine, laneIndexKey(laboratory.ix, alice.id)].flatMap((key) => lane(key, words));
     const ledger = new Set([...alone, ...others]);
-    // The reader pages n = 0, 1, 2, ... until the first miss, and finds all of the lane and nothing of the others.
+    // The reader looks up n = 0, 1, 2, ... until the first miss, and finds every tag of this lane and none
+    // from other lanes.
     for (const word of new Set(words)) {
       const key = keywordKey(hers, word);
       let n = 0;
@@ -140,8 +143,8 @@ describe("another writer's lane", () => {
 
 /**
  * The hidden-keyword game: the adversary chooses two word sequences of equal length, sees the tags of a
- * random one, and guesses which it was. Its strategy is the best without a key: if tags repeat, equal words
- * give equal tags.
+ * random one, and guesses which it was. Without a key, its best strategy is to look for repeated tags, which
+ * would reveal repeated words.
  */
 describe('the hidden-keyword game', () => {
   const ROUNDS = 400;
@@ -167,7 +170,7 @@ describe('the hidden-keyword game', () => {
     words.map((word) => toHex(searchTag(keywordKey(key, word), 0)));
 
   it('an attacker who sees tags does no better than chance, but always wins without counters or with the lane key', () => {
-    // Four standard deviations; the rounds are fixed, so the verdict never changes by chance.
+    // The tolerance is four standard deviations. The rounds are deterministic, so the test cannot be flaky.
     expect(Math.abs(wins(lane, false) - ROUNDS / 2)).toBeLessThan(4 * Math.sqrt(ROUNDS / 4));
     expect(wins(counterless, false)).toBeGreaterThan(0.7 * ROUNDS);
     expect(wins(lane, true)).toBe(ROUNDS);

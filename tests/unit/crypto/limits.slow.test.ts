@@ -67,7 +67,7 @@ describe('numbers as bytes', () => {
     for (const wrong of [-1, 2 ** 53, 0.5]) expect(() => uint64(wrong)).toThrow(refusal('input-invalid'));
   });
 
-  it('reduce to scalars only for valid lengths and values', () => {
+  it('reduces bytes to a scalar only for valid lengths and values', () => {
     expect(reduceWide(new Uint8Array(64))).toBe(0n);
     for (const length of [0, 32, 63, 65]) {
       expect(() => reduceWide(new Uint8Array(length))).toThrow(refusal('scalar-invalid'));
@@ -82,7 +82,7 @@ describe('numbers as bytes', () => {
 });
 
 describe.each(backends)('sums on $name', (backend) => {
-  it('reduce coefficients modulo the group order, so a multiple of it adds nothing', () => {
+  it('reduces coefficients modulo the group order, so a multiple of the order adds nothing', () => {
     const { group } = backend;
     const point = group.multiplyBase(laboratory.a);
     const term = { coefficient: 5n, point };
@@ -95,7 +95,7 @@ describe.each(backends)('sums on $name', (backend) => {
     expect(group.sum([{ coefficient: 5n + GROUP_ORDER, point }])).toEqual(five);
   });
 
-  it('agree with repeated addition around every power of two, where the algorithm changes', () => {
+  it('agrees with repeated addition around every power of two, where the algorithm changes', () => {
     const { group } = backend;
     const point = group.multiplyBase(laboratory.a);
     for (let bit = 0n; bit < 9n; bit++) {
@@ -132,7 +132,7 @@ describe.each(backends)('sums on $name', (backend) => {
 });
 
 describe('shapes', () => {
-  it('enforce exactly their stated limits', () => {
+  it('each shape validator enforces exactly its stated limits', () => {
     const two = new Uint8Array(2);
     expect(expectBytes(two, 2, 'f')).toBe(two);
     expect(expectBytesUpTo(two, 2, 'f')).toBe(two);
@@ -206,7 +206,7 @@ describe('a box', () => {
 });
 
 describe('the image of a share', () => {
-  it('is refused if the share is zero or the index is invalid', () => {
+  it('rejects a zero share or an invalid index', () => {
     // f(x) = 2 - x is zero at 2.
     const commitments = commit(nativeBackend, [2n, GROUP_ORDER - 1n]);
     expect(sharePublic(nativeBackend, commitments, 1)).toEqual(nativeBackend.group.generator);
@@ -244,7 +244,7 @@ describe('records', () => {
     writerKit(nativeBackend, compartmentOf({ generation: i }), watch.id, 0),
   );
 
-  it('have 1 to 8 slots for different compartments, 32-byte ids and a position from 0', async () => {
+  it('requires 1 to 8 slots for different compartments, 32-byte ids and a non-negative position', async () => {
     const full = await sealRecord(nativeBackend, { ...init, slots: kits.slice(0, 8), sequence: 2 ** 53 - 1 });
     expect(headerOf(full).slots).toHaveLength(8);
     expect(headerOf(full).sequence).toBe(2 ** 53 - 1);
@@ -319,7 +319,7 @@ describe('records', () => {
     expect(canOpen(nobleBackend, header, { kind: 'owner', compartment: zero })).toBe(false);
   });
 
-  it('have a body that is either a single leaf or a list with as many leaves as its length requires', async () => {
+  it('requires a body to be a single leaf, or a list with the number of leaves that its length implies', async () => {
     const one = headerOf(await sealFor([laboratory], utf8('a record')));
     const root = utf8('not the body');
     expect(() => bodyLeaves(one.bodyCid, root, one.bodyLength)).toThrow(refusal('encoding'));

@@ -6,7 +6,7 @@ const key = { seed: bytes(32, 1), sender: bytes(32, 2) };
 
 describe('the recipient of a disclosure', () => {
   it.each([0, 316])(
-    'is sealed to 400 bytes for %i bytes of content, and opens only for its seed and sender',
+    'seals a recipient to 400 bytes for %i bytes of content, and opens it only with the right seed and sender',
     (length) => {
       const box = sealRecipient(nobleBackend, key, bytes(length, 7));
       expect(box).toHaveLength(400);
@@ -16,7 +16,7 @@ describe('the recipient of a disclosure', () => {
     },
   );
 
-  it('is refused above 316 bytes', () => {
+  it('rejects a recipient longer than 316 bytes', () => {
     expect(() => sealRecipient(nobleBackend, key, bytes(317, 7))).toThrow(
       new CryptoError('too-large', 'recipient'),
     );

@@ -24,13 +24,13 @@ const [secret, patient] = [filled(4), filled(5)];
 const key = deriveRosterKey(name, secret);
 
 describe('the keys of a roster', () => {
-  it('are derived as SCHEME.md says', () => {
+  it('derives the roster keys as SCHEME.md specifies', () => {
     const parts = [utf8('phr-mesh/v1/roster-key'), name.chainId, name.team, Uint8Array.of(0, 0, 0, 3)];
     const info = Uint8Array.from(parts.flatMap((part) => [0, 0, 0, part.length, ...part]));
     expect(toHex(key)).toBe(toHex(new Uint8Array(hkdfSync('sha256', secret, '', info, 32))));
   });
 
-  it('open an entry only for its own chain, team, key number and patient', () => {
+  it('opens an entry only for its own chain, team, key number and patient', () => {
     const block = sealRosterEntry(backend, name, key, patient, utf8('Berg'));
     expect(openRosterEntry(name, key, patient, block)).toEqual(utf8('Berg'));
     for (const other of OTHER_NAMES) expect(openRosterEntry(other, key, patient, block)).toBeUndefined();
@@ -41,7 +41,7 @@ describe('the keys of a roster', () => {
       expect(openRosterEntry(name, key, patient, block.subarray(0, length))).toBeUndefined();
   });
 
-  it('hide the length of a name, and mark the entry for erasure with its patient', () => {
+  it('hides the length of a name, and marks the entry for erasure with its patient', () => {
     const blocks = [0, 252].map((length) =>
       sealRosterEntry(backend, name, key, patient, new Uint8Array(length)),
     );
@@ -49,7 +49,7 @@ describe('the keys of a roster', () => {
     expect(blocks.map(markedOwner)).toEqual([patient, patient]);
   });
 
-  it('can be sealed to one receptionist, together with the earlier keys', async () => {
+  it('seals the current and earlier roster keys to one receptionist', async () => {
     const [rosa, other] = [6, 7].map((byte) => derivePersonKeys(backend, filled(byte)));
     const earlier = new Map([[1, filled(8)]]);
     const box = sealRosterKeys(backend, name, { key, earlier }, { id: rosa.id, seal: rosa.seal.publicKey });

@@ -6,14 +6,14 @@ const compartment = compartmentOf();
 const lane = laneIndexKey(compartment.ix, watch.id);
 
 describe('search tags', () => {
-  it('are the same for the writer with her kit and for a reader with the index key', () => {
+  it("a writer's kit and a reader's index key derive the same tags", () => {
     const kit = writerKit(nativeBackend, compartment, watch.id, 0);
     expect(searchTag(keywordKey(kit.ixLane, 'Glucose'), 5)).toEqual(
       searchTag(keywordKey(lane, 'glucose'), 5),
     );
   });
 
-  it('differ for every counter, keyword, lane, period and patient', () => {
+  it('derives a different tag for every counter, keyword, lane, period and patient', () => {
     const keys = [
       keywordKey(lane, 'glucose'),
       keywordKey(lane, 'insulin'),
@@ -26,7 +26,7 @@ describe('search tags', () => {
     expect(tags[0]).toHaveLength(32);
   });
 
-  it('hide the keyword: a dictionary finds it with the leaked index key and never without', () => {
+  it('a dictionary attack recovers the keyword only if the index key has leaked', () => {
     const dictionary = ['hiv', 'glucose', 'pregnancy', 'loinc:4548-4'];
     const published = [0, 1].map((n) => toHex(searchTag(keywordKey(lane, 'hiv'), n)));
     const guesses = (laneKey: Uint8Array) =>
@@ -48,7 +48,7 @@ describe('search tags', () => {
 });
 
 describe('keyword normalisation', () => {
-  it('gives writer and searcher the same form', () => {
+  it('normalises a keyword identically for the writer and the searcher', () => {
     const pairs: [string, string][] = [
       ['  Hemoglobin\tA1c ', 'hemoglobin a1c'],
       ['LOINC:4548-4', 'loinc:4548-4'],

@@ -53,7 +53,7 @@ describe('a box with two locks', () => {
   const [label, link, E] = [boxLabel(generation, reader), linkOf('raw', box), capsule.slice(0, 32)];
   const secret = secretOfScope(generation, 'summary');
 
-  it('follows the formulas, and opens only with both keys', async () => {
+  it('seals a box as the scheme specifies, and opens it only with both keys', async () => {
     const r = hashToScalar(DOMAIN.lockScalar, secret, label, box.slice(40, 56));
     const G2 = hasher.hashToCurve(new Uint8Array(), { DST: DOMAIN.lockBase }).toBytes();
     expect(capsule.slice(0, 64)).toEqual(concatBytes(group.multiplyBase(r), group.multiply(r, G2)));
@@ -84,7 +84,7 @@ describe('a box with two locks', () => {
       expect(verifyLockCapsule(backend, label, link, flipped(capsule, at))).toBeUndefined();
   });
 
-  it('can be verified by a holder of its scope, who cannot seal a box of a wider scope', () => {
+  it('a holder of a scope can verify a box of that scope, but cannot seal a box of a wider scope', () => {
     const held = { ...generation, scope: 'summary', secret };
     const verdicts = [
       { box, E },
@@ -126,7 +126,7 @@ describe('a card', () => {
     expect([card.publicKeys, { ...card.publicKeys, sign: bytes(0) }].map(areCardKeys)).toEqual([true, false]);
   });
 
-  it('is parsed as scanners and people enter it', () => {
+  it('parses a card code in the formats that scanners and people enter', () => {
     expect(text).toMatch(/^PHR1[0-9A-Z]{112}$/);
     for (const form of [
       text,
@@ -138,7 +138,7 @@ describe('a card', () => {
     expect(decodeCard(bytes(9), text)).toBe('other-network');
   });
 
-  it('is rejected when truncated, mistyped or not a card', () => {
+  it('rejects a code that is truncated, mistyped or not a card code', () => {
     const wrong = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.nat(115).map((at) => text.slice(0, at)),

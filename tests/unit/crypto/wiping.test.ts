@@ -50,7 +50,7 @@ function watching() {
 const isZero = (bytes: Uint8Array) => bytes.every((byte) => byte === 0);
 
 describe('single-use secrets', () => {
-  it('are overwritten once a record is sealed: body key, capsule scalars, proof nonces, randomness of sigma', async () => {
+  it("wipes the body key, capsule scalars, proof nonces and sigma's randomness once a record is sealed", async () => {
     const { backend, seen } = watching();
     const slots = [laboratory, compartmentOf({ category: 'imaging' })];
     await sealRecord(backend, {

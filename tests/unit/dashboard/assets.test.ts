@@ -31,7 +31,7 @@ describe('the assets', () => {
     return pathToFileURL(`${directory}/`);
   };
 
-  it('have content hashes in their names, and never evaluate strings as code', () => {
+  it('every asset has a content hash in its name, and never evaluates strings as code', () => {
     const { files } = loadAssets();
     const scripts = [...files].filter(([path]) => path.endsWith('.js'));
     expect(scripts.length).toBeGreaterThanOrEqual(5);
@@ -58,7 +58,7 @@ describe('the assets', () => {
     ['an inline style', { 'index.html': '<p style="color: red"></p>' }],
     ['another host', { 'index.html': '<script src="https://evil.example/x.js"></script>' }],
     ['an invalid list of pages', { 'routes.json': '{}' }],
-  ])('refuse %s', (_, files) => {
+  ])('rejects %s', (_, files) => {
     expect(() => loadAssets(distWith(files))).toThrow(expect.objectContaining({ code: 'assets-invalid' }));
   });
 
@@ -86,7 +86,7 @@ describe('the assets', () => {
     }
   });
 
-  it('distinguish page paths from other paths', () => {
+  it('distinguishes page paths from other paths', () => {
     const { isPage } = loadAssets(distWith({ 'assets/main.012abcd.js': '' }));
     const paths = ['/', '/patient/records/b1', '/patient/records/', '/patient/records/a/b', '/nothing', '//'];
     expect(paths.filter(isPage)).toEqual(['/', '/patient/records/b1']);

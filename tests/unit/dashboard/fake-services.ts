@@ -301,7 +301,7 @@ export class FakeServices implements NodeServices {
     send: ({ writer }) => Promise.resolve(this.#note('advice', writer)),
   };
 
-  /** In this fake, a box is its content reversed. */
+  /** A fake sealer that "encrypts" by reversing the bytes. */
   readonly selfSealer = {
     seal: (_context: Uint8Array, plaintext: Uint8Array) => plaintext.toReversed(),
     open: (_context: Uint8Array, box: Uint8Array) => box.toReversed(),
@@ -309,7 +309,7 @@ export class FakeServices implements NodeServices {
 
   readonly reportDamage = (): void => undefined;
 
-  /** No other institution is reachable. A test that needs peers replaces this method. */
+  /** A no-op, as if no other institution were reachable. Tests that need peers replace this method. */
   startPeerBackup(): { changed(): void; end(): void } {
     return { changed: () => undefined, end: () => undefined };
   }

@@ -10,7 +10,7 @@ export function eventually<T>(read: () => T) {
   return expect.poll(read, { interval: 2 });
 }
 
-/** A clock that moves only when told to. */
+/** A clock that tests advance manually. */
 export class ManualClock implements Clock {
   #nowMs = Date.UTC(2026, 10, 22, 12, 0, 0);
   #timers = new Set<{ atMs: number; run: () => void }>();

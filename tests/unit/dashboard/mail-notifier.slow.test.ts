@@ -118,7 +118,7 @@ const stored = (): string =>
     .join('');
 
 describe('an email address', () => {
-  it('is active once its code is confirmed, is stored encrypted, and is deleted on request', async () => {
+  it('activates an address once its code is confirmed, stores it encrypted, and deletes it on request', async () => {
     expect((await choose(maria, ADDRESS)).json()).toEqual({ isConfirmed: false });
     expect(smtp.inbox[0]).toMatchObject({ from: '<phr@north.example>', to: `<${ADDRESS}>` });
     expect(smtp.logins).toEqual(['phr a secret of the mail server']);
@@ -143,7 +143,7 @@ describe('an email address', () => {
     expect(stored()).not.toContain(row);
   });
 
-  it('must be exactly one address', async () => {
+  it('rejects input that is not exactly one address', async () => {
     for (const address of [
       'maria@mail.example\r\nBcc: all@mail.example',
       'maria@mail.example, all@mail.example',
@@ -263,7 +263,7 @@ describe('a refused mail', () => {
   it.each([
     ['is deferred', '450 4.1.2 Recipient address rejected: Domain not found', soon],
     ['makes the server hang up', '', later],
-  ])("does not delay other people's mail when its address %s", async (_, reply, wait) => {
+  ])("does not delay other people's mail when one address %s", async (_, reply, wait) => {
     // The queue is ordered by id, so the refused address comes first.
     const [first, second] = [maria, alice].toSorted((a, b) => Buffer.compare(a.id, b.id)) as [Person, Person];
     await subscribe(first, 'first@mail.example');
@@ -284,7 +284,7 @@ describe('a refused mail', () => {
     '553 5.1.8 Sender address rejected: Domain not found',
     '550 5.1.0 Sender address rejected: User unknown',
     '550 relay not permitted',
-  ])('is sent again after "%s"', async (reply) => {
+  ])('retries a mail after "%s"', async (reply) => {
     await subscribe(maria, ADDRESS);
     smtp.refusals.set(ADDRESS, reply);
     commit(emergency);
@@ -293,7 +293,7 @@ describe('a refused mail', () => {
     await later(recipients).toEqual([`<${ADDRESS}>`]);
   });
 
-  it('is dropped when the server says that the address does not exist', async () => {
+  it('drops a mail when the server says that the address does not exist', async () => {
     await subscribe(alice, 'alice@mail.example');
     await subscribe(maria, ADDRESS);
     smtp.refusals.set('alice@mail.example', '550 5.1.1 User unknown');
@@ -358,7 +358,7 @@ describe('an urgent value', () => {
     commit({ kind: 'urgent-value', people: [maria.id] });
   }
 
-  /** Waits until a round of sending has run from start to end. */
+  /** Waits for one complete round of sending. */
   async function settle(): Promise<void> {
     const before = recipients().length;
     commit({ kind: 'emergency', people: [maria.id] });
@@ -370,7 +370,7 @@ describe('an urgent value', () => {
     await subscribe(office, OFFICE.slice(1, -1), { topics: [] });
   });
 
-  it('is emailed to the doctor immediately, and to her administrators if nobody acknowledges it, even after a restart', async () => {
+  it('emails the doctor immediately, and escalates to her administrators if nobody acknowledges, even after a restart', async () => {
     raise();
     await soon(() => services.mailReports.length === 1).toBe(true);
     expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
@@ -400,7 +400,7 @@ describe('an urgent value', () => {
     expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
   });
 
-  it('is sent once despite a slow mail server, is reported as pending meanwhile, and delays no other mail', async () => {
+  it('sends the email once despite a slow mail server, reports it as pending meanwhile, and delays no other mail', async () => {
     await subscribe(maria, ADDRESS);
     const confirmation = Promise.withResolvers<void>();
     smtp.delays.set(DOCTOR, confirmation.promise);
@@ -416,7 +416,7 @@ describe('an urgent value', () => {
     expect(served.dashboard.status().urgentMail?.undelivered).toBe(0);
   });
 
-  it('is emailed once per series, is not escalated once acknowledged, and is emailed immediately when it recurs', async () => {
+  it('emails once per series, does not escalate after an acknowledgement, and emails immediately when the value recurs', async () => {
     await subscribe(maria, ADDRESS);
     const toDoctor = (): number => recipients().filter((to) => to === DOCTOR).length;
     for (let i = 0; i < 20; i += 1) raise();
@@ -436,7 +436,7 @@ describe('an urgent value', () => {
     await soon(() => toDoctor() === 3).toBe(true);
   });
 
-  it('is reported as emailed only when the mail server has accepted it', async () => {
+  it('reports a value as emailed only once the mail server has accepted the message', async () => {
     smtp.mood = 'hangs-up';
     raise();
     await soon(() => served.logger.lines.some(({ event }) => event === 'mail-not-sent')).toBe(true);

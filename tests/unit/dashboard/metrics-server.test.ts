@@ -55,7 +55,7 @@ describe('health', () => {
     expect((await fetch(`${base}/healthz`)).status).toBe(200);
   });
 
-  it('is not ready with a full disk', async () => {
+  it('reports not ready when the disk is full', async () => {
     services.current = services.statusWith(4, { disk: { space: 'full', damaged: 0, unrepaired: 0 } });
     const ready = await fetch(`${base}/readyz`);
     expect([ready.status, await ready.json()]).toMatchObject([503, { problems: [{ part: 'disk' }] }]);
@@ -91,7 +91,7 @@ describe('health', () => {
 });
 
 describe('metrics', () => {
-  it('reflect the status at the time of the request', async () => {
+  it('reports the status at the time of the request', async () => {
     expect(await linesAt('/metrics')).toEqual(
       expect.arrayContaining([
         'phr_working 1',
@@ -111,7 +111,7 @@ describe('metrics', () => {
     expect(lines.filter((line) => line.startsWith('phr_records'))).toEqual([]);
   });
 
-  it('count responses by route and refusals by code', async () => {
+  it('counts responses by route and refusals by code', async () => {
     monitor.answered({ route: 'GET /head', durationMs: 7 });
     monitor.answered({ route: '', code: 'not-found', durationMs: 1 });
     monitor.answered({ route: 'POST /store', code: 'internal', isFailure: true, durationMs: 1 });
@@ -126,7 +126,7 @@ describe('metrics', () => {
     );
   });
 
-  it('include every metric that the alerts and charts use', async () => {
+  it('includes every metric that the alerts and charts use', async () => {
     monitor.answered({ route: 'GET /head', code: 'no-quorum', durationMs: 7 });
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
     for (const file of ['alerts.yml', 'grafana.json']) {

@@ -136,7 +136,7 @@ it('gives a trusted address higher rate limits', async () => {
 });
 
 describe('an event stream', () => {
-  it('gets the status and recent blocks at once, and then new events', async () => {
+  it('sends the status and recent blocks at once, and then new events', async () => {
     const served = await serve();
     for (let height = 1; height <= RECENT_BLOCKS_MAX + 5; height++) {
       served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
@@ -157,7 +157,7 @@ describe('an event stream', () => {
     viewer.leave();
   });
 
-  it("receives a note under a share only if the note's reader is signed in", async () => {
+  it("sends an advice notification only to the stream of the note's signed-in reader", async () => {
     const served = await serve();
     const [alice, bob] = [personOf('alice'), personOf('bob')];
     const viewers = [await view(served)];
@@ -172,7 +172,7 @@ describe('an event stream', () => {
     expect(told).toEqual([false, true, false]);
   });
 
-  it('gets the blocks that it missed when it reconnects', async () => {
+  it('replays missed blocks when a client reconnects', async () => {
     const served = await serve();
     for (let height = 1; height <= 5; height++) {
       served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
@@ -208,7 +208,7 @@ describe('an event stream', () => {
     }).toBe(idle);
   });
 
-  it('is counted by account, however many people share an address', async () => {
+  it('counts streams by account, however many people share an address', async () => {
     const served = await serve({ limits: { streamsMax: 3, streamsPerAccountMax: 2 } });
     const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
     const views = [];
@@ -241,7 +241,7 @@ describe('an event stream', () => {
     expect(statuses).toEqual([200, 503, 200, 200, 200, 503, 200]);
   });
 
-  it('moves to the unapproved pool when its session ends, and is closed if that pool is full', async () => {
+  it('moves a stream to the unapproved pool when its session ends, and closes it if that pool is full', async () => {
     const served = await serve({ limits: { streamsMax: 2 } });
     const alice = await signedIn(served, 'alice');
     const views = [await view(served, alice), await view(served, alice)];
@@ -252,7 +252,7 @@ describe('an event stream', () => {
     expect([(await view(served, bob)).status, (await view(served, bob)).status]).toEqual([200, 200]);
   });
 
-  it('gets every block once and in order when many streams are served in batches', async () => {
+  it('sends every block once and in order when many streams are served in batches', async () => {
     const served = await serve();
     const views = await Promise.all(Array.from({ length: BATCHED_STREAMS_MIN }, () => view(served)));
     for (const height of [1, 2, 3])
@@ -263,13 +263,13 @@ describe('an event stream', () => {
     await eventually(() => views.map(heightsOf)).toEqual(views.map(() => [1, 2, 3]));
   });
 
-  it('is disconnected if it does not read', async () => {
+  it('disconnects a client that does not read', async () => {
     const served = await serve();
     const viewer = await view(served);
     const reader = await view(served);
     viewer.response.pause();
     const long = served.services.statusWith(4, { phase: 'x'.repeat(64 * 1024) });
-    // Sends more than the system's buffers and ours can hold together.
+    // Send more data than the kernel's socket buffers and the server's buffer can hold together.
     for (let i = 0; i < 1000 && !viewer.hasEnded(); i++) {
       served.services.emit({ kind: 'status', status: { ...long, round: i } });
       await eventually(() => reader.events.length).toBeGreaterThan(i);
@@ -280,14 +280,14 @@ describe('an event stream', () => {
     reader.leave();
   });
 
-  it('ends when the dashboard stops', async () => {
+  it('ends every stream when the dashboard stops', async () => {
     const served = await startTestDashboard();
     const viewer = await view(served);
     await served.dashboard.stop();
     await eventually(() => viewer.hasEnded()).toBe(true);
   });
 
-  it('is refused for a cross-origin page', async () => {
+  it('refuses a stream for a cross-origin page', async () => {
     const served = await serve();
     expect((await view(served, { origin: 'http://evil.example' })).status).toBe(403);
     expect((await view(served, { host: 'evil.example' })).status).toBe(421);

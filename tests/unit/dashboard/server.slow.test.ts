@@ -163,19 +163,19 @@ describe('the host of a request', () => {
     ['is named twice', 'Host: 127.0.0.1:PORT\r\nHost: evil.example\r\n'],
     ['is given twice with the same value', 'Host: 127.0.0.1:PORT\r\nHost: 127.0.0.1:PORT\r\n'],
     ['comes with a forwarded one', 'Host: evil.example\r\nX-Forwarded-Host: 127.0.0.1:PORT\r\n'],
-  ])('is refused when it %s', async (_, lines) => {
+  ])('rejects a host that %s', async (_, lines) => {
     const { port } = await serve();
     const text = `GET ${PATH} HTTP/1.1\r\n${lines.replaceAll('PORT', String(port))}Connection: close\r\n\r\n`;
     expect(await raw(port, text)).toMatch(/^HTTP\/1\.1 421 /);
   });
 
-  it('is refused when it is missing', async () => {
+  it('rejects a request without a host', async () => {
     const { port } = await serve();
     expect(await raw(port, `GET ${PATH} HTTP/1.0\r\n\r\n`)).toMatch(/^HTTP\/1\.1 421 /);
     expect(await raw(port, `GET ${PATH} HTTP/1.1\r\nConnection: close\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it('is not taken from the request target', async () => {
+  it('does not take the host from the request target', async () => {
     const { port } = await serve();
     const host = `127.0.0.1:${port}`;
     const to = (target: string, name: string): Promise<string> =>
@@ -199,7 +199,7 @@ describe('slow and broken clients', () => {
       'announces a body and never sends it',
       'POST /api/v1/transactions HTTP/1.1\r\nHost: 127.0.0.1:PORT\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{',
     ],
-  ])('are disconnected when the client %s', async (_, text) => {
+  ])('disconnects a client that %s', async (_, text) => {
     const { port } = await serve({ limits: { headersTimeoutMs: 150, requestTimeoutMs: 300 } });
     // This returns only because the server closes the connection; the client never does.
     const answer = await raw(port, text.replace('PORT', String(port)), { isOpenEnded: true });
@@ -207,7 +207,7 @@ describe('slow and broken clients', () => {
     expectBareRefusal(answer);
   });
 
-  it('are refused with the usual security headers if they send Expect', async () => {
+  it('rejects a request with an Expect header, and includes the usual security headers', async () => {
     const { port, host } = await serve();
     const head = `POST /api/v1/session HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\nContent-Length: 2\r\n`;
     const answer = await raw(port, `${head}Expect: something\r\n\r\n{}`);
@@ -232,7 +232,7 @@ describe('slow and broken clients', () => {
       'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
       /^HTTP\/1\.1 400 /,
     ],
-  ])('get a one-line refusal if they send %s', async (_, text, expected) => {
+  ])('sends a one-line refusal to a client that sends %s', async (_, text, expected) => {
     const { port, logger } = await serve();
     const answer = await raw(port, text);
     expect(answer).toMatch(expected);
@@ -310,7 +310,7 @@ describe('a slow service', () => {
     expect(served.clock.timers).toBe(idle);
   });
 
-  it('delays shutdown only until it responds, even if the client keeps its connection open', async () => {
+  it('delays shutdown only until the service responds, even if the client keeps its connection open', async () => {
     const { services, dashboard, origin } = await serve();
     const { promise, resolve } = Promise.withResolvers<void>();
     services.commit = promise;

@@ -98,7 +98,7 @@ describe('plan and genesis', () => {
     ).rejects.toMatchObject({ code: 'wrong-plan' });
   });
 
-  it('removes a devnet and nothing else', async () => {
+  it("removes only the devnet's own files", async () => {
     const dataDir = scratch();
     await prepareDevnet(dataDir, planDevnet({ seed: 'demo', nodes: 1, basePort: 9000 }));
     removeDevnet(dataDir);
@@ -150,7 +150,7 @@ describe('processes', () => {
     await startDevnet(dataDir, plan, { fresh: false, io: silent(lines), entry: ENTRY });
     expect(lines.filter((line) => line.includes('ready at height 3'))).toHaveLength(4);
 
-    // A second devnet in the same place is refused, with the pids of the first.
+    // Starting a second devnet in the same directory fails, and the error lists the pids of the first.
     const pid = requireDevnetState(dataDir).processes.get('north')?.pid;
     await expect(startDevnet(dataDir, plan, { fresh: true, io: silent(), entry: ENTRY })).rejects.toThrow(
       `north (pid ${pid})`,

@@ -22,7 +22,7 @@ describe('the relying party, against the local OpenID provider', () => {
     return await party.finish({ ...pending, ...changed }, callback.searchParams);
   }
 
-  it('follows changed claims, and survives concurrent checks with single-use refresh tokens', async () => {
+  it('picks up changed claims, and handles concurrent checks with single-use refresh tokens', async () => {
     const session = await signIn('ana');
     provider.setUser({ ...userNamed('ana'), claims: { groups: ['ward'] } });
     await Promise.all([session.recheck(), session.recheck()]);

@@ -120,7 +120,7 @@ describe('charts', () => {
     expect(drawn).toHaveLength(6);
   });
 
-  it('have a Patient with name and birth date, and entries in several categories, for every patient', () => {
+  it('gives every patient a Patient resource with name and birth date, and entries in several categories', () => {
     for (const person of patients) {
       const records = generateChart(person, plan);
       const resources = records.map(({ resource }): unknown =>
@@ -134,7 +134,7 @@ describe('charts', () => {
     }
   });
 
-  it('have documents that a viewer can open: a PDF with valid cross-references, and a PNG', () => {
+  it('includes documents that a viewer can open: a PDF with valid cross-references, and a PNG', () => {
     const [ove] = patients.filter(({ account }) => account === 'ove-lindqvist');
     if (ove === undefined) throw new Error('nobody');
     const bytesOf = (kind: 'letter' | 'ecg'): Buffer => {
@@ -164,7 +164,7 @@ describe('charts', () => {
 });
 
 describe('wearables', () => {
-  it('are identical for the same seed, with one resource per day and vital sign', () => {
+  it('generates identical data for the same seed, with one resource per day and vital sign', () => {
     const records = monthOf('demo');
     expect(records).toHaveLength(30 * 4);
     expect(digestOf(monthOf('demo'))).toBe(digestOf(records));
@@ -172,7 +172,7 @@ describe('wearables', () => {
     expect(new Set(records.map(({ nonce }) => Buffer.from(nonce ?? []).toString('hex'))).size).toBe(120);
   });
 
-  it('have a gap where the watch was on its charger, and no reading outside their day', () => {
+  it('leaves a gap for charging the watch, and keeps every reading within its day', () => {
     const [record] = monthOf('demo');
     const observation = JSON.parse(new TextDecoder().decode(record?.resource)) as {
       effectivePeriod: { start: string };

@@ -11,7 +11,7 @@ import {
   type TestResource,
 } from './router-fixture.ts';
 
-/** Published client libraries that programs for other FHIR servers use. */
+/** Tests the server with published FHIR client libraries. */
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const code = { coding: [{ system: 'http://loinc.org', code: '4548-4' }] };
 

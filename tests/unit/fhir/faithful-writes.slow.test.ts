@@ -190,7 +190,7 @@ describe('shared resources', () => {
     await expect(ward.start(ward.bob)).rejects.toMatchObject({ code: 'open-failed' });
   });
 
-  it('holds a file until a document identifies its patient', async () => {
+  it('keeps a Binary on the server until a document links it to a patient', async () => {
     const files = ward.disk.size;
     const data = 'AAAA'.repeat(70_000);
     const url = await ward.create({ resourceType: 'Binary', contentType: 'image/png', data });
@@ -297,7 +297,7 @@ describe('conditions and transactions', () => {
     },
   );
 
-  it('distinguishes identical reports by the visits of their results', async () => {
+  it('stores identical reports separately when their results belong to different encounters', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
     for (const day of ['Monday', 'Tuesday']) {
       const done = await ward.transaction(

@@ -35,7 +35,7 @@ let whole: FhirFixture;
 let lacking: FhirFixture;
 beforeAll(async () => {
   [whole, lacking] = [await openFhirFixture([allergy('Latex')]), await openFhirFixture([allergy('Latex')])];
-  // The server has already responded once, and must not serve that response again.
+  // Make one request first, to check that the server does not serve a stale response afterwards.
   await lacking.call('GET', 'AllergyIntolerance');
   await writeUnderLostKey(lacking, allergy('Penicillin'));
 });
@@ -47,7 +47,7 @@ describe('a record that the server can only partly decrypt', () => {
     'Condition?patient=ID',
     'Observation/$lastn?patient=ID',
     'Patient/ID/$everything',
-  ])('is tagged incomplete and carries a warning: %s', async (path) => {
+  ])('tags the response as incomplete and adds a warning: %s', async (path) => {
     const get = (fixture: FhirFixture) => fixture.call('GET', path.replace('ID', fixture.patient));
     const [control, answer] = [await get(whole), await get(lacking)];
     expect([tagsOf(control), warningsOf(control)]).toEqual([['complete'], []]);
@@ -55,7 +55,7 @@ describe('a record that the server can only partly decrypt', () => {
     expect(warningsOf(answer)).toMatchObject([{ issue: [{ severity: 'warning' }] }]);
   });
 
-  it('has a history that is tagged incomplete', async () => {
+  it('tags the history as incomplete', async () => {
     expect(tagsOf(await whole.call('GET', '_history'))).toEqual(['complete']);
     expect(tagsOf(await lacking.call('GET', '_history'))).toEqual(['incomplete']);
   });
@@ -67,7 +67,7 @@ describe('a record that the server can only partly decrypt', () => {
     );
   });
 
-  it('is listed in an error file of a bulk export', async () => {
+  it('lists the record in an error file of a bulk export', async () => {
     expect(await exportErrors(whole)).toEqual([]);
     expect(await exportErrors(lacking)).toMatchObject([
       { issue: [{ code: 'incomplete', diagnostics: expect.stringContaining(lacking.patient) as string }] },
@@ -76,7 +76,7 @@ describe('a record that the server can only partly decrypt', () => {
 });
 
 describe('a record that is only shared with the account', () => {
-  it('is not served, so a share cannot be mistaken for a whole record', async () => {
+  it('does not serve the record, so a share cannot be mistaken for a whole record', async () => {
     await shareWithBob(whole, ['allergy'], '2026-11');
     const call = createRouterCaller(createTestRouter(whole.bob));
     expect((await catchFhirError(call('GET', `Patient/${whole.patient}/$everything`))).status).toBe(404);

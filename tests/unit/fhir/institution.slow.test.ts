@@ -162,7 +162,7 @@ describe("an institution's FHIR server", () => {
       expect(disk.includes(secret)).toBe(false);
   });
 
-  it("puts a critical result on the team's worklist and raises the notice", async () => {
+  it("puts a critical result on the team's worklist and triggers an alert notice", async () => {
     const { gp, nightNurse, network } = hospital;
     await gp.alerts.setNotices(ann.id, true);
     await server.create(
@@ -218,7 +218,7 @@ describe("an institution's FHIR server", () => {
     });
   });
 
-  it('keeps identical drugs of two patients separate unless the sender identifies them', async () => {
+  it('stores identical Medications separately for two patients unless the sender gives them an identifier', async () => {
     const drug = postEntry(
       { resourceType: 'Medication', code: { coding: [{ code: 'w' }] } },
       'urn:uuid:drug',
@@ -282,7 +282,7 @@ describe("an institution's FHIR server", () => {
     expect((await server.get(ann.reference)).status).toBe(200);
     broken.mockRestore();
     const create = async () => (await server.post(urea, { 'if-none-exist': 'identifier=u1' })).status;
-    // The background retry may come first.
+    // The background retry may already have succeeded.
     expect([503, 200]).toContain(await create());
     expect(await create()).toBe(200);
     expect(hospital.failures.splice(0)).not.toEqual([]);

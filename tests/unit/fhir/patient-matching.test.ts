@@ -60,17 +60,17 @@ describe('the patient of a resource written through the FHIR server', () => {
     ['a group', { reference: 'Group/1' }, 422],
     ['a name alone', { display: 'Olga' }, 422],
     ['a URL that cannot be parsed', { reference: 'Patient?identifier=%zz' }, 422],
-  ])('is not guessed from %s', async (_, subject, status) => {
+  ])('does not guess the patient from %s', async (_, subject, status) => {
     const error = await catchFhirError(post(glucose({ subject })));
     expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);
   });
 
-  it('is found by a number without its system, if only one patient has it', async () => {
+  it('finds the patient by a number without its system, if only one patient has that number', async () => {
     const { body } = await post(glucose({ subject: { reference: 'Patient?identifier=2' } }));
     expect(body.subject.reference).toBe(`Patient/${olga}`);
   });
 
-  it("is found among an appointment's participants", async () => {
+  it("finds the patient among an appointment's participants", async () => {
     const participant = ['Practitioner/7', `Patient/${olga}`].map((reference) => ({
       actor: { reference },
       status: 'accepted',
@@ -81,7 +81,7 @@ describe('the patient of a resource written through the FHIR server', () => {
     expect(found.body.total).toBe(1);
   });
 
-  it('is the patient whose device took the measurement', async () => {
+  it('assigns a measurement to the patient whose device took it', async () => {
     const device = `urn:uuid:${crypto.randomUUID()}`;
     const create = (resource: { resourceType: string }, fullUrl?: string) => ({
       fullUrl,
@@ -96,7 +96,7 @@ describe('the patient of a resource written through the FHIR server', () => {
     ]);
   });
 
-  it('is not matched by a number if the birth date differs', async () => {
+  it('does not match a patient by number if the birth date differs', async () => {
     const patient = `urn:uuid:${crypto.randomUUID()}`;
     const sent = (birthDate: string): Promise<FhirTestResponse> =>
       transaction(
@@ -116,7 +116,7 @@ describe('the patient of a resource written through the FHIR server', () => {
     expect(responseEntries(await sent('1999-12-24'))).toHaveLength(2);
   });
 
-  it('cannot be changed to an unknown person', async () => {
+  it("refuses to change a resource's patient to an unknown person", async () => {
     const { body } = await post(
       glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
     );
@@ -136,7 +136,7 @@ describe('deletions through the FHIR server', () => {
       }),
     );
 
-  it('skip a resource that has changed since the caller read it', async () => {
+  it('skips a resource that has changed since the caller read it', async () => {
     const { body } = await create(1);
     const address = `Observation/${body.id}`;
     await fixture.call('PUT', address, { body: { ...body, status: 'amended' } });
@@ -147,7 +147,7 @@ describe('deletions through the FHIR server', () => {
     expect((await fixture.call('GET', address)).body.status).toBe('amended');
   });
 
-  it('skip a resource that the same transaction creates again', async () => {
+  it('skips a resource that the same transaction creates again', async () => {
     const { body } = await create(2);
     const { id: _, meta: _meta, ...resource } = body;
     const address = `Observation/${body.id}`;

@@ -54,7 +54,7 @@ describe('a program that creates patients', () => {
     expect(
       (await call('GET', 'Patient?family=smith&birthdate=1974-12-25')).body.entry?.[0]?.resource.id,
     ).toBe(id);
-    // Without a number, equal details do not prove that it is the same person.
+    // Without a patient number, matching demographics do not prove that it is the same person.
     expect((await catchFhirError(post(JOHN))).status).toBe(409);
     // The patient claims the account with the code, and gets the whole record.
     const [{ recoveryCode, name, ...kept }] = codes as [RegisteredPatient];

@@ -94,7 +94,7 @@ describe('a record behind the FHIR server', () => {
     ['patient.gender=female&date=2026-11-01', [1]],
     ['subject:Patient.name=nobody', []],
     ['encounter:missing=false', []],
-  ])('can be searched by %s', async (question, days) => {
+  ])('supports searching by %s', async (question, days) => {
     const found = await get(`Observation?_sort=-date&${question}`);
     expect(
       responseResources(found).map(({ effectiveDateTime }) => Number(effectiveDateTime.slice(8, 10))),
@@ -132,7 +132,7 @@ describe('a record behind the FHIR server', () => {
     expect(idsOf(back)).toContain(condition?.resource.id);
   });
 
-  it('finds resources by the resources that refer to them', async () => {
+  it('supports reverse chaining with _has', async () => {
     const found = async (question: string): Promise<number> => (await get(question)).body.total;
     expect(await found('Patient?_has:Observation:patient:code=4548-4')).toBe(1);
     expect(await found('Patient?_has:Observation:patient:code=0000-0')).toBe(0);

@@ -132,7 +132,7 @@ describe('matching a patient', () => {
     ];
     expect(answers.map(({ status }) => status)).toEqual([409, 409, 422, 422, 422]);
     expect((await ward.get('Observation/k1')).body.subject).toEqual(to(b));
-    // An earlier release accepted the first of these writes.
+    // Write directly to the record, as an earlier release would have accepted this write.
     await upload(a, { ...other, meta: { tag: [{ system: 'urn:phr-mesh:fhir', code: 'chosen-id' }] } });
     expect([(await ward.get('Observation/k1')).status, await ward.total('Observation?_id=k1')]).toEqual([
       409, 2,
@@ -145,7 +145,7 @@ describe('matching a patient', () => {
 describe("a reference into another patient's record", () => {
   const specimen = (id: string) => ({ resourceType: 'Specimen', id, subject: to(ward.b) });
 
-  it('is refused in any element and any spelling', async () => {
+  it("rejects a reference into another patient's record in any element and any spelling", async () => {
     const { a, b } = ward;
     await ward.put({ ...specimen('s1'), identifier: [{ value: 's1' }] });
     const order = await ward.create({
@@ -181,7 +181,7 @@ describe("a reference into another patient's record", () => {
     ).toMatchObject(refusal);
   });
 
-  it('cannot be created by sending its target later', async () => {
+  it('rejects a resource that would turn an earlier reference into a cross-patient one', async () => {
     const early = postEntry(result(ward.a, 'early', { specimen: to('Specimen/late') }));
     expect(entryStatuses(await ward.batch(early, putEntry(specimen('late'))))).toEqual([201, 409]);
     expect((await ward.put({ ...specimen('late'), subject: to(ward.a) })).status).toBe(201);
@@ -362,7 +362,7 @@ describe('a Bundle', () => {
     expect(await ward.total(`Observation?patient=${ward.a}&encounter.status=planned`)).toBe(1);
   });
 
-  it('keeps identical groups in a batch separate, and resolves a link in a URI', async () => {
+  it('stores identical groups of linked entries in a batch separately, and resolves a link in a URI', async () => {
     const entries = ['urn:uuid:first', 'urn:uuid:second'].flatMap((valueUri) => [
       postEntry({ resourceType: 'Specimen', subject: to(ward.a) }, valueUri),
       postEntry(result(ward.a, 'equal', { extension: [{ url: 'urn:sample', valueUri }] })),

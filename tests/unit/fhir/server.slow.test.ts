@@ -228,7 +228,7 @@ describe('OAuth clients', () => {
       );
     });
 
-    it('is refused with an assertion that is expired, reused, for another server or signed by another key', async () => {
+    it('rejects an assertion that is expired, reused, for another server or signed by another key', async () => {
       const used = await proof();
       expect((await signIn(used)).status).toBe(200);
       const other = (await generateKeyPair('ES384')).privateKey;
@@ -275,7 +275,7 @@ describe('OAuth clients', () => {
       expect((await signIn({ ...system, client_id: 'laboratory', client_secret: SECRET })).status).toBe(401);
     });
 
-    it('can be approved by a user without PKCE, since it authenticates to redeem its code', async () => {
+    it('does not require PKCE for a client that authenticates to redeem its code', async () => {
       const redirect = 'https://board.example/back';
       const question = new URLSearchParams({
         response_type: 'code',

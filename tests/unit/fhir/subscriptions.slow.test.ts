@@ -244,7 +244,8 @@ describe('subscriptions at a server with registered programs', () => {
     await fixture!.maria.records.upload({ patient: fixture!.maria.keys.id, records: [result(text)] });
     const receivers = () => heard.filter((one) => one.text.includes(text)).map((one) => one.authorization);
     await until(() => expect(receivers()).toContain(last), 5);
-    // A round that began before the upload can reach `last` alone; the next round reaches everybody.
+    // A delivery round that began before the upload may reach only `last`, so write a marker and wait for the
+    // next round, which reaches every subscriber.
     const marker = `new marker ${results}.`;
     await fixture!.maria.records.upload({ patient: fixture!.maria.keys.id, records: [result(marker)] });
     await until(

@@ -61,7 +61,7 @@ function laboratoryBundle(values: readonly number[]): object {
 }
 
 describe('writing through the FHIR server', () => {
-  it('creates a resource once, whoever sends it and however often', async () => {
+  it('creates a resource only once, whoever sends it and however often', async () => {
     const created = await post('Observation', glucose(4.1));
     expect(created).toMatchObject({ status: 201, headers: { etag: 'W/"1"' } });
     expect(created.headers['location']).toBe(
@@ -70,7 +70,7 @@ describe('writing through the FHIR server', () => {
     expect(created.body.subject.reference).toBe(`Patient/${fixture.patient}`);
     const again = await post('Observation', glucose(4.1));
     expect([again.status, again.body.id]).toEqual([200, created.body.id]);
-    // Another process of the same account can rely only on the ledger.
+    // Another process of the same account shares no local state, so it must deduplicate from the ledger.
     const other = createRouterCaller(
       createTestRouter(fixture.network.client(fixture.network.person('alice'))),
     );
@@ -119,7 +119,8 @@ describe('writing through the FHIR server', () => {
   });
 
   it('loses and duplicates nothing when it is killed in the middle of a Bundle', async () => {
-    // More than the ledger accepts at once, so that part of it is committed when the server dies.
+    // Use more records than the ledger accepts at once, so that only part of the Bundle is committed when the
+    // server dies.
     const bundle = laboratoryBundle(Array.from({ length: 70 }, (_, i) => 600 + i));
     const { network } = fixture;
     const wire = network.fetchOf();

@@ -30,7 +30,7 @@ describe('a gateway that writes infrequently', () => {
     let asked = 0;
     const looks = new ViewerPresence({
       now: () => fixture.time.wallMs,
-      // The first poll is answered soon; the second waits for a viewer.
+      // The first poll times out at once; the second stays open until a viewer appears.
       setTimeout: (run) => {
         asked += 1;
         if (asked === 1) run();

@@ -64,7 +64,7 @@ describe('the enrolment code', () => {
 });
 
 describe('the enrolment file of a gateway', () => {
-  it('is created once, for the network in the code, and opens only with its passphrase', async () => {
+  it('creates the file once, for the network in the code, and opens it only with its passphrase', async () => {
     const directory = join(scratch, 'home');
     const init = {
       backend,

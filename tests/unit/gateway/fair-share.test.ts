@@ -32,7 +32,7 @@ describe('the queue of senders', () => {
     });
     for (const one of left.keys()) line.enqueue(one);
     await until(() => expect(turns).toHaveLength(14));
-    // Every quiet sender has had a turn before the noisy one gets its third.
+    // Every quiet sender is served before the noisy sender's third message.
     const third = turns.flatMap((one, i) => (one === 'noisy' ? [i] : []))[2] ?? 0;
     expect(turns.slice(0, third).filter((one) => one.startsWith('quiet'))).toHaveLength(8);
     await line.stop();
@@ -124,7 +124,7 @@ describe('disk quotas', () => {
     ];
     for (const queue of [a, b])
       file.transaction(() => queue.accept({ source: 'watch', readings }, { last: 7, gaps: [[1, 6]] }));
-    // The same name with different keys is a different lane.
+    // A source with the same name but different keys is a separate lane.
     expect(queueOf('a', 3).countersOf('watch')).toEqual({ last: 0, gaps: [] });
     expect(file.lanes().toSorted()).toEqual([a.lane, b.lane]);
     expect(file.unsentOf(a.lane)).toEqual({ readings: 1, rows: 1 });

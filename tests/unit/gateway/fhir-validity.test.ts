@@ -19,8 +19,8 @@ const segment: StreamObject = {
   amends: null,
 };
 /**
- * vs-1 concerns a date, and holds for a Period under FHIRPath's rules (empty is not false), but this
- * validator treats empty as a failure. That must be its only complaint.
+ * The only validator error that is tolerated. Constraint vs-1 is about dates, and holds for a Period under
+ * FHIRPath's rules (empty is not false), but this validator treats empty as a failure.
  */
 const PERIOD = /^OperationOutcomeError: Constraint vs-1 not met[^;]*$/;
 const header = linkOf('dag-cbor', new Uint8Array(3));

@@ -21,7 +21,7 @@ export const GATEWAY_FIXTURE_PASSPHRASE = 'a gateway in the hall';
 export const GATEWAY_NOW_MS = Date.UTC(2026, 10, 22, 9);
 export const GATEWAY_MONTHS = ['2026-10', '2026-11', '2026-12'];
 
-/** Maria, her doctor, and a gateway that her client has admitted. Time stands still until a test moves it. */
+/** Maria, her doctor, and a gateway that she has enrolled. The clock is frozen until a test advances it. */
 export class GatewayFixture {
   readonly network: FakeNetwork;
   readonly maria: PhrClient;
@@ -61,7 +61,7 @@ export class GatewayFixture {
     return new GatewayFixture(clinic, directory, enrolment);
   }
 
-  /** Another patient at the same gateway. */
+  /** Enrols another patient at the same gateway. */
   async enrol(name: string, person = name): Promise<void> {
     const client = await registerAndApprove(this.network, person, 'patient');
     const enrolment = await enrol(this.network, {

@@ -96,7 +96,7 @@ describe('from a wearable to the doctor', () => {
     const before = await readBack(fixture.maria, fixture.maria.keys.id);
     expect(before.readings).toEqual(expectedPulseLines('watch-1', all.slice(0, 2).flat()));
     expect(before.objects.filter(({ tags }) => tags.includes('day'))).toHaveLength(1);
-    // The wearable was out of range, so its last hour of that day arrives now.
+    // The wearable was out of range, so the last hour of that day's readings arrives late.
     await fixture.post(url, 'watch-1', all[2]);
     gateway.segment();
     await sent(gateway);
@@ -120,7 +120,7 @@ describe('a search for a range of values', () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const patient = fixture.maria.keys.id;
-    // An urgent segment would outlast the compaction.
+    // Disable the alert limits, because urgent segments are kept after compaction.
     await fixture.alice.alerts.setLimits(patient, { limits: { '8867-4': { low: null, high: null } } });
     const send = async (firstN: number, top: number): Promise<void> => {
       const readings = pulseReadings(20, firstN, fixture.time.wallMs - 60_000).map((one, i) =>
@@ -141,7 +141,8 @@ describe('a search for a range of values', () => {
     await send(21, 118);
     const ran = ['segment', '2026-11-22'];
     expect(await found('8867-4=150..160')).toEqual([ran]);
-    // A segment has few keywords, and the flags of an urgent one leave room only for "below 512". `isInRange` is exact.
+    // This is a false positive. A segment has room for few keywords, and with the flags of an urgent one only
+    // the coarse bucket "below 512" fits. `isInRange` gives the exact result.
     expect(await found('8867-4>=200')).toEqual([ran]);
     expect(await found('8867-4>=512')).toEqual([]);
     fixture.pass(DAY_MS);
@@ -195,7 +196,7 @@ describe('a device that has written for years', () => {
 });
 
 describe('the keys of a gateway', () => {
-  it('can write, but can neither open nor search any lane, including their own', async () => {
+  it("a gateway's keys can write, but can neither open nor search any lane, including their own", async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(5));

@@ -97,7 +97,7 @@ describe.each([
       expect(answers.map(({ next }) => next).toSorted()).toEqual([2, 3, 4]);
       expect(gateway.status().refusals).toEqual({ 'queue-failed': 1 });
       await until(() => expect(transport.acknowledged).toHaveLength(3));
-      // At every acknowledgement, at least that many messages were on disk.
+      // Each message was on disk before it was acknowledged.
       for (const [i, rows] of transport.acknowledged.entries()) expect(rows).toBeGreaterThan(i);
     }
     expect(gateway.status().failure).toBeNull();

@@ -90,7 +90,7 @@ describe('a refused message', () => {
       'message-too-large',
     ],
   ] as [string, unknown, number, string][])(
-    'is not stored, even in part: %s',
+    'stores no part of a refused message: %s',
     async (what, message, status, code) => {
       const source = what.toLowerCase().replaceAll(' ', '-');
       const before = gateway.status();
@@ -242,7 +242,7 @@ describe('over MQTT', () => {
     answers.length = 0;
   };
 
-  it('accepts readings from an authenticated source, reports a replay to it, and counts other refusals', async () => {
+  it('accepts readings from an authenticated source, tells the source about a replay, and counts other refusals', async () => {
     await connected();
     const readings = pulseReadings(10);
     await publish(readings);
@@ -261,7 +261,7 @@ describe('over MQTT', () => {
     );
   });
 
-  it('receives messages sent while it was down, from a broker that retains them', async () => {
+  it('receives messages that the broker retained while the gateway was down', async () => {
     await connected();
     await publish(pulseReadings(5));
     await until(() => expect(answers).toContainEqual({ accepted: 5, flagged: 0, next: 6 }));

@@ -51,7 +51,7 @@ const restarted = async (): Promise<{ gateway: Gateway; url: string }> => {
 };
 
 describe('a new enrolment', () => {
-  it('takes effect in a running gateway, without disturbing the others', async () => {
+  it('loads a new enrolment into a running gateway without disturbing existing ones', async () => {
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch', pulseReadings(3));
     await fixture.enrol('bed-2');
@@ -69,7 +69,7 @@ describe('a new enrolment', () => {
     );
   });
 
-  it('is reported once if it cannot be opened or is for another network, and is loaded once it is fixed', async () => {
+  it('reports an enrolment once if it cannot be opened or is for another network, and loads it once it is fixed', async () => {
     await fixture.enrol('bed-2');
     const sound = readFileSync(enrolmentFile('bed-2'), 'utf8');
     const genesis = toBase64Url(fixture.enrolment.genesis);
@@ -98,7 +98,7 @@ describe('a new enrolment', () => {
     expect(fixture.events.map(({ kind }) => kind)).toEqual(['left-out', 'left-out', 'taken-up']);
   });
 
-  it('is skipped while the gateway is at its limit, until another enrolment ends', async () => {
+  it('skips a new enrolment while the gateway is at its limit, until another enrolment ends', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway({ enrolmentsMax: 2 });
     await fixture.enrol('bed-3');
@@ -123,7 +123,7 @@ describe('a new enrolment', () => {
     expect((await post(url, 'bed-3', pulseReadings(1))).status).toBe(200);
   });
 
-  it('has its own lanes and counters if it reuses the name of an ended enrolment', async () => {
+  it('gives an enrolment its own lanes and counters if it reuses the name of an ended one', async () => {
     await fixture.enrol('bed-2');
     const { gateway, url } = await fixture.gateway();
     const before = other('bed-2');
@@ -218,7 +218,7 @@ describe('an enrolment that is withdrawn before everything is sent', () => {
     expect(await seenOf('bed-2')).toEqual([]);
   });
 
-  it('is discarded immediately while no gateway is running, without affecting other enrolments', async () => {
+  it('discards an enrolment immediately while no gateway is running, without affecting other enrolments', async () => {
     const first = await stuck();
     await fixture.post(first.url, 'watch', pulseReadings(3));
     await fixture.stop(first.gateway);

@@ -22,7 +22,10 @@ import {
 } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
-/** One fixture for all tests, since each passphrase takes a second. Every test has its own device. */
+/**
+ * All tests share one fixture, because each passphrase derivation takes a second. Every test has its own
+ * device.
+ */
 let fixture: GatewayFixture;
 let device: string;
 let devices = 0;
@@ -113,7 +116,7 @@ describe('a gateway of several patients', () => {
     expect(gateway.status().refusals).toMatchObject({ 'source-unknown': 1, forged: 5 });
   });
 
-  it('shows a device nothing of another patient’s lane', async () => {
+  it("does not reveal another patient’s lane in a device's status", async () => {
     const { url } = await fixture.gateway();
     await fixture.post(url, device, pulseReadings(3));
     const headers = { 'phr-source': `bed-2/${device}`, authorization: `Bearer ${secretIn('bed-2')}` };
@@ -173,7 +176,8 @@ describe('over MQTT', () => {
       await publish(device, 'bed-2', 1);
       await publish(`bed-9/${device}`, 'bed-2', 1);
       await until(() => expect(gateway.status().refusals).toMatchObject({ forged: 3, 'source-unknown': 1 }));
-      // Nothing was accepted, or this counter would already be used. A refusal does not delay later messages.
+      // The refused message was not stored, or this counter would already be used. A refusal does not delay
+      // later messages.
       await publish(`bed-3/${device}`, 'bed-3', 1);
       const accepted = `phr/bed-3/${device}/answers {"accepted":1,"flagged":0,"next":2}`;
       await until(() => expect(answers).toContain(accepted));

@@ -78,7 +78,7 @@ it('accepts dropped messages once when they are redelivered, and tells the devic
   });
   await fixture.stop(first.gateway);
   const { gateway, url } = await fixture.gateway();
-  // Readings are accepted only once, even if part of the message is missing.
+  // A message that overlaps accepted readings is refused as a replay, even if it also contains missing ones.
   expect(await answerTo(url, part(8, 14))).toMatchObject({
     error: { code: 'replayed', facts: { next: 26 } },
   });

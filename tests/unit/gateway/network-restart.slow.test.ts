@@ -37,7 +37,8 @@ describe('a gateway after an agreed network restart', () => {
     await measure();
     await expectEachOnce();
 
-    // The daily record replaces the segments, and the restart brings the segments back.
+    // The daily record replaces the segments, and restoring the network from the backup brings the segments
+    // back.
     restore = network.backUp();
     await measure();
     fixture.pass(86_400_000);

@@ -87,13 +87,13 @@ describe('a day that was sent in live segments', () => {
       'questions',
       true,
     ]);
-    // Two keys were removed for each segment and two added for the day. One audit entry says that the doctor
-    // opened the daily record.
+    // The state lost two keys for each segment and gained two for the daily record. One audit entry says that
+    // the doctor opened the daily record.
     expect(readStanding(get, patient, enrolment.keys.id)).toBe(1);
     for (const { recordId } of segments) expect(readRecord(get, recordId)).toBeUndefined();
     expect([...network.state.entries()].length).toBeLessThan(keys);
 
-    // Segments that are still on a screen must not make a list fail.
+    // Opening replaced segments that a page still lists must not fail the whole list.
     expect(await alice.records.openAll(segments)).toEqual([]);
     expect(await failureCode(alice.records.open(segments[0]!))).toBe('not-found');
   });
@@ -125,7 +125,7 @@ describe('a day that was sent in live segments', () => {
     const left = hits.map((hit, i) => (i === 1 ? hit.header.toString() : undefined));
     expect(kept).toEqual([...left, hers!.header.toString(), day!.header.toString()]);
     expect(register.numberOf(day!.recordId)).toBe(SEGMENTS + 1);
-    // Each segment is due for removal, which requires its number.
+    // Each replaced segment is scheduled for deletion, so the register must still know its number.
     const { transactions } = decodeBlock(network.chain.at(-1)!.block);
     const { transaction, hash } = decodeTransaction(transactions[0]!);
     const going = retentionEffects(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
@@ -134,7 +134,7 @@ describe('a day that was sent in live segments', () => {
     );
   });
 
-  it('is readable by a delegate: first the segments, then the daily record', async () => {
+  it('lets a delegate read the segments first, and the daily record after compaction', async () => {
     const { maria, network } = fixture;
     const patient = maria.keys.id;
     const bob = network.client(network.person('bob'), { node: 1 });
@@ -181,7 +181,7 @@ describe('a day that was sent in live segments', () => {
     expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
   });
 
-  it('is not compacted if the keys for its month are gone', async () => {
+  it('does not compact a day if the keys for its month are gone', async () => {
     const { maria, enrolment } = fixture;
     const patient = maria.keys.id;
     const lines = await segment();

@@ -32,7 +32,7 @@ describe('the secret of a lost wearable', () => {
     expect(await withSecret('watch-2', 1, others)).toBe(200);
     epochs.withdraw('watch-1');
     for (const secret of [old, renewed]) expect(await withSecret('watch-1', 3, secret)).toBe(401);
-    // A source whose name equals another source's name plus epoch does not get that source's secret.
+    // A source named like another source's name followed by its epoch does not get that source's secret.
     expect(secrets.secretOf('watch-12')).not.toBe(secrets.secretOf('watch-1'));
     // A restarted gateway also knows about the revocation.
     await fixture.stop(gateway);

@@ -92,7 +92,7 @@ describe('the clock of the gateway', () => {
     expect(at(0, START_MS).clock.now()).toBe(START_MS);
   });
 
-  it('is corrected when it is behind any block, or ahead of a block that was just committed', () => {
+  it("moves forward to any later block's time, but moves back only for a block that was just committed", () => {
     const late = at(0);
     late.clock.observe(START_MS, false);
     expect(late.clock.now()).toBe(START_MS);
@@ -114,7 +114,7 @@ describe('the clock of the gateway', () => {
 });
 
 describe('simulated sources', () => {
-  it('are deterministic for a seed, with rising counters, some artefacts and some missing seconds', () => {
+  it('generates deterministic readings for a seed, with increasing counters, some artefacts and some missing seconds', () => {
     const init = { seed: 7, startMs: START_MS, seconds: 3_600, hz: 2 };
     const messages = [...simulateSource(init)];
     expect([...simulateSource(init)]).toEqual(messages);

@@ -38,7 +38,8 @@ describe('two weeks of a gateway', () => {
       const say = async (): Promise<void> => {
         const source = SOURCES[random(SOURCES.length)]!;
         const firstN = next.get(source) ?? 1;
-        // A gap in the numbers is a message that the device never sent. Later ones are accepted.
+        // Skip some counters to simulate messages that the device never sent. Later messages are still
+        // accepted.
         const readings = pulseReadings(1 + random(8), firstN + random(3), fixture.time.wallMs - 30_000);
         const { status } = await fixture.post(url, source, readings);
         expect(status).toBe(200);
@@ -53,8 +54,8 @@ describe('two weeks of a gateway', () => {
         const known = messages.get(source)!;
         const readings = known[random(Math.max(1, known.length))];
         if (readings === undefined) return;
-        // A reordered or repeated message that is older than the newest is refused, and the response says
-        // where to continue.
+        // A reordered or repeated message is refused if it is older than the newest one, and the response
+        // gives the next expected counter.
         const { status, body } = await fixture.post(url, source, readings);
         expect({ status, code: body.error?.code }).toEqual({ status: 409, code: 'replayed' });
         expect(body.error?.facts?.['next']).toBe(next.get(source));
@@ -97,7 +98,7 @@ describe('two weeks of a gateway', () => {
         },
       ];
       for (let step = 0; step < STEPS; step += 1) await steps[random(steps.length)]!();
-      // Every run ends by losing the response to an anchor, whatever the random steps were.
+      // End every run by dropping the response to an anchor, regardless of the random steps.
       const { lost } = counts;
       fixture.wire = wires[2]!;
       await say();

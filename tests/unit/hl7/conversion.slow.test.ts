@@ -69,7 +69,7 @@ describe('a result', () => {
     [{ 14: '202607010830' }, { effectiveDateTime: '2026-07-01T08:30:00+02:00' }],
     [{ 14: '20260701083005.25-0330' }, { effectiveDateTime: '2026-07-01T08:30:05.25-03:30' }],
     [{ 14: '20260701' }, { effectiveDateTime: '2026-07-01' }],
-  ])('is parsed from %j', (fields, expected) => {
+  ])('parses a result from %j', (fields, expected) => {
     expect(stored('Observation', oru(obx(fields)))).toMatchObject([expected]);
   });
 
@@ -139,7 +139,7 @@ describe('a result', () => {
     ]);
   });
 
-  it('is refused when it is unclear which version or result it updates', () => {
+  it('rejects a result when it is unclear which version or result it updates', () => {
     expect(() => results(potassium(9, 'F', '4'), potassium(10, 'P', '5', { 22: '' }))).toThrow('unclear');
     expect(() => results(oru(obx(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several results');
     expect(() => results(oru(obx(), obr(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several');
@@ -189,7 +189,7 @@ describe('a message', () => {
     ['8859/2', '£ucja', 'Łucja'],
     ['', 'Zoë', 'Zoë'],
     ['', 'ZoÃ«', 'Zoë'],
-  ])('is decoded as "%s"', (charset, bytes, name) => {
+  ])('decodes a message as "%s"', (charset, bytes, name) => {
     const [part] = parse(Buffer.from(message(msh({ 18: charset }), pid(bytes), obr()), 'latin1'));
     expect(part?.patient).toMatchObject({ name: [{ given: [name] }] });
   });
@@ -211,7 +211,7 @@ describe('a message', () => {
     ['MRG-1', adt(1, 'A40')],
     ['second MSH', oru(msh())],
     ['no name', oru(obx(), pid('Ben').toLowerCase(), obx())],
-  ])('is refused with "%s"', (text, sent) => {
+  ])('rejects an unsupported message with an error that mentions "%s"', (text, sent) => {
     expect(() => parse(sent)).toThrow(text);
   });
 
@@ -221,7 +221,7 @@ describe('a message', () => {
     expect(keywords.map((all) => all.includes('type:documentreference'))).toEqual([false, true]);
   });
 
-  it('is converted to valid FHIR or refused, however it is damaged', () => {
+  it('either converts a damaged message to valid FHIR or rejects it', () => {
     const edit = fc.tuple(
       fc.nat(250),
       fc.nat(4),
@@ -282,7 +282,7 @@ describe('a file', () => {
       'batch headers': message('FHS|^~\\&', 'BHS|^~\\&', both, 'BTS|2', 'FTS|1'),
       'other delimiters': both.replaceAll('|', '#').replaceAll('^', '$'),
     }),
-  )('is read with %s', async (_, file) => {
+  )('reads a file with %s', async (_, file) => {
     expect(await imported(file)).toEqual(['corrected 5']);
   });
 
@@ -315,11 +315,11 @@ describe('an allergy', () => {
     ['AL1|1||^Nuts||Rash\rAL1|2||^Nuts|Severe|Shock', [/Nuts.*Shock.*severe.*Rash/]],
     ['AL1|1||999^Kiwi\rAL1|2||999^Wool', [/Kiwi/, /Wool/]],
     ['AL1|1||NKA|U', [/no known allerg/i]],
-  ])('is read from %j', (al1, expected) => {
+  ])('reads an allergy from %j', (al1, expected) => {
     expect(lines(adt(1, 'A01', pid(), al1))).toEqual(expected.map((line) => expect.stringMatching(line)));
   });
 
-  it('keeps the newest reaction in any order of arrival, and is not erased by less detailed messages', () => {
+  it('keeps the newest reaction in any order of arrival, and does not let a less detailed message erase it', () => {
     const sent = ['AL1|1||^Nuts|MI|Rash', 'AL1|1||^Nuts|SV|Shock', 'AL1|1||^Nuts', 'NK1|1'];
     inAnyOrder(
       sent.map((al1, i) => adt(i, 'A08', pid(), al1)),

@@ -136,7 +136,7 @@ it('lists an arriving patient for reception without opening a record, and files 
   expect(await server.total('Observation?patient.identifier=urn:mrn|Ada')).toBe(2);
   expect([await arrivals(), init.inbox.counts().parked, await alertsOf(patient)]).toEqual([[], 1, 1]);
 
-  // A late urgent result for a discharged patient is on no worklist, so the feed calls the pager.
+  // A late urgent result for a discharged patient appears on no worklist, so the feed pages staff.
   await deliver(movement('A03', pid('Ada'), place('W4')));
   await consultant.carePeriods.end(patient, ward);
   expect(await deliver(result(pid('Ada'), '4'), result(pid('Ada')))).toEqual(['not-in-care!']);

@@ -51,7 +51,7 @@ describe('a narrative report', () => {
     ],
     ['report-addendum', /^CT chest.*: Embolus in the right pulmonary artery\.; Addendum: discussed/],
     ['prelim-no-growth', /^Blood culture: Staphylococcus aureus \(abnormal\)$/],
-  ])('becomes one entry, in either order and when resent: %s', (name, entry) => {
+  ])('files the report as one entry, in either order and when resent: %s', (name, entry) => {
     const messages = messagesOf(name);
     for (const sent of [messages, messages.toReversed()]) {
       const chart = filed(...sent);
@@ -68,7 +68,7 @@ describe('a narrative report', () => {
       'lines numbered from zero',
       [text('Subdural', { 4: '0', 11: 'C' }), text('on the left.', { 4: '1', 11: 'C' })],
     ],
-  ])('is replaced entirely by a correction with %s', (_, lines) => {
+  ])('replaces the whole report on a correction with %s', (_, lines) => {
     const [entry, ...others] = filed(original, scan(12, ...lines)).timeline;
     expect([entry, others]).toEqual([
       expect.stringMatching(/: Subdural on the left\.( \(corrected\))?$/),
@@ -85,7 +85,7 @@ describe('a narrative report', () => {
       'the whole text',
       numbered('B', 'No fracture.', 'No midline shift.', 'No bleeding is seen.', 'Seen by Dr Li.'),
     ],
-  ])('is kept once when an addendum comes with %s', (_, lines) => {
+  ])('keeps one copy of the report when an addendum arrives with %s', (_, lines) => {
     const [entry = ''] = filed(original, scan(12, ...lines)).timeline;
     expect(entry.match(/No fracture|No bleeding|Seen by/g)).toEqual([
       'No fracture',
@@ -112,7 +112,7 @@ describe('a narrative report', () => {
     }
   });
 
-  it('is joined into one text if OBX-3 numbers its lines', () => {
+  it('joins lines into one text if OBX-3 numbers them', () => {
     const lines = (...all: string[]) => all.map((line, i) => text(line, { 3: `^Report Line ${i + 1}` }));
     const chart = filed(
       scan(9, ...lines('Do not', 'start', 'feeding.')),
@@ -252,7 +252,7 @@ describe('a susceptibility', () => {
     expect(at(chart.ofType('Observation')[2], 'derivedFrom', 'display')).toBe('Serratia');
   });
 
-  it('is held if it could belong to either organism', () => {
+  it('holds a susceptibility that could belong to either organism', () => {
     for (const segments of [
       [organism(KLEBSIELLA, ''), organism(COLI, ''), drug('Mero', 'R')],
       [...both, panel({}), drug('Mero', 'R')],
@@ -280,7 +280,7 @@ describe('a susceptibility', () => {
     );
   });
 
-  it('is withdrawn or cancelled only together with its own isolate', () => {
+  it('withdraws or cancels a susceptibility only together with its own isolate', () => {
     expect(filed(...messagesOf('child-withdrawn')).latest).toEqual([]);
     const panels = [panel({ 26: 'ORG^1' }), drug('Mero', 'R'), panel({ 26: 'ORG^2' }), drug('Mero', 'S')];
     const culture = report(9, CULTURE, ...both, ...panels);
@@ -290,7 +290,7 @@ describe('a susceptibility', () => {
     ]);
   });
 
-  it('is recognised by its unit and OBX-4 when it has no interpretation', () => {
+  it('recognises a susceptibility without an interpretation by its unit and OBX-4', () => {
     const measured = (subId: string) => obx({ 3: 'M^Mero', 4: subId, 5: subId, 6: 'mg/L' });
     expect(susceptibilities(filed(report(9, CULTURE, ...both, measured('1'), measured('2'))))).toEqual([
       `Mero (${COLI}): 2 mg/L`,
@@ -298,7 +298,7 @@ describe('a susceptibility', () => {
     ]);
   });
 
-  it('is not confused with a reflex test', () => {
+  it('does not treat a reflex test as a susceptibility', () => {
     const screen = obx({ 2: 'ST', 3: 'HCV^HCV antibody', 4: '1', 5: 'Reactive', 6: '' });
     const reflex = [
       obr({ 4: 'RNA^RNA', 26: 'HCV^1^Reactive' }),
@@ -331,7 +331,7 @@ describe('a cancellation', () => {
     ['ORC-1 and a stale OBR-25', report(12, {}, reason).replace('OBR', 'ORC|CA\rOBR')],
     ['ORC-5', report(12, { 25: '' }).replace('OBR', 'ORC|SC||||CA\rOBR')],
     ['only the placer’s number', report(12, { 2: 'P1', 3: '', 7: '', 25: 'X' })],
-  ])('is recognised with %s', (_, cancellation) => {
+  ])('recognises a cancellation with %s', (_, cancellation) => {
     const chart = filed(critical, cancellation);
     expect([chart.alerts, chart.ofType('DiagnosticReport')]).toMatchObject([0, [{ status: 'cancelled' }]]);
   });
@@ -358,7 +358,7 @@ describe('a record filed by release 0.3.0', () => {
   });
 
   it.each(['report-corrected', 'file-in-parts', 'comma', 'mislabelled-text', 'two-isolates-timed'])(
-    'ignores a replay of %s, and is repaired when the sender issues it again',
+    'ignores a replay of %s, and repairs the record when the sender reissues the report',
     (name) => {
       const [first = ''] = messagesOf(name);
       const chart = FiledChart.legacy(name);

@@ -91,7 +91,7 @@ describe('an observation value', () => {
     ]);
   });
 
-  it('is marked critical by a commonly used flag, and is reported if its flag or number is unclear', () => {
+  it('marks a value as critical by a commonly used flag, and reports an unclear flag or number', () => {
     const chart = filed(...messagesOf('flags'), oru(obx({ 5: '1,234' })));
     expect([chart.alerts, chart.problems]).toEqual([
       3,
@@ -110,7 +110,7 @@ describe('an observation value', () => {
     ]);
   });
 
-  it('is stored as a vital sign when a monitor sends it, and is not replaced by the next reading', () => {
+  it("stores a monitor's value as a vital sign, and does not replace it with the next reading", () => {
     const reading = (time: number, value: string): string =>
       oru(
         obx({
@@ -177,7 +177,7 @@ describe('an embedded file', () => {
       1,
     ],
     ['two whole files', oru(file(whole), file(whole)), 2],
-  ])('is read from %s', (_, sent, count) => {
+  ])('reads an embedded file from %s', (_, sent, count) => {
     const chart = filed(sent);
     const files = Array.from({ length: count }, () => ({ contentType: 'application/pdf', data }));
     expect([chart.problems, chart.ofType('DiagnosticReport')]).toMatchObject([
@@ -186,21 +186,21 @@ describe('an embedded file', () => {
     ]);
   });
 
-  it('is extracted from a CDA document that only wraps it', () => {
+  it('extracts a file from a CDA document that only wraps it', () => {
     const cda = btoa(`<ClinicalDocument><nonXMLBody><text representation="B64">${data}</text></nonXMLBody>`);
     const chart = filed(oru(file(`^TEXT^XML^Base64^${cda}`)));
     expect(chart.ofType('DiagnosticReport')).toMatchObject([{ presentedForm: [{ data }, { data: cda }] }]);
     expect(chart.timeline.join()).not.toContain('JVBER');
   });
 
-  it('is not joined to the next file when neither has a file signature', () => {
+  it('keeps two consecutive files separate when neither has a file signature', () => {
     const letter = file(`^TEXT^XML^Base64^${btoa('one')}`);
     expect(filed(oru(letter, letter)).ofType('DiagnosticReport')).toMatchObject([
       { presentedForm: [{}, {}] },
     ]);
   });
 
-  it('is reported if it is truncated', () => {
+  it('reports a truncated file', () => {
     expect(filed(oru(file(whole.slice(0, -12)))).timeline).toEqual([
       expect.stringContaining('damaged or incomplete'),
     ]);
@@ -237,7 +237,7 @@ describe('an allergy update', () => {
     ]);
   });
 
-  it('is read from IAR segments and from a result', () => {
+  it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
   });
@@ -263,7 +263,7 @@ describe('a routine event', () => {
     expect(chart.ofType('DocumentReference')).toHaveLength(6);
   });
 
-  it('is reported if it moves or deletes something', () => {
+  it('reports a routine event that moves or deletes something', () => {
     expect(filed(adt(1, 'A45')).problems).toEqual([expect.stringContaining('A45 is kept but not applied')]);
   });
 });
@@ -292,7 +292,7 @@ describe('a document', () => {
       ['Discharge summary (addendum): For a month.', 'Discharge summary (preliminary): Do not drive.'],
     ],
     ['cancelled', mdm(2, 'T11', {}), ['Entered in error: Discharge summary']],
-  ])('is %s, in either order', (_, change, timeline) => {
+  ])('applies the change in either order of arrival when a document is %s', (_, change, timeline) => {
     for (const sent of [
       [first, change],
       [change, first],
@@ -309,7 +309,7 @@ describe('a document', () => {
     ]);
   });
 
-  it('is filed in the document category, together with its original', () => {
+  it('files a document in the document category, together with its original', () => {
     expect(filed(first).ofType('DocumentReference').map(categoryOf)).toEqual(['document', 'document']);
   });
 });
@@ -324,7 +324,7 @@ describe('a sender’s quirks', () => {
   const codes = (...senders: object[]) => parseLocalCodes(JSON.stringify({ version: 1, senders }));
   const sent = oru(obx({ 3: 'X^Test', 8: 'C', 14: hour(9) }));
 
-  it("apply only to that sender's messages", () => {
+  it("applies a sender’s quirks only to that sender's messages", () => {
     const own = new FiledChart(
       codes({ facility: 'EAST' }, { facility: 'EAST', application: 'LAB', ...habits }),
     ).file([sent]);

@@ -1,9 +1,7 @@
 /**
- * Records the chain of a stopped node:
- * `node tests/vectors/chains/generate.ts <data directory> <genesis file> <name>`.
- *
- * It is run once per release, on its devnet scenario "clinic", and never repeated, because what a release
- * wrote must always replay.
+ * Records the chain of a stopped node: `node tests/vectors/chains/generate.ts <data directory> <genesis file>
+ * <name>`. Run it once per release, on the devnet scenario "clinic". Never regenerate a recording, because
+ * the chain that a release wrote must always replay.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -7,7 +7,10 @@ const CHAIN_BYTES_MAX = 64 * 1024 * 1024;
 export interface RecordedChain {
   readonly genesis: Uint8Array;
   readonly blocks: readonly { readonly block: Uint8Array; readonly certificate: Uint8Array }[];
-  /** Transactions that the rules must keep refusing; the blocks show only what the rules accept. */
+  /**
+   * Transactions that the rules must keep refusing. They are stored separately, because blocks contain only
+   * accepted transactions.
+   */
   readonly refusals: readonly RecordedRefusal[];
 }
 

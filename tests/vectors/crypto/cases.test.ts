@@ -13,7 +13,8 @@ const frozen = new Map(await Promise.all(files.map(async (name) => [name, await 
 const all = [...frozen.values()].flat();
 
 describe.each(backends)('frozen cases on $name', (backend) => {
-  // Stretching a passphrase takes a second and does not depend on the backend, so once is enough.
+  // Passphrase stretching takes a second and does not depend on the backend, so run those cases on one
+  // backend only.
   const stretching = ['keystore.json', 'account.json'];
   const here = files.filter((name) => backend.name === 'native' || !stretching.includes(name));
   it.each(here)('%s', async (name) => {
@@ -27,11 +28,11 @@ describe.each(backends)('frozen cases on $name', (backend) => {
 });
 
 describe('the frozen cases', () => {
-  it("cover the areas that the generator knows", () => {
+  it("the files cover exactly the areas that the generator knows", () => {
     expect(AREAS.map((area) => `${area}.json`).toSorted()).toEqual(files);
   });
 
-  it.each(AREAS)("%s: match the generator's output byte for byte", async (area) => {
+  it.each(AREAS)("%s: matches the generator's output byte for byte", async (area) => {
     expect(await buildCases(area)).toEqual(frozen.get(`${area}.json`));
   });
 
@@ -41,14 +42,14 @@ describe('the frozen cases', () => {
     for (const { out, error } of all) expect((out === undefined) !== (error === undefined)).toBe(true);
   });
 
-  it("include a success for every operation, and every refusal code", () => {
+  it("includes a success case for every operation, and a case for every refusal code", () => {
     const succeeding = new Set(all.flatMap(({ op, error }) => (error === undefined ? [op] : [])));
     expect([...succeeding].toSorted()).toEqual([...OPERATION_NAMES].toSorted());
     const codes = new Set(all.flatMap(({ error }) => error ?? []));
     expect([...codes].toSorted()).toEqual([...CRYPTO_ERROR_CODES].toSorted());
   });
 
-  it('are all described in the README of the vectors', async () => {
+  it("the README of the vectors describes every operation", async () => {
     const readme = await readFile(new URL('README.md', import.meta.url), 'utf8');
     expect(OPERATION_NAMES.filter((name) => !readme.includes(`\`${name}\``))).toEqual([]);
   });

@@ -7,7 +7,7 @@ const FILES = ['keys', 'compartments', 'tags', 'box', 'record', 'grant'];
 
 describe.each(backends)('frozen artefacts on $name', async (backend) => {
   const artefacts = await artefactsOf(backend);
-  it("correspond exactly to the files", () => {
+  it("every artefact has a file, and every file has an artefact", () => {
     expect(Object.keys(artefacts).toSorted()).toEqual(FILES.toSorted());
   });
   it.each(FILES)("%s.json matches the code's output", async (name) => {

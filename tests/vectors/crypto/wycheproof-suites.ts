@@ -17,7 +17,7 @@ export interface Suite {
   readonly check: Check;
   /** The minimum number of relevant vectors that the suite must have. */
   readonly least: number;
-  /** Vectors with parameters that the scheme does not use are counted separately. */
+  /** Selects the groups whose parameters the scheme uses. Other vectors are counted separately. */
   readonly concerns?: (group: Fields) => boolean;
 }
 

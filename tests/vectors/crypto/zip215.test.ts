@@ -9,7 +9,10 @@ import { backends } from '../../unit/crypto/fixtures.ts';
 const P = ed25519.Point.Fp.ORDER;
 const MESSAGE = utf8('Zcash');
 
-/** The eight points of small order and every other encoding of them that fits in 32 bytes: y + p, the sign of x = 0. */
+/**
+ * Returns the eight small-order points and their non-canonical 32-byte encodings (y + p, and x = 0 with the
+ * sign bit set).
+ */
 function smallOrderEncodings(): Uint8Array[] {
   const all = new Map<string, Uint8Array>();
   for (const hex of ED25519_TORSION_SUBGROUP) {
@@ -44,7 +47,7 @@ describe('ZIP 215: the edge cases of Ed25519', () => {
     }
   });
 
-  it("are all refused by the platform's verifier, which accepts a valid signature", async () => {
+  it("the platform's verifier rejects every edge case, and accepts a valid signature", async () => {
     const [{ signatures }] = backends as [(typeof backends)[number]];
     const { publicKey, secretKey } = signatures.keyPair(new Uint8Array(32).fill(7));
     const good = { signature: signatures.sign(MESSAGE, secretKey), message: MESSAGE, publicKey };
@@ -52,7 +55,7 @@ describe('ZIP 215: the edge cases of Ed25519', () => {
     expect(await goodSignatures([...bad, good, { ...good, message: utf8('Zcasg') }])).toEqual([good]);
   });
 
-  it('are all refused, in both backends and by sodium-native itself', () => {
+  it("both backends and sodium-native reject every edge case", () => {
     for (const { A, signature } of CASES) {
       for (const { name, signatures } of backends) {
         expect(signatures.verify(signature, MESSAGE, A), `${name}: ${toHex(A)}`).toBe(false);

@@ -1,6 +1,6 @@
 /**
- * The paper's story for a patient who has only a card, and a day on her practice's worklist. `PHR_SCREENS=folder` keeps a
- * screenshot of each page.
+ * Runs the paper's scenario for a patient who has only a card, followed by a day on her practice's worklist.
+ * `PHR_SCREENS=folder` keeps a screenshot of each page.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -204,7 +204,7 @@ it("ends the ward's access to the chart at discharge", async () => {
   expect(await nursePage.getByText('Penicillin').count()).toBe(0);
 });
 
-it("warns about a short summary-only referral, and opens the full record with the patient's card", async () => {
+it("warns that a summary-only referral is about to end, and opens the full record with the patient's card", async () => {
   // The referral form always gives 92 days.
   await gp.carePeriods.open({ patient, team: ward, scope: 'summary', untilMs: Date.now() + 3 * DAY_MS });
   await nursePage.close();
@@ -230,7 +230,7 @@ it("warns about a short summary-only referral, and opens the full record with th
   await nursePage.close();
 });
 
-it('lets the consultant ask for an extension', async () => {
+it('lets the consultant request an extension of the care period', async () => {
   const page = consultantPage;
   await openCareTeams(page);
   await confirm(page, uiText('team.extend'));

@@ -76,9 +76,7 @@ async function assign(patient: PhrClient, at: string): Promise<void> {
   await patient.care.acceptAssignment(alice.keys.id, { writeName: true });
 }
 
-/**
- * Writes records one at a time through east, so that placement leaves north out of about a quarter of them.
- */
+/** Writes records one at a time through east, so that about a quarter of them get no replica at north. */
 async function writeElsewhere({ keys }: PhrClient): Promise<void> {
   await fixture.level();
   const client = await fixture.client(keys, 'east');

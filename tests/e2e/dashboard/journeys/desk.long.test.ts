@@ -57,7 +57,7 @@ beforeAll(async () => {
   ]);
   await foundTeam('Elm Street', nodes.administrators('north'), [gp, partner], {});
   ward = await foundTeam('Ward 4', nodes.administrators('north'), [partner, nurse], {});
-  // The other two institutions cannot compare names yet.
+  // Only north and east get the key for comparing names; the other two institutions do not have it yet.
   for (const at of ['north', 'east'] as const) await nodes.administrators(at)[0].identities.ensureKey();
   desk = await signIn('rosa', 'doctor');
   doctor = await signIn('greta', 'doctor');
@@ -140,7 +140,7 @@ it('cancels a lost card, ends the admission made with it, and issues a replaceme
   await navigateAndWait(office, '/administrator/pending');
   await see(office, letters);
   await confirm(office, uiText('team.approve'));
-  // The doctor has navigated to another page, which activates the card.
+  // The card is activated once the doctor has navigated to another page.
   await expect
     .poll(() => nurse.cards.status(patient), { timeout: 60_000 })
     .toMatchObject({ state: 'active' });
@@ -150,7 +150,7 @@ it('cancels a lost card, ends the admission made with it, and issues a replaceme
   await expect.poll(() => doctor.locator('#patient').inputValue()).toBeOneOf([toHex(patient), 'VOGEL, Erna']);
 });
 
-it('closes the record after a death, and reopens it if that was a mistake', async () => {
+it('closes the record after a death, and reopens it if the death was recorded in error', async () => {
   await openRegistration();
   await confirm(doctor, uiText('desk.death'));
   await approve(office);

@@ -95,7 +95,7 @@ describe('an emergency at night, with one node down', () => {
     await signInToHome(vouching, name, 'administrator');
     await activate(vouching.getByRole('link', { name: uiText('administrator.home.countersign') }));
     await vouching.getByText('Bob Whitfield').first().waitFor();
-    // The countersigner and the reviewer see the reason before they act.
+    // The countersigner and the reviewer see the reason for the emergency access before they act.
     await vouching.getByText(REASON, { exact: true }).waitFor();
     await vouching.getByRole('heading', { name: /Bob Whitfield.*Maria Keller/ }).waitFor();
     await press(vouching, uiText('administrator.emergency.countersign'));

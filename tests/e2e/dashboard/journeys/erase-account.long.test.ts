@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => time?.close());
 
-it('erases a patient’s own account after she reauthenticates', async () => {
+it('lets a patient erase her own account after reauthenticating', async () => {
   const una = await time.admit('una', { role: 'patient', family: 'Berg', given: 'Una', at: 'north' });
   await una.createResource({ resourceType: 'Basic', code: { text: 'An entry' } });
   const page = await time.window('north');

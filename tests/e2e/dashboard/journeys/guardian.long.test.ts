@@ -26,7 +26,8 @@ beforeAll(async () => {
 afterAll(async () => time?.close());
 
 /**
- * The patient's keys are created with her first record, and nobody else gets them until she has a guardian.
+ * Adds the patient's first record, which creates her keys. Nobody else receives the keys until she has a
+ * guardian.
  */
 async function addReading(): Promise<void> {
   const page = await time.window('north');
@@ -88,7 +89,7 @@ async function officeOf(which: 0 | 1): Promise<Page> {
 }
 
 describe('a guardian', () => {
-  it('is proposed by one administrator and confirmed by another', async () => {
+  it('appoints a guardian once one administrator proposes her and another confirms', async () => {
     await addReading();
     const first = await officeOf(0);
     await press(first, uiText('ties.guardian.office.submit'));

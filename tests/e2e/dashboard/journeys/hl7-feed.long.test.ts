@@ -163,7 +163,7 @@ afterAll(async () => {
 });
 
 it(
-  'keeps every acknowledged message when it is killed while filing',
+  'keeps every acknowledged message when the server is killed while filing',
   { timeout: 2 * FILING_MS },
   async () => {
     const feed = RESULTS.map(({ text }) => text);
@@ -231,7 +231,7 @@ it('shows the critical result on the nurse’s worklist', async () => {
   await page.close();
 });
 
-it('lets staff file a message with a mistyped date of birth on the queue page', async () => {
+it('lets staff use the queue page to file a message that has a mistyped date of birth', async () => {
   await sendAll([
     message(msh(), pid('Ben', { 7: '20200220' }), obr({ 7: NOW }), obx({ 5: '6.90', 8: 'HH' })),
     adt(2, 'A01', pid('Zed')),
@@ -361,7 +361,7 @@ it('shows a culture and a corrected report as one entry each, with access to the
   await page.close();
 });
 
-it('stops on SIGTERM', async () => {
+it('stops the server on SIGTERM', async () => {
   server.kill('SIGTERM');
   expect(await once(server, 'exit')).toEqual([0, null]);
 });

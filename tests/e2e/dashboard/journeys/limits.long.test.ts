@@ -1,4 +1,4 @@
-/** A doctor whose page gets no event stream, and who reaches the limit on searches by name. */
+/** Tests a doctor's page without an event stream, and the rate limit on searches by name. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
@@ -76,7 +76,7 @@ it('reports that the search limit is reached, but allows an emergency search and
   await auditor.close();
 });
 
-it('shows an urgent value by polling, and warns when it cannot check', async () => {
+it('shows an urgent value by polling, and warns when it cannot check for new values', async () => {
   const page = await signIn('sami', 'doctor', 'north');
   await navigateAndWait(page, '/account');
   await gp.createResource(

@@ -41,7 +41,11 @@ beforeAll(async () => {
 });
 afterAll(async () => time?.close());
 
-/** Creates new keys on a fresh device. @returns the request file, its fingerprint and the recovery code */
+/**
+ * Creates new keys on a fresh device.
+ *
+ * @returns the request file, its fingerprint and the recovery code
+ */
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
   // The administrators find the patient by name, so nobody types her account number.
   await navigateAndWait(of(first), '/administrator/people');
@@ -81,7 +85,7 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('patient.reading.diastolic')), '82');
     await press(page, uiText('patient.reading.add'));
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    // A doctor in charge has the patient's keys too.
+    // The doctor in charge also holds the patient's keys.
     await time.nodes.administrators('north')[0].care.assign(fromHex(id), alice.keys.id);
     await navigateAndWait(page, '/patient/sharing');
     await press(page, 'Accept: Alice Brunner');
@@ -100,11 +104,11 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('account.recovery.code')), code);
     await press(page, uiText('account.recovery.practise.action'));
     await page.getByText(uiText('account.recovery.good')).waitFor();
-    // The phone is gone.
+    // Simulate the loss of the phone.
     await page.context().close();
   });
 
-  it('a new browser opens the record with the code alone, and gets new keys', async () => {
+  it('a new browser signs in with the recovery code alone, and the account gets new keys', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code.toLowerCase());
@@ -116,7 +120,7 @@ describe('a lost phone', () => {
     await page.context().close();
   });
 
-  it("the patient stops an impostor's recovery from her own window", async () => {
+  it("the patient cancels an impostor's recovery attempt from her signed-in browser", async () => {
     first = await time.window('north');
     await signInToHome(first, await time.administrator('north', 0), 'administrator');
     // The patient signs in before the recovery begins.
@@ -195,7 +199,7 @@ describe('a lost phone', () => {
       .waitFor();
     expect(await page.getByRole('button', { name: uiText('sealed.anew') }).count()).toBe(0);
     expect(await axeViolations(page)).toEqual([]);
-    // A valid code for other keys opens nothing.
+    // A valid recovery code that belongs to other keys does not unlock the record.
     await typeInto(page.getByLabel(uiText('sealed.code.label'), { exact: true }), newCode);
     await press(page, uiText('sealed.code.action'));
     await page

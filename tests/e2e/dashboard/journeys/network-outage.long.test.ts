@@ -21,7 +21,7 @@ const PENDING = /^\d+ access(es)? ha(s|ve) not been added/;
 const TITLE = 'Telephone call';
 const TEXT = 'Palpitations in the evening, none at night. Slept well.';
 
-/** A record that only the full list opens. */
+/** A record that is decrypted only when the full list is shown. */
 const SPIROMETRY = {
   resourceType: 'DiagnosticReport',
   id: 'spirometry',

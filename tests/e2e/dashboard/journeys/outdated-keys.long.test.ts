@@ -63,7 +63,8 @@ it('shows who holds the keys that a doctor lacks', async () => {
     doctors: [olaf.keys.id],
     untilMs: (await vera.head()).time + 30 * 86_400_000,
   });
-  // Cover is paused while the doctor who arranged it is suspended, so the covering doctor misses these keys.
+  // Cover is paused while the doctor who arranged it is suspended, so the covering doctor does not receive
+  // these keys.
   await administrators[0].people.suspend(vera.keys.id);
   await nora.createResource({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
   for (const one of administrators) await one.people.reinstate(vera.keys.id);

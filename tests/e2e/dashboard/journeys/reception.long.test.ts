@@ -1,4 +1,4 @@
-/** A receptionist's day. `PHR_SCREENS=folder` keeps a screenshot of each page. */
+/** Tests a receptionist's daily tasks. `PHR_SCREENS=folder` keeps a screenshot of each page. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';

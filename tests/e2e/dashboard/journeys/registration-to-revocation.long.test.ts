@@ -31,7 +31,7 @@ beforeAll(async () => {
 afterAll(async () => fixture?.close());
 
 describe('from registration to revocation', () => {
-  it('a patient applies at north, the administrator approves and prints a slip without a secret', async () => {
+  it('a patient applies at north, and the administrator approves her and prints a slip that contains no secrets', async () => {
     maria = await openWindow(fixture, 'north');
     const applied = await applyAsPatient(maria, { account: 'maria', family: 'Keller', given: 'Maria' });
     mariaId = applied.id;
@@ -68,7 +68,7 @@ describe('from registration to revocation', () => {
     await waitForApproval(bob, 'doctor');
   });
 
-  it('the assigned doctor reads nothing before the patient has accepted her', async () => {
+  it('the assigned doctor cannot read the record until the patient has accepted her', async () => {
     const administrator = of(first);
     await navigateAndWait(administrator, `/administrator/people/${mariaId}/assign`);
     await tickCheckbox(administrator.getByLabel('Alice Berg'));
@@ -88,14 +88,14 @@ describe('from registration to revocation', () => {
     await of(maria).getByText(uiText('design.commit.agreed')).waitFor();
   });
 
-  it("the patient adds readings, and her doctor finds them by a word's prefix, with the proof explained", async () => {
+  it('the patient adds readings, and her doctor finds them by a prefix search and sees the proof explained', async () => {
     await navigateAndWait(of(maria), '/patient/records?form=reading');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.systolic')), '148');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.diastolic')), '96');
     await press(of(maria), uiText('patient.reading.add'));
     await of(maria).getByText(uiText('patient.reading.added')).waitFor();
 
-    // The doctor is still on the page that was refused, which reloads when she returns to it.
+    // The doctor is still on the access-denied page. Navigating away and back reloads it.
     await navigateAndWait(of(alice), '/doctor/patients');
     await navigateAndWait(of(alice), `/doctor/patients/${mariaId}`);
     await activate(of(alice).getByRole('link', { name: uiText('record.search.action'), exact: true }));
@@ -166,7 +166,7 @@ describe('from registration to revocation', () => {
     expect(await of(maria).locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
-  it('after the patient revokes the share, nothing opens and the page says why', async () => {
+  it('after the patient revokes the share, the recipient can open no record and the page explains why', async () => {
     await navigateAndWait(of(maria), '/patient/sharing');
     await activate(of(maria).getByRole('button', { name: 'Stop sharing: Bob Whitfield' }));
     await activate(

@@ -165,7 +165,7 @@ it(
   RECHECK_MS + 2 * WAIT_MS,
 );
 
-it('shows the administrators who is locked out', async () => {
+it('shows administrators which users are locked out', async () => {
   office = await openAdministratorPage(fixture, 'north', 0);
   await office.getByRole('link', { name: uiText('openid.refused.review') }).click();
   await office.getByRole('row', { name: /Berg.*Locked out/ }).waitFor();

@@ -126,7 +126,7 @@ it('the guardian sees the urgent value, answers an access request and finds the 
   await expectShown('She has collapsed');
 });
 
-it('the covering doctor opens the value and acknowledges it', async () => {
+it('the covering doctor opens the urgent value and acknowledges it', async () => {
   await signIn('bob', 'doctor');
   await expectShown(uiText('urgent.cover'));
   await follow(/Heart rate 192/);

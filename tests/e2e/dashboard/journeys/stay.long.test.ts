@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-it('asks how to enrol the patient and about emergency access, with no answer preselected', async () => {
+it('asks for the type of enrolment and for consent to emergency access, with no answer preselected', async () => {
   await navigateAndWait(hospital, '/doctor/enrol');
   await fillIdentity(hospital);
   await click(hospital, uiText('desk.enrol.action'));

@@ -3,7 +3,8 @@ import { findChromium } from '../../../../scripts/browser.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
 const FEATURES_OFF = [
-  // Playwright's own list, repeated because Chromium uses only the last such flag.
+  // The features that Playwright disables by default. They are repeated here because Chromium honours only
+  // the last such flag.
   'AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
   'LensOverlay,MediaRouter,PaintHolding,ThirdPartyStoragePartitioning,AvoidCorsURLLoaderRestartOnRedirect',
   'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch',

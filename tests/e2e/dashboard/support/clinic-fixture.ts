@@ -80,8 +80,8 @@ export class ClinicFixture {
   }
 
   /**
-   * A person's window, opened only once, since a sign-in costs as much as five pages. `null` is a signed-out
-   * visitor at north.
+   * Returns a person's window, which is cached because a sign-in takes as long as five page loads. `null` is
+   * a signed-out visitor at north.
    */
   windowOf(name: string | null): Promise<Page> {
     const window = this.#windows.get(name) ?? this.#markedWindow(name);
@@ -89,7 +89,7 @@ export class ClinicFixture {
     return window;
   }
 
-  /** The same window, switched to English. */
+  /** Returns a person's window, switched to English. */
   async inEnglish(name: string | null): Promise<Page> {
     const page = await this.windowOf(name);
     await switchLanguage(page, 'en');
@@ -117,7 +117,7 @@ export class ClinicFixture {
       serviceWorkers: 'block',
       viewport: TINY_WINDOW,
     });
-    // Simulate activity, or on a busy machine the window would lock while it waits for its turn.
+    // Simulate user activity. Otherwise, on a busy machine, the window would lock before its test runs.
     await context.addInitScript(() => setInterval(() => dispatchEvent(new Event('keydown')), 60_000));
     const page = await context.newPage();
     await setLayoutWidth(page, DESK);

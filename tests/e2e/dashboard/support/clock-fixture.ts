@@ -45,7 +45,11 @@ export class ClockFixture {
     return client;
   }
 
-  /** The account of an administrator of the genesis. @returns its name */
+  /**
+   * Creates an account for a genesis administrator.
+   *
+   * @returns the account name
+   */
   async administrator(at: NodeName, which: 0 | 1): Promise<string> {
     const name = `${at}-admin-${which + 1}`;
     await this.nodes

@@ -126,8 +126,8 @@ export class DashboardFixture {
   }
 
   /**
-   * Waits until all running nodes have reached the current highest block, since a transaction is confirmed by
-   * its own node first.
+   * Waits until all running nodes have reached the highest known block. A transaction is confirmed by the
+   * submitting node before the others have it.
    */
   async level(): Promise<void> {
     const heights = async (): Promise<number[]> =>

@@ -34,7 +34,7 @@ export async function fillIdentity(page: Page, family = 'Vogel'): Promise<void> 
   await page.locator('#find-birthDate').fill('1941-03-02');
 }
 
-/** The code on the card that the page shows, as somebody would type it. */
+/** Returns the code of the card on the page, in the form that a user would type. */
 export const shownCard = (page: Page): Promise<string> => page.locator('.card-code').innerText();
 
 export async function scan(page: Page, text: string): Promise<void> {
@@ -58,7 +58,10 @@ export async function approve(page: Page, role = 'administrator'): Promise<void>
   await see(page, uiText('team.pending.done'));
 }
 
-/** The patient makes keys from her card or a link, and an administrator starts the claim. Returns her recovery code. */
+/**
+ * Starts an account claim: the patient creates keys from her card or a link, and an administrator submits the
+ * request. Returns the patient's recovery code.
+ */
 export async function startClaim(page: Page, office: Page, cardOrLink: string): Promise<string> {
   await page.goto('/');
   await page.getByRole('link', { name: uiText('public.start.claim') }).click();

@@ -24,7 +24,10 @@ export interface FormVisit {
   steps?: number;
 }
 
-/** By source file in `dashboard/app/pages/`. `drafts.vite.test.ts` fails when a form is missing here. */
+/**
+ * The forms, keyed by source file in `dashboard/app/pages/`. `drafts.vite.test.ts` fails when a form is
+ * missing here.
+ */
 export const PAGE_FORMS: Readonly<Record<string, (ids: FormIds) => FormVisit>> = {
   'common/confirm-dialog.tsx': () => ({
     who: 'doctor',

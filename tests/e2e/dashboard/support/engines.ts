@@ -4,7 +4,10 @@ import { launchFirefox } from './firefox.ts';
 import type { EngineWindow } from './webdriver.ts';
 import { launchWebKit } from './webkit.ts';
 
-/** Each browser sends its requests for other machines to `proxy`, its own background requests included. */
+/**
+ * The browser launchers. Each browser sends all non-local requests to `proxy`, including its own background
+ * requests.
+ */
 export const ENGINES: Record<string, (proxy: URL) => Promise<EngineWindow>> = {
   Chromium: chromiumWindow,
   Firefox: launchFirefox,

@@ -148,7 +148,7 @@ export async function approveApplication(page: Page, id: string): Promise<void> 
   await agreed.waitFor();
 }
 
-/** The applicant's page notices the block without a reload. */
+/** Waits for the applicant's page to show the approval, which needs no reload. */
 export async function waitForApproval(page: Page, role: string): Promise<void> {
   await press(page, uiText('account.application.go'));
   await page.waitForURL((url) => url.pathname === `/${role}`);

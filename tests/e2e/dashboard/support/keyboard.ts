@@ -1,6 +1,6 @@
 import type { FileChooser, Locator, Page } from 'playwright-core';
 
-/** More tab stops than any page has. */
+/** The limit on key presses, which exceeds the number of tab stops on any page. */
 const STOPS_MAX = 200;
 
 /**

@@ -8,7 +8,7 @@ const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/
 
 export const [PHONE, DESK, WALL] = [360, 1280, 1920];
 
-/** The rules that depend on colours; the others are the same in every scheme. */
+/** The axe rules that depend on colours. All other rules give the same result in every colour scheme. */
 export const AXE_COLOUR_RULES: RunOptions = { runOnly: ['color-contrast', 'link-in-text-block'] };
 
 /** Finds elements that keep our colours in forced-colours mode. Everything else has the system's contrast. */
@@ -21,8 +21,8 @@ export async function axeViolations(
   rules: RunOptions = {},
   scope = 'document',
 ): Promise<string[]> {
-  // Inject through the debugger, which bypasses the page's policy, and only once, since it is half a
-  // megabyte.
+  // Inject axe through the debugger, which bypasses the content security policy. Do it only once, since axe
+  // is half a megabyte.
   if (await page.evaluate('window.axe === undefined')) await page.evaluate(`{ ${axeSource} }`);
   const options = JSON.stringify({ ...rules, resultTypes: ['violations'], reporter: 'no-passes' });
   return await page.evaluate<string[]>(`(async (scope) => scope.length === 0 ? [] :
@@ -94,7 +94,7 @@ export async function switchLanguage(page: Page, language: 'en' | 'ar' | 'pseudo
   await page.evaluate(async (value) => {
     const list = document.querySelector<HTMLSelectElement>('.language select');
     if (list === null) throw new Error('no list of languages');
-    // The attribute is set after every choice, once the texts have loaded.
+    // The app sets this attribute after every language change, once the translations have loaded.
     const spoken = new Promise((resolve) =>
       new MutationObserver(resolve).observe(document.documentElement, { attributeFilter: ['dir'] }),
     );

@@ -57,7 +57,7 @@ export const VISITORS = [
 const by = (who: string | null, ...paths: string[]): [string, RouteVisit][] =>
   paths.map((path) => [path, { who, path }]);
 
-/** Every route of the app by its pattern. A route that is missing here fails the walk. */
+/** How to visit each route, keyed by route pattern. The routes test fails if a route is missing here. */
 export function routeVisits(fixture: ClinicFixture, found: RouteParameters): ReadonlyMap<string, RouteVisit> {
   const id = (account: string): string => fixture.account(account).id;
   const ward = `/doctor/patients/${id(PATIENT)}`;
@@ -101,7 +101,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
     ],
     ...by(GUARDIAN, '/patient/profiles'),
-    // The ward has no request, and another person's request is never shown in the ward's profile.
+    // Visit this route as a different patient, because the ward has no request and the ward's profile never
+    // shows another person's request.
     ['/patient/wards/:patient/requests/:id', { who: ASKED, path: found.request.replace('/patient', inCare) }],
     ['/patient/wards/:patient/accesses/:position', { who: GUARDIAN, path: `${inCare}/accesses/0` }],
     ['/patient/wards/:patient/records/:id', { who: GUARDIAN, path: found.wardRecord }],

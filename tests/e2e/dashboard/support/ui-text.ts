@@ -6,7 +6,7 @@ import type { TranslationText } from '../../../../dashboard/app/i18n/types.ts';
 
 const all = new Map<string, TranslationText>(Object.entries(english));
 
-/** The English text for a key, so that rewording breaks no test. */
+/** Returns the English text for a key, so that tests survive a rewording. */
 export function uiText(key: TranslationKey, facts: Readonly<Record<string, string | number>> = {}): string {
   const message = all.get(key);
   const words = typeof message === 'object' ? message[facts['count'] === 1 ? 'one' : 'other'] : message;

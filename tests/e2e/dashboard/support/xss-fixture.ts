@@ -33,7 +33,7 @@ export const XSS_CORPUS = [
   '\u202e<x-s>turned</x-s>\u0000\u2028xss()',
 ].join(' ');
 
-/** Structural members, which are kept because changing them would make a different resource. */
+/** Structural fields, which get no payload because changing them would change the kind of resource. */
 const KEPT = new Set([
   'resourceType',
   'id',
@@ -86,7 +86,10 @@ const attachment = (contentType: string, body: string, title: string): Resource 
 });
 
 const SVG = `<svg xmlns="http://www.w3.org/2000/svg" onload="xss()"><script>xss()</script></svg>`;
-/** Types that Synthea does not write, and documents that a browser would run if it were allowed to. */
+/**
+ * Resource types that Synthea does not generate, and documents with active content that a browser could
+ * execute.
+ */
 const MORE: Resource[] = [
   { resourceType: 'Device', deviceName: [{ name: 'x', type: 'user-friendly-name' }], type: { text: 'x' } },
   { resourceType: 'Organization', name: 'x', alias: ['x'] },

@@ -1,7 +1,7 @@
 /**
- * Finds facts that a resource contains but its display line omits. It walks the source by shape and shares no
- * code with the reader, so a member that the reader does not know counts as lost until it is shown or listed
- * here.
+ * Finds facts that a resource contains but its display line omits. It walks the resource generically and
+ * shares no code with the display code, so a field that the display code does not know counts as lost until
+ * it is shown or listed here.
  */
 type Json = Record<string, unknown>;
 
@@ -9,7 +9,10 @@ type Json = Record<string, unknown>;
 export const CONSERVED_TYPES =
   /^(Medication(Request|Order|Statement|Administration|Dispense)?|AllergyIntolerance|Condition|Immunization|Procedure|(Service|Procedure)Request|NutritionOrder)$/;
 
-/** Members that a line may leave out, with the reason. The whole resource is one click away. */
+/**
+ * Fields that a display line may omit, grouped by reason. The user can still open the whole resource with one
+ * click.
+ */
 const DROPPABLE: Readonly<Record<string, string>> = {
   'about the entry': 'meta identifier groupIdentifier requisition extension contained category type',
   'who and where': 'performer practitioner performerType participant locationCode reportOrigin manufacturer',
@@ -28,7 +31,7 @@ const TEXTS =
   /^(text|patientInstruction|description|instruction|administrationInstruction|notes?|comments?|productName)$/;
 const COUNTS = /^(frequency|frequencyMax|period|periodMax|duration|count|offset)$/;
 
-/** The text that the line must contain when a member has a given value. */
+/** The text that the line must contain when a field has a given value. */
 const MODIFIERS: readonly (readonly [member: RegExp, value: RegExp, said: RegExp])[] = [
   [/^(doNotPerform)$/, /^true$/, /do not/],
   [/^(notDone|notGiven|wasNotGiven|notPerformed)$/, /^true$/, /not done/],

@@ -25,7 +25,7 @@ describe('a displayed resource', () => {
     expect(listOf([sampleCondition('Asthma')])).toEqual(['Asthma']);
   });
 
-  it('shows a corrected value once and a withdrawn one as withdrawn, in any order', () => {
+  it('shows a corrected value once and marks a withdrawn value as withdrawn, regardless of record order', () => {
     const version = (value: number, versionId: string, status: string) =>
       sampleObservation('Potassium', {
         id: 'k',

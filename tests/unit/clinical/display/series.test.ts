@@ -143,7 +143,7 @@ describe('laboratory results', () => {
     return labResultSeries(records, createRecordContext(resources, { nowMs: START_MS }));
   };
 
-  it('form one trend in time order, with the newest reference range', () => {
+  it('combines results into one chronological trend with the newest reference range', () => {
     const range = (low: number, high: number) => ({
       referenceRange: [{ low: { value: low }, high: { value: high } }],
     });

@@ -16,7 +16,7 @@ const definitionsOf = <T>(name: string): Readonly<Record<string, T>> =>
 const types = definitionsOf<Definition>('types');
 const valueSets = definitionsOf<ValueSet>('valuesets');
 
-/** Every code that HL7's definition of FHIR R4 allows in a member. */
+/** Returns every code that FHIR R4 allows in the given field. */
 function codesOf(type: string, member: string): string[] {
   const property = types[type]?._properties?.find(({ _name }) => _name === member);
   const systems = valueSets[property?._valueSet?.split('|')[0] ?? '']?.systems ?? [];
@@ -44,7 +44,7 @@ const FINDING: Table = {
 const BILL: Table = { current: 'active', proposed: 'draft', 'not-done': 'cancelled' };
 const USE: Table = { current: 'active', ended: 'inactive' };
 
-/** The standing for each status; `entered-in-error` always means void. */
+/** The expected standing for each status code. `entered-in-error` is always void. */
 const STANDINGS: Readonly<Record<string, Table>> = {
   'AllergyIntolerance.clinicalStatus': { current: 'active', ended: 'inactive resolved' },
   'AllergyIntolerance.verificationStatus': { current: 'unconfirmed confirmed', excluded: 'refuted' },

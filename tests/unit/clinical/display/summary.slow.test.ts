@@ -151,7 +151,7 @@ describe('the summaries of any record', () => {
     let spared = 0;
     fc.assert(
       fc.property(anyRecord, fc.nat(2), (drawn, added) => {
-        // The history contains repeated entries.
+        // Add duplicates of the entries to the history.
         const copies = ['a', 'b'].flatMap((suffix) =>
           drawn.slice(added).map((entry) => ({ ...entry, id: `${String(entry['id'])}${suffix}` })),
         );
@@ -263,7 +263,7 @@ describe('the summaries of a record whose entries share codes', () => {
     ],
   });
 
-  it('name every allergen, directive and current or recently stopped drug', () => {
+  it('names every allergen, directive and current or recently stopped drug', () => {
     fc.assert(
       fc.property(fc.array(anyFact, { maxLength: 10, size: 'max' }), (facts) => {
         const resources = facts.flatMap((fact, i) => [
@@ -313,13 +313,13 @@ describe('a CDA document', () => {
     }
   });
 
-  it('is still quoted when only the patient summary is available', async () => {
+  it('still quotes the document when only the patient summary is available', async () => {
     const context = throughIps(await letter());
     expect(banner(context)).toContain('Penicillin | Hives & wheeze');
     expect(emergency(context)).toContain('Warfarin 3 mg');
   });
 
-  it('is counted as unread when its original is missing', async () => {
+  it('counts the document as unread when its original is missing', async () => {
     const resources = (await letter()).filter(({ resourceType }) => resourceType !== 'Binary');
     for (const context of [contextOf(resources), throughIps(resources)])
       expect(banner(context)).toContain('contents of 1 document');

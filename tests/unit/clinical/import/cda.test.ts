@@ -48,7 +48,7 @@ const bodyOf = async (...each: readonly string[]): Promise<string> =>
   (await textOf(sections(...each))).split('\n\n').slice(1).join('\n\n');
 
 describe('a clinical document', () => {
-  it('is stored as one record with its text, plus its original byte for byte', async () => {
+  it('stores the document as one record with its text, plus an exact copy of the original', async () => {
     const document = sections(sectionOf('Allergies', 'No known allergies'));
     const items = await itemsOf(document);
     const resources = items.flatMap((item) => (item.kind === 'record' ? [item.resource] : []));
@@ -60,7 +60,7 @@ describe('a clinical document', () => {
     );
   });
 
-  it('is read in its declared encoding, without the characters that XML forbids', async () => {
+  it('decodes the document in its declared encoding, and drops characters that XML forbids', async () => {
     const text = sections(sectionOf('Uczulenia', '\u000Bg\u00B1bka')).replace(
       '?>',
       ' encoding="ISO-8859-2"?>',
@@ -197,7 +197,7 @@ describe('a clinical document', () => {
   it.each([
     ['breaks-off', sections(sectionOf('Plan', 'Rest')).slice(0, -40)],
     ['too-large', documentOf('<component>'.repeat(300) + '</component>'.repeat(300))],
-  ])('is refused entirely: %s', async (code, document) => {
+  ])('rejects the whole document: %s', async (code, document) => {
     await expect(itemsOf(document)).rejects.toSatisfy(
       (error) => error instanceof RecordsError && error.code === code,
     );

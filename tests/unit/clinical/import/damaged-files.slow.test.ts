@@ -49,7 +49,7 @@ describe.each([
   ['zip64.zip', ZIP_64, 1],
   ['pulse.xlsx', PULSE_WORKBOOK, 1],
 ])('%s', (name, whole: Uint8Array, count) => {
-  it('is read in chunks of any size, from a stream or a file that can be reopened', async () => {
+  it('reads the file in chunks of any size, from a stream or from a source that can be reopened', async () => {
     const expected = await read(name, [whole]);
     expect(expected).toEqual({ records: Array(count).fill(expect.any(String)) });
     for (const size of [1, 7, 100]) {
@@ -72,7 +72,7 @@ describe.each([
     expect(damaged).toBeGreaterThan(0);
   });
 
-  it('yields no readings when it is truncated', async () => {
+  it('yields no readings from a truncated file', async () => {
     for (const missing of [10, 25, 40])
       expect(await read(name, [whole.subarray(0, -missing)])).toEqual({ records: [], code: 'file-damaged' });
   });
@@ -115,7 +115,7 @@ describe('a gzip file with padding', () => {
   it.each([
     ['one member', whole],
     ['an empty last member', Buffer.concat([whole, gzipSync('')])],
-  ])('is read whatever the number of zeros after %s', async (_, members) => {
+  ])('reads the file with any number of zeros after %s', async (_, members) => {
     const expected = await read('a.csv.gz', [whole]);
     expect(expected.records).toHaveLength(6);
     for (const zeros of [0, 1, 3, 4, 9, 10, 40_000])
@@ -125,7 +125,7 @@ describe('a gzip file with padding', () => {
         );
   });
 
-  it('is damaged when zeros replace its end, or when anything else follows', async () => {
+  it('reports damage when zeros replace the end of the file, or when other data follows it', async () => {
     const zeros = Buffer.alloc(512);
     for (const parts of [
       [whole.subarray(0, -1)],

@@ -17,7 +17,7 @@ const inLanguage = (
   stored: [`Blood pressure 118/74 mmHg ${AT}`, `Heart rate 62 beats/minute ${AT}`, ...more],
 });
 
-/** Tables that people keep by hand, and tables that apps export in their users' languages. */
+/** Hand-kept tables, and localised tables exported by apps. */
 export const DIARY_INPUTS: readonly ImportTestCase[] = [
   inLanguage(
     'French',
@@ -68,7 +68,7 @@ export const DIARY_INPUTS: readonly ImportTestCase[] = [
   ),
 ].map((input) => ({
   ...input,
-  // A day above 12 reveals the day and month order of the dates.
+  // A day above 12 disambiguates the order of day and month.
   stored: String(input.content).includes('28')
     ? input.stored.map((words) => words.replace('02-03T', '02-28T'))
     : input.stored,

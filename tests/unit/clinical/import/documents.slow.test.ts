@@ -124,7 +124,7 @@ describe('the text of a PDF', () => {
     ['part', pdfFile(Array(201).fill('page'))],
     ['part', pdfFile(Array.from({ length: 11 }, (_, i) => fillerText(500, i * 500)))],
     ['unread', strToU8('%PDF-1.7\nnothing else')],
-  ])('reports how much of it is searchable: %s', async (coverage, bytes) => {
+  ])('reports how much of the text is searchable: %s', async (coverage, bytes) => {
     const { text } = (await read(bytes))!;
     expect(text.coverage).toBe(coverage);
     expect(text.words.length).toBeLessThanOrEqual(5000);

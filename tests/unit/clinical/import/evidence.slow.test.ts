@@ -1,4 +1,7 @@
-/** An import keeps the context of a value, and does not store a guess that contradicts it. */
+/**
+ * Tests that an import preserves the context of a value, and never stores a guess that contradicts that
+ * context.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   createRecordContext,
@@ -101,7 +104,7 @@ describe('a result without a date', () => {
       ({ resource }) => resource.resourceType === 'Observation',
     )!;
 
-  it('is filed and shown under the date of its report, wherever that report appears', async () => {
+  it("files and shows the result under its report's date, wherever the report appears in the file", async () => {
     for (const item of [await imported(result, report), await imported(report, result)]) {
       expect(importedRecord(item).month).toBe('2014-05');
       const alone = createRecordContext([withOrigin(item.resource, item.origin)], { nowMs: NOW_MS });
@@ -109,7 +112,7 @@ describe('a result without a date', () => {
     }
   });
 
-  it('stays undated if no report lists it', async () => {
+  it('leaves the result undated if no report lists it', async () => {
     expect(importedRecord(await imported(result, { ...report, result: [] })).month).toBe('all');
   });
 });
@@ -154,7 +157,7 @@ describe('a PDF with a printed heading', () => {
     ['a list', '/Subtype /Widget /FT /Ch /T (Allergies) /V (7) /Opt [[(7) (penicillin)] [(8) (latex)]]'],
     ['a ticked box', '/Subtype /Widget /FT /Btn /T (penicillin) /V /Yes'],
     ['a comment', '/Subtype /Text /Contents (penicillin)'],
-  ])('is searchable by the text of %s', async (_, entries) => {
+  ])('indexes the text of %s', async (_, entries) => {
     const { words, coverage } = await textOf({
       page: '/Annots [6 0 R]',
       objects: [`<< /Type /Annot /Rect [50 700 300 720] ${entries} >>`],
@@ -165,7 +168,7 @@ describe('a PDF with a printed heading', () => {
   it.each([
     ['part', 'a scan', '595 0 0 780'],
     ['all', 'a logo', '60 0 0 40'],
-  ])('has the coverage "%s" with %s', async (coverage, _, size) => {
+  ])('reports the coverage "%s" with %s', async (coverage, _, size) => {
     const picture = stream(
       'A',
       '/Subtype /Image /Width 1 /Height 1 /ColorSpace /DeviceGray /BitsPerComponent 8',
@@ -178,7 +181,7 @@ describe('a PDF with a printed heading', () => {
     expect((await textOf(parts)).coverage).toBe(coverage);
   });
 
-  it('is partly read if a font needs a predefined character map', async () => {
+  it('reports partial coverage if a font needs a predefined character map', async () => {
     const { coverage } = await textOf({
       content: 'BT /F2 12 Tf 50 700 Td <00770061> Tj ET',
       fonts: '/F2 6 0 R',

@@ -11,10 +11,10 @@ const imported = async (megabytes: number) => {
   return JSON.parse(stdout) as { records: number; heldMiB: number; grownMiB: number };
 };
 
-it('imports a phone’s export in memory that does not grow with the file', async () => {
+it('imports a phone’s export in constant memory', async () => {
   const [small, large] = [await imported(8), await imported(64)];
   expect(large.records).toBeGreaterThan(7 * small.records);
-  // Another 56 MB of file adds 1.7 MB of digests.
+  // An extra 56 MB of input adds only 1.7 MB of digests.
   expect(large.heldMiB - small.heldMiB).toBeLessThan(8);
   // Measured: 114 MiB, nearly all of it garbage and heap that V8 has reserved.
   expect(large.grownMiB).toBeLessThan(160);

@@ -120,7 +120,7 @@ describe('importBundle', () => {
 
   it("keeps HL7's examples of every type byte for byte", async () => {
     expect(HL7_EXAMPLES.length).toBeGreaterThanOrEqual(20);
-    // For a bundle or a server's message, the import keeps the contained resources.
+    // For a bundle or a message, the import stores the resources inside it.
     const sources = HL7_EXAMPLES.map(({ url }) => readFileSync(url, 'utf8').trim()).filter(
       (source) => !/^\{\s*"resourceType"\s*:\s*"(?:Bundle|OperationOutcome)"/.test(source),
     );
@@ -242,7 +242,8 @@ describe('importCsv', () => {
       importCsv([utf8('Date,Pulse\n46094,62\n')], { subject, nowMs: Date.UTC(year, 4) });
     const [item] = records(await all(days(2026)));
     expect(item?.resource['effectiveDateTime']).toBe('2026-03-13');
-    // In 2031, the other epoch's date of 13 March 2030 is plausible too.
+    // In 2031 the serial number is ambiguous: under the 1904 date system it means 13 March 2030, which is
+    // also plausible.
     expect(await all(days(2031))).toMatchObject([{ kind: 'reject', code: 'date-number' }]);
   });
 

@@ -46,7 +46,7 @@ const nested = (open: string, close: string, depth: number, inner = ''): string 
 const deepResource = `{"resourceType":"Basic","a":${nested('[', ']', 20_000)}}`;
 const fhirXml = (inner: string): string => `<Basic xmlns="http://hl7.org/fhir">${inner}</Basic>`;
 
-/** An archive whose directory says that its one file unpacks to this size. */
+/** Builds an archive whose central directory claims the given uncompressed size for its only file. */
 function claiming(size: number): Buffer {
   const zip = Buffer.from(
     zipSync({ 'a.csv': strToU8(`time,pulse\n${'2026-02-03T07:00:00Z,62\n'.repeat(9)}`) }),
@@ -102,11 +102,11 @@ describe('a zip archive', () => {
     ['has a damaged byte', fixture('damaged.zip')],
     ['is larger than its directory says', claiming(40)],
     ['is smaller than its directory says', claiming(4000)],
-  ])('stores nothing when it %s', async (_, zip) => {
+  ])('stores nothing from an archive that %s', async (_, zip) => {
     expect(await outcome('a.zip', zip)).toEqual({ values: [], said: expect.stringContaining('damaged') });
   });
 
-  it('is read when its data contains a zip signature', async () => {
+  it('reads an archive whose data contains a zip signature', async () => {
     expect((await outcome('a.zip', fixture('streamed.zip'))).values).toEqual([66, 71]);
     // The same bytes as the header of an encrypted file.
     const files = {

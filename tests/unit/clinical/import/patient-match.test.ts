@@ -6,7 +6,10 @@ const maria = {
   name: [{ family: 'Müller', given: ['José María'] }],
   birthDate: '1971-03-14',
 };
-/** The people imported by default from a Bundle with these Patients, into the record of `known`. */
+/**
+ * Returns the people that are imported by default from a Bundle with these Patients, when the record belongs
+ * to `known`.
+ */
 const takenOf = async (people: readonly object[], known: readonly object[] = [maria]) => {
   const entry = people.map((one) => ({ resource: { resourceType: 'Patient', ...one } }));
   const bytes = new TextEncoder().encode(

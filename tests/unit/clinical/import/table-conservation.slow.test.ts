@@ -1,4 +1,7 @@
-/** Every cell of a table is stored, supplies the time, unit or name of a stored value, or is reported. */
+/**
+ * Tests that every cell of a table is accounted for: it is stored, it supplies the time, unit or name of a
+ * stored value, or it is reported.
+ */
 import Papa from 'papaparse';
 import { expect, it } from 'vitest';
 import { Options } from '#cli';
@@ -27,7 +30,10 @@ async function read(text: string, answers: ImportAnswers & { name?: string } = {
 /** Reasons that are reported once for all rows of a table, until an answer resolves them. */
 const QUESTIONS = /^(?:zone-missing|date-order-missing|date-number|person-missing|other-person)$/;
 
-/** Cells that can be emptied without changing any record or any count, and that no reason names. */
+/**
+ * Finds lost cells: those that can be emptied without changing any record or count, and that no rejection
+ * mentions.
+ */
 async function lostCells(
   rows: readonly string[][],
   delimiter: string,
@@ -42,7 +48,7 @@ async function lostCells(
   const lost: string[] = [];
   for (const [i, row] of rows.entries())
     for (const [k, cell] of row.entries()) {
-      // Text and time cells may only name or date a value, so it is enough that the value is stored.
+      // Skip text and time cells. They only name or date a value, so it is enough that the value is stored.
       if (i === 0 || !/^[<>]?\d[\d.,/]*$/.test(cell) || /[./].*[./]/.test(cell)) continue;
       const isReported = whole.rejects.some(
         ({ line, code }) =>

@@ -7,7 +7,7 @@ import {
   convertLabValue,
 } from '../../../../client/clinical/laboratory/analytes.ts';
 
-/** LOINC's check digit is Luhn's. */
+/** LOINC uses the Luhn algorithm for its check digit. */
 function hasValidCheckDigit(code: string): boolean {
   const digits = Array.from(code.replace('-', ''), Number).toReversed();
   const sum = digits.reduce((total, digit, i) => total + (i % 2 === 0 ? digit : (digit * 2) % 9 || digit), 0);
@@ -15,7 +15,7 @@ function hasValidCheckDigit(code: string): boolean {
 }
 
 describe('the table of analytes', () => {
-  it('gives each code and each name to one analyte', () => {
+  it('assigns each code and each name to only one analyte', () => {
     expect(hasValidCheckDigit('2160-1')).toBe(false);
     for (const analyte of ANALYTES) {
       expect(analyte.codes.filter((code) => !hasValidCheckDigit(code))).toEqual([]);

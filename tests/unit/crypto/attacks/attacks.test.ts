@@ -110,7 +110,8 @@ describe('collusion drill', () => {
     expect(
       canOpen(nativeBackend, header, { kind: 'converted', compartment: delegateCompartment(laboratory), Y }),
     ).toBe(false);
-    // For any candidate there is a third share that yields it, so two shares reveal nothing about f(0).
+    // For any candidate secret there is a third share that would yield it, so two shares reveal nothing about
+    // f(0).
     for (const candidate of [1n, 2n, scalarFromBytes(laboratory.a)]) {
       const constant = reduceScalar(candidate * invertScalar(d));
       const { numerators, denominator } = lagrangeAtZero([1, 2, 3]);
@@ -121,7 +122,7 @@ describe('collusion drill', () => {
     }
   });
 
-  it('t proxies without the delegate get nothing either', async () => {
+  it('t proxies without the delegate learn nothing', async () => {
     const header = headerOf(await sealFor([laboratory], plaintext));
     const a = scalarToBytes(interpolate(pool(4)));
     expect(canOpen(nativeBackend, header, { kind: 'owner', compartment: { ...laboratory, a } })).toBe(false);
@@ -173,12 +174,12 @@ describe("a junk record that reuses another record's capsule", () => {
   }
 
   it.each(['add', 'multiply'] as const)(
-    'has no proof of knowledge and is refused (%s)',
+    'rejects the record because it has no valid proof of knowledge (%s)',
     async (transform) => {
       const { target, statement, ownProof, capsule } = await junkOn(transform);
       const probe = signed(statement, ownProof);
-      // Every proof that Eve can make or copy: her own record's, the target's, one for k, and one for k on
-      // the target.
+      // Every proof that Eve can create or copy: her own record's, the target's, a proof for k, and a proof
+      // for k in the target's context.
       const forK = prove(nativeBackend, proofContext(probe), [{ witness: k, pairs: [{ image: capsule }] }]);
       const one = prove(nativeBackend, proofContext(probe), [
         { witness: k, pairs: [{ base: target.slots[0]!.E, image: capsule }] },
@@ -295,8 +296,8 @@ describe('a proxy that picks its answer after the challenge', () => {
         conversion: { index: 1, point, proof },
         context,
       });
-    // Send the announcements first, with an arbitrary second one. Then compute z from the true share, and
-    // choose the answer that satisfies the equation.
+    // The attacker fixes the announcements first, choosing the second one arbitrarily. It then computes z
+    // from the true share, and picks the answer that satisfies the equation.
     const nonce = bytesOfScalar('nonce');
     const second = group.multiplyBase(bytesOfScalar('anything'));
     const image = group.multiplyBase(grant.shares[0]![j]!);
@@ -324,7 +325,7 @@ describe('a proxy that picks its answer after the challenge', () => {
 });
 
 describe('the identity as a capsule', () => {
-  it('is refused although r = 0 makes a proof that satisfies every equation', async () => {
+  it('rejects the identity as a capsule, even though r = 0 gives a proof that satisfies every equation', async () => {
     const own = decode((await sealFor([laboratory], plaintext, { writer: eve })).header, 4096) as Record<
       string,
       unknown
@@ -347,7 +348,7 @@ describe('the identity as a capsule', () => {
       expect(verifyRecordHeader(backend, header, eve.sign.publicKey)).toBe(false);
   });
 
-  it('is refused by a proxy', () => {
+  it('a proxy refuses to convert the identity element', () => {
     const context = contextOf(grantTo([laboratory]), 0, bytesOf('record'));
     for (const backend of backends) {
       expect(() =>

@@ -139,8 +139,8 @@ function named(seed: Uint8Array, condition: 0 | 1): Compartment {
 }
 
 /**
- * Tries the keys on everything in the view. Without a match it guesses by the parity of all bytes, which is a
- * coin toss.
+ * Tries the keys on everything in the view. Without a match it guesses from the parity of all bytes, which is
+ * effectively random.
  */
 function distinguish(view: View, seeds: readonly Uint8Array[]): 0 | 1 {
   for (const seed of seeds) {
@@ -172,7 +172,7 @@ describe('the hidden-condition game', () => {
       if (grant.rekeys.length > 0) wins.lengths.add(grant.terms.length);
     }
     expect(wins.leaked).toBe(ROUNDS);
-    // Four standard deviations; the rounds are fixed, so the verdict never changes by chance.
+    // The tolerance is four standard deviations. The rounds are deterministic, so the test cannot be flaky.
     expect(Math.abs(wins.public - ROUNDS / 2)).toBeLessThan(4 * Math.sqrt(ROUNDS / 4));
     expect(wins.lengths.size).toBe(1);
   });

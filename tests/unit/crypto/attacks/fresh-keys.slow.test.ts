@@ -68,7 +68,7 @@ describe('keys and nonces', () => {
     expect([capsules.size, commitments.size]).toEqual([SEALS, SEALS]);
   });
 
-  it('differ for every chunk of one body', async () => {
+  it('uses a different key and nonce pair for every chunk of a body', async () => {
     const pairs = watchCipher();
     await sealOne(webBackend, bytesOf('large'), new Uint8Array(2_000_000));
     expect(pairs.length).toBe(31);
@@ -76,7 +76,7 @@ describe('keys and nonces', () => {
     expect(new Set(pairs.map((pair) => pair.split('/')[0])).size).toBe(1);
   });
 
-  it('differ between records even when the generator always gives zeros', async () => {
+  it('uses different keys and nonces for each record even when the random generator returns only zeros', async () => {
     const broken: Backend = { ...webBackend, random: (length) => new Uint8Array(length) };
     const pairs = watchCipher();
     const capsules = new Set<string>();

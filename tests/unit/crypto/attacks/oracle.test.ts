@@ -53,7 +53,7 @@ function combined(conversions: ReturnType<typeof ask>, at = j): Uint8Array {
 }
 
 describe('a proxy used as an oracle', () => {
-  it('tells a requester nothing about her own capsules that she could not compute herself', () => {
+  it("reveals nothing about a requester's own capsules that she could not compute herself", () => {
     for (const label of ['one', 'two', 'three']) {
       const r = hashToScalar(proofContext(context, 1).tag, bytesOf(label));
       const E = group.multiplyBase(r);
@@ -63,7 +63,7 @@ describe('a proxy used as an oracle', () => {
     }
   });
 
-  it("does reveal information about somebody else's capsule, so the proof of r is essential", async () => {
+  it("would reveal information about another writer's capsule, which is why the proof of r is required", async () => {
     const target = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = target.slots[0]!.E;
     const [answer] = ask(E);
@@ -123,7 +123,7 @@ describe('a proxy with a repeating random generator', () => {
     return scalarToBytes((z1 - z2) * invertScalar(reduceScalar(c1 - c2)));
   };
 
-  it('does not leak its share, since every request has its own nonce', () => {
+  it('does not leak its share, because it derives a different nonce for every request', () => {
     const proofs = asked.map((one) => convert(stuck, { share, E, index: 1, context: one }).proof);
     expect(proofs[0]).not.toEqual(proofs[1]);
     expect(slope(proofs)).not.toEqual(share);

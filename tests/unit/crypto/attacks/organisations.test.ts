@@ -29,7 +29,7 @@ const dOf = (delegate: typeof bob, grant: typeof toBob, rekeyIndex: number) =>
 const { group } = nativeBackend;
 
 describe('the disclosed key of one organisation', () => {
-  it("differs from every other organisation's key for the same document", () => {
+  it('each organisation gets a different key for the same document', () => {
     expect(dOf(bob, toBob, j)).not.toEqual(dOf(eve, toEve, k));
     expect(toBob.rekeys[j]!.commitments[0]).not.toEqual(toEve.rekeys[k]!.commitments[0]);
     // A second grant to the same organisation also has a different key.
@@ -37,7 +37,7 @@ describe('the disclosed key of one organisation', () => {
     expect(dOf(bob, again, again.rekeyOf[0]!)).not.toEqual(dOf(bob, toBob, j));
   });
 
-  it('opens nothing by itself, even with kappa and all public data', async () => {
+  it('a leaked key opens nothing by itself, even with kappa and all public data', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = header.slots[0]!.E;
     const [d, b] = [dOf(bob, toBob, j), bob.delegate.secret];
@@ -57,7 +57,7 @@ describe('the disclosed key of one organisation', () => {
     expect(canOpen(nativeBackend, header, { kind: 'converted', compartment, Y })).toBe(true);
   });
 
-  it('cannot use conversions that were made for another organisation', async () => {
+  it('a leaked key cannot use conversions that were made for another organisation', async () => {
     const header = headerOf(await sealFor([laboratory], utf8('a record')));
     const E = header.slots[0]!.E;
     const context = contextOf(toEve, k, header.recordId);

@@ -46,7 +46,10 @@ interface Place {
   open(box: Uint8Array): unknown;
 }
 
-/** Every kind of box, twice, from the same sender to the same two recipients, differing only in context. */
+/**
+ * Builds every kind of box twice, from the same sender to the same two recipients, so that the boxes differ
+ * only in context.
+ */
 function places(): Readonly<Record<string, Place>> {
   const found: Record<string, Place> = {};
   for (const round of ['first', 'second']) {
@@ -222,7 +225,7 @@ describe('parts of two records of one writer', () => {
       ...two.proof.subarray(32, 64),
     ]);
     expect(verifyRecordHeader(nativeBackend, { ...reordered, proof }, watch.sign.publicKey)).toBe(false);
-    // The slots themselves do not depend on their order, since the reader finds hers by its hint.
+    // The order of the slots does not matter, because the reader finds her slot by its hint.
     expect(canOpen(nativeBackend, reordered, { kind: 'owner', compartment: laboratory })).toBe(true);
   });
 });
@@ -246,7 +249,10 @@ describe("a holder's index", () => {
     });
   const context = { chainId: CHAIN, sharingId, requester: bob.id, accessId: bytesOf('request'), height: 1 };
 
-  /** The holder at `by` releases and signs the part of the holder at `of`, under either holder's index. */
+  /**
+   * Makes the holder at `by` release and sign the part that belongs to the holder at `of`, using the index of
+   * the holder at `at`.
+   */
   const released = (by: number, of: number, at: number) => {
     const { id, validator } = nodes[by]!;
     const box = sealRelease(nativeBackend, {

@@ -22,7 +22,9 @@ interface Case {
   readonly valid: boolean;
 }
 
-/** S for which [S]B = R + [k]A holds up to torsion, when A = a*B + torsion and R = r*B + torsion. */
+/**
+ * Computes an S for which [S]B = R + [k]A holds up to torsion, when A = a*B + torsion and R = r*B + torsion.
+ */
 function sign(R: Uint8Array, A: Uint8Array, message: Uint8Array, r: bigint, a: bigint) {
   const k = bytesToNumberLE(sha512(concatBytes(R, A, message))) % L;
   return { k, signature: concatBytes(R, numberToBytesLE((r + k * a) % L, 32)) };
@@ -143,7 +145,8 @@ describe('strict Ed25519', () => {
 
   it('rejects a key that is not below the field prime or has small order', () => {
     expect(isAcceptablePublicKey(Point.BASE.toBytes())).toBe(true);
-    // Every y from the prime to 2^255 - 1, with both signs: the first is the y of a point of small order, not reduced.
+    // Test every y from the prime to 2^255 - 1, with both signs. The first is the unreduced y of a
+    // small-order point.
     for (let y = P; y < 2n ** 255n; y++) {
       const high = numberToBytesLE(y, 32);
       for (const key of [high, flipBit(high, 255)]) expect(isAcceptablePublicKey(key)).toBe(false);

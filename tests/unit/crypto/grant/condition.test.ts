@@ -53,24 +53,24 @@ describe('the condition of a running grant', () => {
     expect(() => seal(filling(25 + spare))).toThrow(expect.objectContaining({ code: 'too-large' }));
   });
 
-  it('opens with a category of 64 characters and a period of 16', () => {
+  it('round-trips a category of 64 characters and a period of 16 characters', () => {
     const longest = [{ categories: ['c'.repeat(64)], months: ['m'.repeat(16)] }];
     expect(openCondition(key, seal(longest))).toEqual(longest);
   });
 
-  it('is refused when a holder of the seed padded it to another size', () => {
+  it('rejects a condition that a holder of the seed padded to a different size', () => {
     const content = encode(condition);
     for (const paddedBytes of [16_383, 16_385])
       expect(openCondition(key, sealContent(content, content.length, paddedBytes))).toBeUndefined();
   });
 
-  it('opens with no other seed and for no other grant', () => {
+  it('does not open with another seed or for another grant', () => {
     const box = seal(condition);
     expect(openCondition({ ...key, seed: bytesOf('other') }, box)).toBeUndefined();
     expect(openCondition({ ...key, grantId: bytesOf('other') }, box)).toBeUndefined();
   });
 
-  it('is refused after a change to its salt, commitment, ciphertext, tag or length', () => {
+  it('rejects a condition whose salt, commitment, ciphertext, tag or length was changed', () => {
     const box = seal(condition);
     for (const byte of [0, 31, 32, 63, 64, 9000, SEALED_BYTES - 17, SEALED_BYTES - 1])
       expect(openCondition(key, flipBit(box, byte * 8))).toBeUndefined();
@@ -95,7 +95,7 @@ describe('the condition of a running grant', () => {
       expect(openCondition(key, sealContent(content, length))).toBeUndefined();
   });
 
-  it('opens to exactly the sealed content or not at all, for any content', () => {
+  it('either returns exactly the sealed content or fails, for any content', () => {
     const valid = encode(condition);
     const mutated = fc.nat(valid.length * 8 - 1).map((bit) => flipBit(valid, bit));
     const property = fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 200 })), (content) => {

@@ -40,7 +40,7 @@ const plaintext = utf8('a record');
 const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
 
 describe.each(backends)('threshold re-encryption on $name', (backend) => {
-  it('lets the delegate open through any three of four proxies, always with the same element', async () => {
+  it('lets the delegate decrypt through any three of four proxies, and always yields the same element', async () => {
     const sealed = await sealFor([laboratory], plaintext, { backend });
     const header = headerOf(sealed);
     const grant = grantTo([laboratory], { backend });
@@ -301,7 +301,7 @@ describe('what nodes and delegates receive', () => {
 });
 
 describe('hidden conditions', () => {
-  it('gives grants of different conditions the same sizes and no bytes in common', () => {
+  it('grants with different conditions have the same size and no bytes in common', () => {
     const one = grantTo([laboratory], { purpose: 'x' });
     const three = grantTo(
       [october, compartmentOf({ category: 'imaging' }), compartmentOf({ category: 'allergy' })],

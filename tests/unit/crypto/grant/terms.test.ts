@@ -35,14 +35,14 @@ const opened = (content: unknown, outer: object = {}, rekeys = 64) =>
   openedBytes(padded({ content: encode(content), ...outer }, rekeys));
 
 describe('terms that the issuer signed', () => {
-  it('open when they are well formed (positive control)', () => {
+  it('opens well-formed terms (positive control)', () => {
     const terms = opened(honest);
     expect(terms).toMatchObject({ purpose: 'second opinion', expiresAtMs: 7, keywords: ['w'] });
     expect(terms.compartments).toEqual([{ rekey: 0, compartment: { name, A, kappa, ix } }]);
     expect(terms.commitment).toHaveLength(32);
   });
 
-  it('are accepted up to their limits', () => {
+  it('accepts terms up to their limits', () => {
     const all = Array.from({ length: 64 }, (_, rekey) => ({
       ...granted,
       rekey,
@@ -82,7 +82,7 @@ describe('terms that the issuer signed', () => {
     ['a short A', withThe({ A: new Uint8Array(31) })],
     ['a long kappa', withThe({ kappa: new Uint8Array(33) })],
     ['no ix', withThe({ ix: new Uint8Array(0) })],
-  ])('do not open with %s, giving the same error as a wrong key', (_, content) => {
+  ])('rejects terms with %s, giving the same error as for a wrong key', (_, content) => {
     expect(() => opened(content)).toThrow(expect.objectContaining({ code: 'open-failed' }));
   });
 
@@ -92,7 +92,7 @@ describe('terms that the issuer signed', () => {
     }
   });
 
-  it('have a single valid padding: zeros, up to the length for their number of rekeys', () => {
+  it('accepts only zero padding, up to the length for the number of rekeys', () => {
     const refused = expect.objectContaining({ code: 'open-failed' });
     const plaintext = padded({ content: encode(honest) }, 1);
     expect(openedBytes(plaintext).purpose).toBe(honest.purpose);

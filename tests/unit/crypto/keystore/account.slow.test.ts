@@ -52,7 +52,7 @@ describe('credential secrets', () => {
     }
   });
 
-  it('are unrelated when one secret is used for two kinds of credential', () => {
+  it('derives unrelated secrets when the same input is used for two kinds of credential', () => {
     const secret = bytes('secret');
     const [passkey, root] = [secretsFromPasskey(secret), secretsFromRoot(secret)];
     const all = [passkey.lookup, passkey.key, root.lookup, root.key].map(toHex);
@@ -60,7 +60,7 @@ describe('credential secrets', () => {
     expect(toHex(passkeySalt(place))).not.toBe(toHex(passkeySalt({ ...place, nodeId: bytes('other') })));
   });
 
-  it.each([0, 31, 33])('refuse a PRF output of %i bytes', (length) => {
+  it.each([0, 31, 33])('rejects a PRF output of %i bytes', (length) => {
     expect(() => secretsFromPasskey(new Uint8Array(length))).toThrow(
       expect.objectContaining({ code: 'key-invalid' }),
     );

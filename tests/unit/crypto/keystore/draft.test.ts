@@ -7,7 +7,7 @@ const keys = draftKeys(root, person);
 const slot = draftSlot(keys, 'note:maria');
 
 describe('a draft', () => {
-  it('opens with the same root, person and form, and with no other', () => {
+  it('opens a draft only with the same root, person and form', () => {
     const box = sealDraft(keys, slot, utf8('a word or two'));
     expect(openDraft(draftKeys(root, person), slot, box)).toEqual(utf8('a word or two'));
     const others = [
@@ -18,7 +18,7 @@ describe('a draft', () => {
     expect(() => openDraft(keys, draftSlot(keys, 'note:pia'), box)).toThrow('open-failed');
   });
 
-  it('is refused after any change of one of its bits', () => {
+  it('rejects a draft with any bit flipped', () => {
     const box = sealDraft(keys, slot, utf8('x'));
     for (let bit = 0; bit < box.length * 8; bit += 37) {
       const changed = Uint8Array.from(box);
@@ -30,7 +30,7 @@ describe('a draft', () => {
     }
   });
 
-  it('is never encrypted the same way twice, and has the same length as other short drafts', () => {
+  it('encrypts a draft differently each time, and pads all short drafts to the same length', () => {
     const [one, other] = [sealDraft(keys, slot, utf8('yes')), sealDraft(keys, slot, utf8('a'.repeat(900)))];
     expect(one.length).toBe(other.length);
     expect(sealDraft(keys, slot, utf8('yes'))).not.toEqual(one);

@@ -26,7 +26,7 @@ async function* piecesOf(plaintext: Uint8Array, size: number): AsyncGenerator<Ui
     yield await Promise.resolve(plaintext.subarray(at, at + size));
 }
 
-/** Overwrites every piece as soon as the next one is asked for. */
+/** Yields pieces in a reused buffer, overwriting each one as soon as the next is requested. */
 async function* carelessPiecesOf(plaintext: Uint8Array, size: number): AsyncGenerator<Uint8Array> {
   const buffer = new Uint8Array(size);
   for (let at = 0; at < plaintext.length; at += size) {
@@ -46,7 +46,8 @@ const namesOf = ({ body, blocks }: Awaited<ReturnType<typeof blocksOf>>) => ({
 async function blocksOf(source: AsyncIterable<Uint8Array>, bodies: Bodies, reuse: boolean) {
   const blocks: BodyBlock[] = [];
   const put = async ({ cid, bytes }: BodyBlock): Promise<void> => {
-    // A slow consumer: anything that was not copied by now has been overwritten.
+    // Simulate a slow consumer, so that any data that was not copied has been overwritten by the time it is
+    // used.
     await new Promise((resolve) => setImmediate(resolve));
     const link = linkOf(cid.code === 0x55 ? 'raw' : 'dag-cbor', bytes);
     expect(link.toString()).toBe(cid.toString());
@@ -59,7 +60,7 @@ async function blocksOf(source: AsyncIterable<Uint8Array>, bodies: Bodies, reuse
 describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
   const lengths = [0, 1, 511, 512, CHUNK_BYTES - 1, CHUNK_BYTES, BLOCK - 1, BLOCK, 2 * BLOCK + 77];
 
-  it('give the same bytes for any chunking, consumer and memory reuse', async () => {
+  it('produces the same bytes regardless of chunking, consumer and memory reuse', async () => {
     for (const length of lengths) {
       const plaintext = plaintextOf(length);
       const expected = namesOf(await blocksOf(piecesOf(plaintext, length || 1), bodies, false));
@@ -72,7 +73,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     }
   });
 
-  it("open to the plaintext, releasing each piece's memory when the next is requested", async () => {
+  it("decrypts to the plaintext, releasing each piece's memory when the next is requested", async () => {
     const plaintext = plaintextOf(2 * BLOCK + 77);
     const { body, blocks } = await blocksOf(piecesOf(plaintext, 1 << 20), bodies, false);
     for (const reuse of [true, false]) {
@@ -83,14 +84,15 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
         pieces.push(piece);
       }
       expect(equalBytes(concatBytes(...copies), plaintext)).toBe(true);
-      // A marker or zeros that were held back as possible padding arrive as small separate pieces.
+      // Skip the small pieces: an end marker or zeros that were held back as possible padding arrive
+      // separately.
       const whole = pieces.filter((_piece, i) => (copies[i]?.length ?? 0) > 1000);
       expect(whole.length).toBeGreaterThan(2 * CHUNKS_PER_BLOCK - 1);
       expect(whole.filter(({ length }) => length > 0)).toHaveLength(reuse ? 0 : whole.length);
     }
   });
 
-  it('use two buffers in total when memory is reused, and otherwise one per block', async () => {
+  it('uses two buffers in total when memory is reused, and otherwise one per block', async () => {
     const buffers = async (reuse: boolean): Promise<number> => {
       const seen = new Set<unknown>();
       const put = ({ bytes }: BodyBlock) => Promise.resolve(void seen.add(bytes.buffer));
@@ -102,7 +104,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(await buffers(false)).toBeGreaterThanOrEqual(7);
   });
 
-  it('yield blocks that retain only their own memory, unless memory is reused', async () => {
+  it('yields blocks that retain only their own memory, unless memory is reused', async () => {
     const put = ({ bytes }: BodyBlock): Promise<void> => {
       expect(bytes.buffer.byteLength).toBe(bytes.length);
       return Promise.resolve();
@@ -110,7 +112,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     await sealBody(dek, piecesOf(plaintextOf(BLOCK + CHUNK_BYTES + 77), 1 << 20), put, bodies);
   });
 
-  it('yield blocks in order, and none after the consumer has failed', async () => {
+  it('yields blocks in order, and none after the consumer has failed', async () => {
     let [taking, taken] = [0, 0];
     const put = async (): Promise<void> => {
       taking++;
@@ -143,7 +145,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     },
   );
 
-  it('stop calling their consumer when the source fails', async () => {
+  it('stops calling the consumer when the source fails', async () => {
     let taking = 0;
     const put = async (): Promise<void> => {
       taking++;
@@ -158,7 +160,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(taking).toBe(0);
   });
 
-  it('open from a source that reuses one buffer for all its blocks', async () => {
+  it('decrypts from a source that reuses one buffer for all its blocks', async () => {
     const plaintext = plaintextOf(3 * BLOCK + 77);
     const { body, blocks } = await blocksOf(piecesOf(plaintext, 1 << 20), bodies, false);
     const memory = new Uint8Array(BLOCK + 1024);
@@ -173,7 +175,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(equalBytes(concatBytes(...pieces), plaintext)).toBe(true);
   });
 
-  it('request at most one block ahead, and none after the reader stops', async () => {
+  it('requests at most one block ahead, and none after the reader stops', async () => {
     const { body, blocks } = await blocksOf(piecesOf(plaintextOf(6 * BLOCK), 1 << 20), bodies, false);
     let [asked, used] = [0, 0];
     const fetch = async (cid: CID): Promise<Uint8Array> => {
@@ -191,7 +193,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
     expect(asked).toBeLessThanOrEqual(5);
   });
 
-  it('fail if a block is unavailable', async () => {
+  it('fails if a block is unavailable', async () => {
     const { body, blocks } = await blocksOf(piecesOf(plaintextOf(2 * BLOCK), 1 << 20), bodies, false);
     const gone = blocks[1]?.cid;
     const fetch = async (cid: CID): Promise<Uint8Array> => {
@@ -206,7 +208,7 @@ describe.each(ciphers)('bodies streamed by %s', (_, bodies) => {
 });
 
 describe('released memory', () => {
-  it('is freed at once if the array owns its buffer, and left alone if it may be shared', () => {
+  it('frees an array at once if it owns its buffer, and leaves a possibly shared buffer alone', () => {
     const own = new Uint8Array(100).fill(1);
     release(own);
     expect(own).toHaveLength(0);

@@ -11,7 +11,7 @@ import { bytesOf, storeOf } from '../fixtures.ts';
 
 const dek = bytesOf('dek');
 
-/** A body built chunk by chunk, as a writer with the right key could anchor it. */
+/** Builds a body chunk by chunk, as a malicious writer with the right key could. */
 async function bodyOf(pieces: readonly { bytes: Uint8Array; index: number; isLast: boolean }[]) {
   const cipher = await createChunkCipher(dek);
   const sealed: Uint8Array[] = [];
@@ -54,14 +54,14 @@ describe('manually constructed bodies', () => {
     expect(await two()).toEqual(concatBytes(full, text));
   });
 
-  it('are refused without an end marker, since the end of the plaintext would be unknown', async () => {
+  it('rejects a body without an end marker, since the end of the plaintext would be unknown', async () => {
     for (const bytes of [new Uint8Array(512), new Uint8Array(512).fill(1), padded(512, [0x80, 1])]) {
       const open = await bodyOf([{ bytes, index: 0, isLast: true }]);
       await expect(open()).rejects.toMatchObject({ code: 'open-failed' });
     }
   });
 
-  it('are refused with too much or too little padding', async () => {
+  it('rejects a body with too much or too little padding', async () => {
     const none: number[] = [];
     for (const [length, plaintext] of [
       [544, none],
@@ -76,7 +76,7 @@ describe('manually constructed bodies', () => {
     expect(await open()).toHaveLength(512);
   });
 
-  it('are refused when chunks are swapped, repeated, cut off, or end early', async () => {
+  it('rejects a body whose chunks are swapped, repeated, truncated, or end early', async () => {
     const wrong = [
       [
         { bytes: full, index: 1, isLast: false },

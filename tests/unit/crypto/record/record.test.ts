@@ -124,7 +124,7 @@ describe('wrong keys', () => {
     },
   );
 
-  it('needs both locks: neither kappa nor Y alone is enough', async () => {
+  it('requires both kappa and Y to open a record', async () => {
     const sealed = await sealFor([laboratory], plaintext);
     const header = headerOf(sealed);
     const Y = nativeBackend.group.multiply(laboratory.a, header.slots[0]!.E);
@@ -233,7 +233,7 @@ describe('headers', () => {
     expect(encodeRecordHeader(headerOf(sealed))).toEqual(sealed.header);
   });
 
-  it('refuses another writer key and the kit of another writer', async () => {
+  it("rejects another writer's key or kit", async () => {
     const sealed = await sealFor([laboratory], plaintext);
     expect(verifyRecordHeader(nativeBackend, headerOf(sealed), alice.sign.publicKey)).toBe(false);
     const own = writerKit(nativeBackend, laboratory, watch.id, 1);
@@ -293,7 +293,7 @@ describe('bodies', () => {
     expect(() => bodyLeaves(header.bodyCid, reordered, header.bodyLength)).toThrow(CryptoError);
   });
 
-  it('accepts a block only under the link that the signed body names', async () => {
+  it('accepts a block only if it matches the link in the signed body', async () => {
     const sealed = await sealFor([laboratory], new Uint8Array(1_500_000));
     const header = headerOf(sealed);
     const key = { kind: 'owner', compartment: laboratory } as const;

@@ -52,7 +52,7 @@ describe('one institution under two indices', () => {
   it.each([
     ['twice', twice],
     ['with a short id', short],
-  ])('is refused by every sharing operation: %s', (_how, wrong) => {
+  ])('every sharing operation rejects an institution that appears under two indices: %s', (_how, wrong) => {
     const secret = emergencySecret(emergency);
     const grant = {
       issuer: maria,
@@ -79,7 +79,7 @@ describe('a reshared deposit', () => {
   const many = (count: number) =>
     Array.from({ length: count }, (_, i) => ({ ...holders[0]!, id: bytesOf(`holder ${i}`), index: i + 1 }));
 
-  it("needs a threshold above one, at most 64 holders, and a deposit's scalars", () => {
+  it('rejects a resharing with an invalid threshold, more than 64 holders, or other invalid parameters', () => {
     const [share1] = deposit.parts[0]!.shares;
     const wrong: object[] = [
       { threshold: 1 },
@@ -95,7 +95,7 @@ describe('a reshared deposit', () => {
     ];
     for (const change of wrong) expect(() => dealing(change), JSON.stringify(change)).toThrow(invalid);
     expect(dealing({ holders: many(64) }).boxes).toHaveLength(64);
-    // A grant has none of these limits.
+    // These limits apply only to deposits, not to grants.
     for (const change of [
       { threshold: 1 },
       { holders: many(65) },
@@ -104,7 +104,7 @@ describe('a reshared deposit', () => {
       expect(() => dealing({ ...change, lock: new Uint8Array(0) })).not.toThrow();
   });
 
-  it('is refused by its receiver if the deal has a threshold of one, even if everything else is valid', () => {
+  it('the receiver rejects a deal with a threshold of one, even if everything else is valid', () => {
     const shares = [5n, 6n].map(scalarToBytes);
     const { lock } = deposit.parts[0]!;
     const [dealer, holder] = [nodes[0]!, nodes[1]!];
@@ -224,7 +224,7 @@ describe('releases', () => {
     }
   });
 
-  it('are refused if their lock, link or generation of commitments differs', () => {
+  it('rejects releases that differ in their lock, link or generation of commitments', () => {
     const one = at(0);
     const { parts } = recovery;
     const mine = [0, 1].map((i) =>
@@ -244,7 +244,7 @@ describe('releases', () => {
     expect(() => combine()).toThrow(refused);
   });
 
-  it('take at most 256 capsules, and a holder releases only its own part', () => {
+  it('accepts at most 256 capsules, and lets a holder release only its own part', () => {
     const many = Array.from({ length: 257 }, () => capsules[0]!);
     const box = release(nativeBackend, deposit, 0, []);
     expect(() => receive(nativeBackend, deposit, 0, many, box)).toThrow(refused);

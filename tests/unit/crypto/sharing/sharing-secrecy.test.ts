@@ -33,7 +33,8 @@ describe("a deposit's data on the ledger", () => {
     expect(new Set(seen).size).toBe(seen.length);
     expect(one.sealed.length).toBe(two.sealed.length);
     expect(one.boxes.map(({ box }) => box.length)).toEqual(two.boxes.map(({ box }) => box.length));
-    // For each compartment there is a mask that yields it from this B, so without r none is more likely.
+    // For every compartment there is a mask that derives it from this B, so without r all compartments are
+    // equally likely.
     const b = interpolateShares(
       one.parts.slice(0, 3).map(({ shares: [, scalar] }, i) => ({ index: i + 1, share: scalar! })),
     );
@@ -87,7 +88,7 @@ describe('an attacker who can compute discrete logarithms on the ledger', () => 
       expect(() => unseal(sharingId, { r, z }, sealed)).toThrow(refused);
       expect(a(z)).not.toEqual(emergency.a);
     }
-    // Control: adding the lock value that every holder has opens everything.
+    // Control: with the lock value, which every holder knows, everything can be opened.
     const z = parts[3]!.lock;
     expect(unseal(sharingId, { r, z }, sealed)).toHaveLength(64);
     expect(a(z)).toEqual(emergency.a);
@@ -102,7 +103,7 @@ describe('fewer holders than the threshold', () => {
   it.each([
     ['r', 0],
     ['b', 1],
-  ] as const)('hold shares of %s that are consistent with every scalar', (_what, at) => {
+  ] as const)('their shares of %s are consistent with every scalar', (_what, at) => {
     const { numerators, denominator } = lagrangeAtZero([1, 2, 3]);
     for (const candidate of [1n, 77n, scalarFromBytes(emergency.a)]) {
       const known = two.reduce((sum, part, i) => sum + numerators[i]! * scalarFromBytes(part[at]!), 0n);
@@ -127,7 +128,7 @@ describe('fewer holders than the threshold', () => {
     expect(canOpen(nativeBackend, header, key)).toBe(false);
   });
 
-  it('learn nothing new by colluding with the doctor of an ended emergency, who has r, mask, kappa and ix', async () => {
+  it('holders below the threshold learn nothing new by colluding with the doctor of an ended emergency, who has r, mask, kappa and ix', async () => {
     const [seen, later] = [
       await recordIn(nativeBackend, 'seen'),
       await recordIn(nativeBackend, 'written later'),

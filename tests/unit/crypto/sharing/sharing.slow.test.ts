@@ -33,7 +33,7 @@ import {
 } from './sharing-fixture.ts';
 
 describe.each(backends)('emergency access on $name', (backend) => {
-  it("opens for the doctor through any three of four institutions, with the same element as the owner's", async () => {
+  it('lets the doctor decrypt through any three of four institutions, yielding the same element as for the owner', async () => {
     const [first, second] = [await recordIn(backend, 'allergy'), await recordIn(backend, 'blood group')];
     const capsules = [first.capsule, second.capsule];
     const sharing = share(backend, emergencySecret(emergency));
@@ -52,7 +52,7 @@ describe.each(backends)('emergency access on $name', (backend) => {
       const key = { kind: 'converted', compartment, Y: elements[1]! } as const;
       const { header, sealed } = second;
       expect(await openRecord(backend, { header, fetch: sealed.fetch, key })).toEqual(utf8('blood group'));
-      // One record's element opens no other, because the scalar was never revealed.
+      // One record's element cannot open another record, because the scalar was never revealed.
       expect(canOpen(backend, first.header, key)).toBe(false);
     }
   });
@@ -81,7 +81,7 @@ describe.each(backends)('emergency access on $name', (backend) => {
     expect(() => joinReleases([torn, ...others])).toThrow(refused);
   });
 
-  it('can be reshared to other holders and another threshold without the issuer, using the code for grants', async () => {
+  it('reshares a deposit to other holders and another threshold without the issuer, using the same code as grants', async () => {
     const { capsule, header } = await recordIn(backend, 'after the move');
     const before = share(backend, emergencySecret(emergency));
     const next = nodes.map(({ id, seal }, i) => ({ id, index: 9 - i, seal: seal.publicKey }));
@@ -160,7 +160,7 @@ describe('a part', () => {
     expect(sharing.open(0).shares).toHaveLength(2);
   });
 
-  it("is refused if the issuer's shares contradict the commitments or are too few", () => {
+  it("rejects a part if the issuer's shares contradict the commitments or are too few", () => {
     const [{ shares: mine, lock }, { shares: theirs }] = [sharing.open(0), sharing.open(1)];
     const publicParts = sharing.commitments.map((list) => frame(...list));
     const box = (shares: readonly Uint8Array[], z = lock) =>
@@ -188,7 +188,7 @@ describe('a part', () => {
     );
   });
 
-  it('needs a threshold of two, different indices, at most 64 holders and 1 to 1024 bytes', () => {
+  it('requires a threshold of at least two, distinct indices, at most 64 holders and a secret of 1 to 1024 bytes', () => {
     const secret = emergencySecret(emergency);
     const init = { issuer: maria, patient: maria.id, secret, threshold: 3, holders };
     const many = (count: number) =>

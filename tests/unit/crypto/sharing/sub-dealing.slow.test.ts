@@ -42,7 +42,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
       holders: NEW.map((to) => ({ id: node(to).id, index: to, seal: node(to).seal.publicKey })),
       ...changed,
     });
-  it('has a threshold between one and the number of holders', () => {
+  it('requires a threshold between one and the number of holders', () => {
     for (const wrong of [0, NEW.length + 1, 1.5, Number.NaN]) {
       expect(() => deal(1, held(1), { threshold: wrong })).toThrow('threshold');
     }
@@ -138,7 +138,7 @@ describe.each(backends)('re-sharing over nodes on $name', (backend) => {
     };
     for (const [label, changed] of Object.entries(places))
       expect(() => open(1, 2, one, changed), label).toThrow(refused);
-    // Without the commitments a false box opens, and the combined share is wrong.
+    // Without checking the commitments, a forged box is accepted and the combined share is wrong.
     const shares = open(1, 2, one, { box: other.boxes[0]!.box, commitments: undefined });
     const rest = [2, 3].map((from) => ({ from, ...deal(from) }));
     const commitments = joinCommitments(backend, [{ from: 1, ...one }, ...rest]);
@@ -209,7 +209,7 @@ describe('colluding holders', () => {
     return rankOf([...seen, secret]) === rankOf(seen);
   };
 
-  it('learn nothing with t - 1 old and t - 1 new holders, since every secret is consistent with their view', () => {
+  it('t - 1 old and t - 1 new holders learn nothing, since every secret is consistent with their view', () => {
     expect(GROUP_ORDER > 2n ** 252n).toBe(true);
     for (const before of [
       [1, 2],
@@ -224,7 +224,7 @@ describe('colluding holders', () => {
         expect(learns(before, after)).toBe(false);
   });
 
-  it('learn the secret with t old or t new holders (positive control)', () => {
+  it('t old or t new holders learn the secret (positive control)', () => {
     expect(learns([1, 2, 4], [])).toBe(true);
     expect(learns([], [1, 2, 3, 5])).toBe(true);
   });

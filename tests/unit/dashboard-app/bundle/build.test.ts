@@ -36,7 +36,7 @@ function treeWith(files: Record<string, string>): string {
 }
 
 describe('the build', () => {
-  it("is stale after a change to any of the app's inputs, and only then", () => {
+  it("marks the build as stale exactly when one of the app's inputs changes", () => {
     const plain = inputsHash(treeWith({}));
     expect(inputsHash(treeWith({}))).toBe(plain);
     const changes = [

@@ -22,7 +22,7 @@ const bytesFor = (sources: readonly string[]): number =>
 describe('the first load', () => {
   it('stays within the budget up to the patient’s home page', () => {
     expect(bytesFor(HOME_SOURCES)).toBeLessThanOrEqual(HOME_BYTES_MAX);
-    // Control: the count can exceed the budget.
+    // Control: adding a large module does exceed the budget.
     expect(bytesFor([...HOME_SOURCES, PASSWORD_LIST])).toBeGreaterThan(HOME_BYTES_MAX);
   });
 

@@ -25,7 +25,7 @@ async function build(): Promise<Map<string, string>> {
 }
 
 describe('two builds of the same sources', () => {
-  it('are identical byte for byte, so anybody can check what a node should serve', async () => {
+  it('produces byte-identical output, so anybody can check what a node should serve', async () => {
     const [one, other] = [await build(), await build()];
     expect([...one.keys()].toSorted()).toEqual([...other.keys()].toSorted());
     const differing = [...one].filter(([path, bytes]) => other.get(path) !== bytes).map(([path]) => path);

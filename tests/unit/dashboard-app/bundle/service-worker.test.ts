@@ -28,7 +28,7 @@ const away = { ask: (): Promise<Response> => Promise.reject(new TypeError('no ne
 const giving = (response: Response) => ({ ask: () => Promise.resolve(response), pause });
 
 describe('the service worker', () => {
-  it('leaves the API, writes, other origins and unhashed names to the network', () => {
+  it('does not intercept API calls, writes, other origins or unhashed file names', () => {
     const requests = [
       asked('/api/v1/status'),
       asked('/api/v1/state', { method: 'POST' }),

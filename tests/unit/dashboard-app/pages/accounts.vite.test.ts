@@ -61,7 +61,7 @@ describe('an unsubmitted application', () => {
     await until(() => expect(kept.size).toBe(1), 1);
   };
 
-  it('is restored after a reload, without the passphrase', async () => {
+  it('restores an unsubmitted application after a reload, without the passphrase', async () => {
     await keep();
     expect(document.cookie).toMatch(/Path=\/register; Secure; SameSite=Strict$/);
     const initial = { ...answers, passphrase: '' };
@@ -71,7 +71,7 @@ describe('an unsubmitted application', () => {
     expect(await loadRegistrationDraft('patient')).toEqual({ initial, startAt: 1 });
   });
 
-  it('is discarded for another form, after the browser was closed, on a fresh visit, and after 15 minutes', async () => {
+  it('discards the draft on another form, after the browser was closed, on a fresh visit, and after 15 minutes', async () => {
     const quarterMs = 15 * 60_000;
     const ends: ['patient' | 'professional', () => void][] = [
       ['professional', () => undefined],
@@ -114,7 +114,7 @@ describe('a new passphrase', () => {
     expect(passphraseProblem(passphrase, 'Maria.Keller')).toBe(problem);
   });
 
-  it("is refused if it consists of the institution's names", () => {
+  it("rejects a passphrase made up of the institution's names", () => {
     const place = ['Hôpital Saint-Louis', 'lakeside'];
     expect(passphraseProblem('Lakeside2026!', 'maria', place)).toBe('common');
     expect(passphraseProblem('saint-louis 1234', 'maria', place)).toBe('common');
@@ -166,24 +166,27 @@ describe('the keys in the worker', () => {
     return { state, views, client };
   };
 
-  it.each(['lock', 'leave'] as const)('are overwritten by %s, and can no longer be used', (act) => {
-    const { state, client } = enter();
-    const { keys } = client;
-    client.vault.keyrings.push({
-      patient: keys.id,
-      boxes: [],
-      seeds: [{ category: 'laboratory', generation: 0, seed: new Uint8Array(32).fill(7) }],
-      kits: [],
-      devices: [],
-      isPublished: true,
-    });
-    state[act]();
-    const secrets = [keys.root, keys.sign.secretKey, keys.seal.secretKey, keys.delegate.secret];
-    for (const secret of [...secrets, client.vault.keyrings[0]!.seeds[0]!.seed]) {
-      expect(secret.every((byte) => byte === 0)).toBe(true);
-    }
-    expect(() => state.signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
-  });
+  it.each(['lock', 'leave'] as const)(
+    'calling %s() wipes the keys, so that they can no longer be used',
+    (act) => {
+      const { state, client } = enter();
+      const { keys } = client;
+      client.vault.keyrings.push({
+        patient: keys.id,
+        boxes: [],
+        seeds: [{ category: 'laboratory', generation: 0, seed: new Uint8Array(32).fill(7) }],
+        kits: [],
+        devices: [],
+        isPublished: true,
+      });
+      state[act]();
+      const secrets = [keys.root, keys.sign.secretKey, keys.seal.secretKey, keys.delegate.secret];
+      for (const secret of [...secrets, client.vault.keyrings[0]!.seeds[0]!.seed]) {
+        expect(secret.every((byte) => byte === 0)).toBe(true);
+      }
+      expect(() => state.signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
+    },
+  );
 
   it("locking discards the keys, and keeps only the user's name and the reason for the lock", () => {
     const { state, views } = enter();
@@ -195,7 +198,7 @@ describe('the keys in the worker', () => {
     expect(views.map(({ kind }) => kind)).toEqual(['signed-in', 'locked', 'signed-out']);
   });
 
-  it('are locked when another person signs in from another tab, but not when the same person does', async () => {
+  it('locks the keys when another person signs in from another tab, but not when the same person does', async () => {
     const { state } = enter();
     const other = new BroadcastChannel('phr-session');
     other.postMessage('ab'.repeat(32));

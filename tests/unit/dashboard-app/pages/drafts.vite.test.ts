@@ -13,7 +13,7 @@ import { PAGE_FORMS } from '../../../e2e/dashboard/support/draft-forms.ts';
 describe('a draft', () => {
   const initial = { name: '', isOver: false, severity: 'mild', kinds: ['a'], when: null as string | null };
 
-  it('keeps texts, checkboxes, choices, lists and times, even when a default was cleared', () => {
+  it('preserves text fields, checkboxes, choices, lists and times, even when a default was cleared', () => {
     const values = { name: 'true', isOver: true, severity: '', kinds: [], when: '2020-02-03T04:05' };
     expect(decodeDraft(encodeDraft(values, initial), initial)).toEqual(values);
   });
@@ -39,13 +39,13 @@ describe('a draft', () => {
 describe('a time field', () => {
   const nowMs = Date.UTC(2026, 10, 22, 12, 34, 56);
 
-  it('means the current time while untouched, and the typed time afterwards', () => {
+  it('uses the current time while the field is untouched, and the typed time afterwards', () => {
     expect(Date.parse(timeOrNow(null, nowMs))).toBe(nowMs);
     expect(Date.parse(timeOrNow('2026-11-22T10:30', nowMs))).toBe(new Date('2026-11-22T10:30').getTime());
     expect(dateOrToday(null, nowMs)).toBe(localNow(nowMs).slice(0, 10));
   });
 
-  it('is refused when it is half typed or in the future', () => {
+  it('rejects a time that is incomplete or in the future', () => {
     const tomorrow = localNow(Date.now() + 86_400_000);
     expect([null, localNow(Date.now()), '', tomorrow].map(isNowOrPast)).toEqual([true, true, false, false]);
   });
@@ -71,7 +71,7 @@ describe('every form', () => {
     /^common\/draft-form/,
   ];
 
-  it('keeps a draft, unless it is on the list of exceptions', () => {
+  it('every form keeps a draft unless it is listed as an exception', () => {
     const forms = filesWith(/<(form|Form|FormWizard|TextArea)\b(?! chart=)/);
     expect(forms).toContain('entry/note-form.tsx');
     expect(

@@ -5,18 +5,20 @@ import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
 import { localDay } from '../../../../dashboard/app/i18n/local-time.ts';
 import { isPrinting } from '../../../../dashboard/app/i18n/relative-time.ts';
 
-/** Half past midnight on 25 December wherever the test runs, written in a zone where it is still the 24th. */
+/**
+ * 00:30 on 25 December in the test's local time zone, written with an offset at which it is still the 24th.
+ */
 const at = new Date(2026, 11, 25, 0, 30);
 const OFFSET_MS = 13 * 3_600_000;
 const WRITTEN = `${new Date(at.getTime() - OFFSET_MS).toISOString().slice(0, 19)}-13:00`;
 
 describe('a time inside a record', () => {
-  it('is shown in the zone of the browser, however it was written', () => {
+  it("shows a time in the browser's time zone, whichever offset it was written with", () => {
     for (const date of [WRITTEN, WRITTEN.replace(/:00$/, '00'), at.toISOString()])
       expect(formatPhrase({ word: 'since', facts: { start: { date } } })).toBe('since 25-Dec-2026 00:30');
   });
 
-  it('falls on the same day in a summary as in the timeline', () => {
+  it('shows a time on the same day in a summary as in the timeline', () => {
     expect(WRITTEN).toMatch(/^2026-12-2[34]/);
     expect(localDay(WRITTEN)).toBe('2026-12-25');
     expect(formatPhrase(timePhrase({ start: WRITTEN, end: null, text: null }, 10))).toBe('25-Dec-2026');
@@ -35,7 +37,7 @@ describe('a time inside a record', () => {
     ['2026-12-24T23:30', '24-Dec-2026 23:30'],
     ['2026-02-30T10:00:00Z', '30-Feb-2026 10:00 UTC'],
     ['last winter', 'last winter'],
-  ])('is not shifted when it is not an instant: %s', (date, shown) => {
+  ])('does not shift a value that is not an instant: %s', (date, shown) => {
     expect(formatPhrase({ date })).toBe(shown);
   });
 });
@@ -57,7 +59,7 @@ describe('a recent time', () => {
     ]);
   });
 
-  it('is written in full when printed', () => {
+  it('shows the full date and time when printing', () => {
     isPrinting.value = true;
     expect([hoursAgo(0), relativeTimeText(3_600_000)]).toEqual(['25-Dec-2026 00:30', '24-Dec-2026 23:30']);
   });

@@ -108,7 +108,7 @@ describe('the network health text', () => {
 });
 
 describe('times and numbers', () => {
-  it('are written with the month name, a 24-hour clock and the time zone', () => {
+  it('formats a time with the month name, a 24-hour clock and the time zone', () => {
     const timeMs = Date.UTC(2026, 8, 3, 23, 5, 7);
     expect(timeText(timeMs, 'UTC')).toBe('03-Sep-2026 23:05:07 UTC');
     expect(timeText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35:07 GMT+5:30');

@@ -35,7 +35,7 @@ describe('a commonly used passphrase', () => {
     expect(isKnownPassphrase(passphrase, PLACE)).toBe(false);
   });
 
-  it('is recognised for every list entry that is long enough', () => {
+  it('recognises every blocklist entry that meets the minimum length', () => {
     const long = Object.values(dictionary['passwords-common']).filter(
       ({ length }) => length >= PASSPHRASE_LENGTH_MIN,
     );

@@ -31,13 +31,13 @@ describe('a manually entered reading', () => {
   const fields = (part: object): string[] =>
     validateObservations({ ...EMPTY_OBSERVATIONS, ...part }).map(({ field }) => field);
 
-  it('is parsed from the usual number formats, and nothing else', () => {
+  it('parses only the usual number formats', () => {
     expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(parseTypedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
     for (const text of ['', '1e3', '-5', '1,2,3', '0x10', '12345678', 'NaN', '1.23456'])
       expect(parseTypedNumber(text), text).toBeNaN();
   });
 
-  it('must be physiologically possible, and a blood pressure needs both values', () => {
+  it('rejects physiologically impossible values, and requires both values of a blood pressure', () => {
     expect(fields({ temperature: '36,6' })).toEqual([]);
     expect(fields({ temperature: '366', pulse: '70' })).toEqual(['temperature']);
     expect(fields({ systolic: '120' })).toEqual(['diastolic']);
@@ -54,7 +54,7 @@ describe('a manually entered reading', () => {
     ]);
   });
 
-  it('keeps the time zone in which it was taken', () => {
+  it('keeps the time zone in which the reading was taken', () => {
     expect(withLocalOffset('2026-11-22T10:30')).toMatch(/^2026-11-22T10:30:00[+-]\d{2}:\d{2}$/);
     expect(new Date(withLocalOffset('2026-11-22T10:30')).getTime()).toBe(
       new Date('2026-11-22T10:30').getTime(),
@@ -116,7 +116,7 @@ describe('the share form', () => {
 });
 
 describe('a plot', () => {
-  it('shares a time axis with the others, covering the requested period and every value', () => {
+  it('uses one time axis for all plots, covering the requested period and every value', () => {
     const spanMs = [1000, 9000] as const;
     expect(sharedSpan([{ timesMs: [5000], spanMs }])).toEqual([1000, 9000]);
     expect(sharedSpan([{ timesMs: [5000], spanMs }, { timesMs: [2000, 9500] }])).toEqual([1000, 9500]);

@@ -62,14 +62,14 @@ describe('the routes', () => {
     }
   });
 
-  it('are prefixed with the name of their role', () => {
+  it('prefixes each route with the name of its role', () => {
     const roles = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'];
     for (const { path, role } of ALL_ROUTES) {
       if (roles.includes(role)) expect(path.split('/')[1]).toBe(role);
     }
   });
 
-  it('decode their parameters, and match no invalid path', () => {
+  it('decodes route parameters, and matches no invalid path', () => {
     const routes = ALL_ROUTES;
     expect(matchRoute('/patient/records/a%20b', routes)?.parameters).toEqual({ id: 'a b' });
     for (const path of ['/patient/records/', '/patient/records/%E0', '//', '/patient/', '', '/Patient']) {
@@ -79,13 +79,13 @@ describe('the routes', () => {
 });
 
 describe('legacy URLs', () => {
-  it('keep their parameters and their query', () => {
+  it('keeps the parameters and query string when redirecting', () => {
     const redirects = [{ path: '/a/:patient/:kind', to: '/b/:patient?form=:kind' }];
     expect(redirectTarget('/a/1/x%26y', '?record=2', redirects)).toBe('/b/1?form=x%26y&record=2');
     expect(redirectTarget('/a/1', '', redirects)).toBeUndefined();
   });
 
-  it('redirect to a page in one step, and shadow no route', () => {
+  it('redirects to a page in one step, and shadows no route', () => {
     for (const { path } of REDIRECTS) {
       const [target] = redirectTarget(path.replaceAll(/:[a-z]+/gi, 'x1'), '', REDIRECTS).split(/[?#]/);
       expect(matchRoute(target, ALL_ROUTES), path).toBeDefined();

@@ -31,8 +31,8 @@ function staffKeysIn(file: string): string[] {
   const source = readFileSync(file, 'utf8');
   const names = captures(source, /['"]([a-z-]+\.[\w.-]+)['"]/g);
   const prefixes = captures(source, /`([a-z-]+\.[\w.-]+)\$\{/g);
-  // A template such as `team.${action}` would match a whole catalogue, so it counts only the words that
-  // appear in the file.
+  // A template such as `team.${action}` would match a whole catalogue, so count only the keys whose last word
+  // appears in the file.
   const words = captures(source, /([\w-]+)[':]/g);
   for (const area of captures(source, /`([a-z-]+\.)\$\{/g)) names.push(...words.map((word) => area + word));
   return Object.keys(staffTexts).filter(

@@ -36,7 +36,7 @@ const NODE_KEYS = new Set(
 const isOfTheNode = (key: string): boolean => NODE_KEYS.has(key);
 
 describe('the translations', () => {
-  it('use the same placeholders in both languages', () => {
+  it('uses the same placeholders in both languages', () => {
     for (const [key, message] of Object.entries(english)) {
       const unknown = [...factsIn(arabic[key] ?? '')].filter((fact) => !factsIn(message).has(fact));
       expect(unknown, key).toEqual([]);
@@ -44,25 +44,25 @@ describe('the translations', () => {
     expect(Object.keys(arabic).filter((key) => !(key in english) && !isOfTheNode(key))).toEqual([]);
   });
 
-  it('never say "your" in the access history that a guardian sees', () => {
+  it('never says "your" in the access history that a guardian sees', () => {
     const keys = Object.keys(english).filter((key) => key.startsWith('patient.act.'));
     expect(
       keys.filter((key) => /\byour\b/i.test(JSON.stringify(english[`ward.${key}`] ?? english[key]))),
     ).toEqual([]);
   });
 
-  it('never promise that only the patient and her doctors can read a record', () => {
+  it('never promises that only the patient and her doctors can read a record', () => {
     const promise =
       /only (you|the patient),? (and )?(your|their) doctors|nobody else can\.|(don’t|do not) have a doctor/i;
     expect(promise.test('Only the patient and their doctors can read it')).toBe(true);
     expect(Object.keys(english).filter((key) => promise.test(JSON.stringify(english[key])))).toEqual([]);
   });
 
-  it('are complete in Arabic', () => {
+  it('translates every text into Arabic', () => {
     expect(Object.keys(english).filter((key) => arabic[key] === undefined)).toEqual([]);
   });
 
-  it('explain every ledger refusal and every node error, in both languages', () => {
+  it('explains every ledger refusal and every node error, in both languages', () => {
     for (const tag of ['en', 'ar'] as const) {
       const words = tag === 'en' ? english : arabic;
       const unsaid = REFUSAL_CODES.filter((code) => words[`refusal.${code}`] === undefined);
@@ -74,7 +74,7 @@ describe('the translations', () => {
     expect([...NODE_KEYS].filter((key) => arabic[key] === undefined)).toEqual([]);
   });
 
-  it('avoid technical terms for patients and doctors, except where a proof is requested', () => {
+  it('avoids technical terms for patients and doctors, except where a proof is requested', () => {
     const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
     const proofs =
       /^(record\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
@@ -87,12 +87,12 @@ describe('the translations', () => {
     expect(found.filter((key) => !proofs.test(key))).toEqual(['refusal.height-wrong']);
   });
 
-  it('describe every kind of transaction', () => {
+  it('describes every kind of transaction', () => {
     expect(TRANSACTION_KINDS.filter((kind) => transactionKindText(kind) === kind)).toEqual([]);
     expect(transactionKindText('no.such-kind')).toBe('no.such-kind');
   });
 
-  it('are available as soon as the language changes', async () => {
+  it('makes translations available as soon as the language changes', async () => {
     const seen: string[] = [];
     const stop = language.subscribe(() =>
       seen.push(t('account.title'), t('patient.home.title'), t('shell.menu')),
@@ -104,7 +104,7 @@ describe('the translations', () => {
     await chooseLanguage('en');
   });
 
-  it('show text that must be typed from left to right, even in Arabic', () => {
+  it('keeps examples of search syntax left-to-right in Arabic', () => {
     const texts = Object.values(arabic).filter((message) => typeof message === 'string');
     const isTyped = /[\d-]\d(?:>?=|\.\.)/;
     expect(texts.filter((text) => isTyped.test(text)).length).toBeGreaterThan(1);
@@ -112,7 +112,7 @@ describe('the translations', () => {
     expect(plain.filter((text) => isTyped.test(text))).toEqual([]);
   });
 
-  it("choose the language's plural form, and isolate the direction of inserted values", async () => {
+  it("chooses the language's plural form, and isolates the direction of inserted values", async () => {
     expect(t('patient.home.waiting.requests', { count: 1 })).toBe('1 request to see your data');
     expect(t('patient.home.waiting.requests', { count: 3 })).toBe('3 requests to see your data');
     await chooseLanguage('ar');
@@ -126,7 +126,7 @@ describe('the translations', () => {
     expect(hasTranslation('error.no-keys.message')).toBe(true);
   });
 
-  it('are distinguishable from untranslated text in the pseudo-locale', async () => {
+  it('distinguishes translated from untranslated text in the pseudo-locale', async () => {
     await chooseLanguage('pseudo');
     const text = t('shell.footer.node', { name: 'North' });
     expect(text).toMatch(/^⟦.*⟧$/);
@@ -142,7 +142,7 @@ it('a name is found by its parts in any order, ignoring case, accents and apostr
 });
 
 describe('dates and numbers', () => {
-  it('use month names, and the same digits in both languages', () => {
+  it('uses month names, and the same digits in both languages', () => {
     const timeMs = Date.UTC(2026, 8, 3, 23, 5);
     expect(dateText(timeMs, 'UTC')).toBe('03-Sep-2026');
     expect(minuteText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35');

@@ -1,6 +1,6 @@
 /**
- * Compares "Who can read my record" with who can really open it, and with what the ledger lets the reader
- * revoke.
+ * Compares the "Who can read my record" list with who can actually decrypt the record, and with the access
+ * that the ledger lets the user revoke.
  */
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';

@@ -24,7 +24,7 @@ import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
 const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const STUDY = { protocol: 'PHR-2026-014', title: 'Heart rate' };
 
-/** The context that the worker gives its handlers, without a worker. */
+/** Builds the context that the worker passes to its handlers, without starting a worker. */
 function contextOf(client: PhrClient, role: 'administrator' | 'patient' = 'administrator'): WorkerContext {
   const person = { id: toHex(client.keys.id), role, state: 'active', name: '' } as const;
   return {
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 
 describe('administrator worker calls', () => {
-  it('show pending applicants with their details, and whose vote is missing', async () => {
+  it('shows pending applicants with their details, and whose vote is missing', async () => {
     const { network } = clinic;
     const applicant = network.client(network.person('dora'));
     const profile = {
@@ -110,7 +110,7 @@ describe('administrator worker calls', () => {
     expect(new Set(doctors.map(({ home }) => home)).size).toBe(2);
   });
 
-  it('refuse an invalid id before making any request', async () => {
+  it('rejects an invalid id before making any request', async () => {
     clinic.network.requests.length = 0;
     for (const id of ['', 'x'.repeat(64), 'AB'.repeat(32)])
       expect(await failureCode(administratorCalls['administrator.getPerson'](first, { id }))).toBe(
@@ -119,7 +119,7 @@ describe('administrator worker calls', () => {
     expect(clinic.network.requests).toEqual([]);
   });
 
-  it('offer exactly the emergency actions that the ledger would allow', async () => {
+  it('offers exactly the emergency actions that the ledger would allow', async () => {
     const { network, maria, bob } = clinic;
     const patient = maria.keys.id;
     await maria.emergencies.optIn({ patient });
@@ -151,7 +151,7 @@ describe('administrator worker calls', () => {
 });
 
 describe('auditor worker calls', () => {
-  it('find all events, and filter them by kind, person, institution or time', async () => {
+  it('finds all events, and filters them by kind, person, institution or time', async () => {
     const auditor = contextOf(clinic.alice);
     const page = async (filter: Partial<EventFilter>) =>
       await auditorCalls['auditor.getEventPage'](auditor, {
@@ -189,7 +189,7 @@ describe('auditor worker calls', () => {
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
   });
 
-  it('write a table with a row for each event, and no spreadsheet formulas', async () => {
+  it('exports a table with a row for each event and no spreadsheet formulas', async () => {
     const input = { format: 'csv', filter: EVERYTHING } as const;
     const { bytes, count } = await auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), input);
     const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
@@ -198,7 +198,7 @@ describe('auditor worker calls', () => {
     expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
   });
 
-  it("export a patient's audit list by the account number prefix shown in the events", async () => {
+  it("exports a patient's audit list by the account number prefix shown in the events", async () => {
     const proof = (patient: string) =>
       auditorCalls['auditor.exportAuditorFile'](contextOf(clinic.alice), { format: 'proof', patient });
     const maria = toHex(clinic.maria.keys.id);
@@ -207,7 +207,7 @@ describe('auditor worker calls', () => {
     expect(await failureCode(proof(maria.slice(0, 7)))).toBe('input-invalid');
   });
 
-  it('report how much of a chain was checked when it is too long for a browser', async () => {
+  it('reports how much of a chain was checked when it is too long for a browser', async () => {
     const verify = () => auditorCalls['auditor.replayAndReport'](contextOf(clinic.alice), undefined);
     const { isWhole, transactions } = await verify();
     expect(isWhole).toBe(true);
@@ -220,7 +220,7 @@ describe('auditor worker calls', () => {
     expect([part.isWhole, part.blocks, part.transactions < transactions]).toEqual([false, 3, true]);
   });
 
-  it('report that verification failed when a node shows a different chain', async () => {
+  it('reports that verification failed when a node shows a different chain', async () => {
     clinic.network.tampering.ledger = ({ block, certificate }) => ({
       block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
       certificate,
@@ -234,7 +234,7 @@ describe('auditor worker calls', () => {
 });
 
 describe('researcher worker calls', () => {
-  it('group grants by the study that their purpose names, export under one pseudonym, and count accesses', async () => {
+  it('groups grants by study, exports under one pseudonym, and counts accesses', async () => {
     const { maria } = clinic;
     const patient = maria.keys.id;
     const grant = {
@@ -273,7 +273,7 @@ describe('researcher worker calls', () => {
     ).toBe('no-access');
   });
 
-  it('count a patient and her records once when her shares overlap', async () => {
+  it('counts a patient and her records once when her shares overlap', async () => {
     const study = { protocol: 'PHR-2026-099', title: 'Overlap' };
     for (const months of [['2026-11'], ['2026-10', '2026-11']])
       await clinic.maria.sharing.grant({

@@ -112,7 +112,7 @@ it("a guardian receives keys when the patient accepts the guardianship, not at t
   expect(await alertsOf(her)).toMatchObject([
     { kind: 'guardianship', guardian, state: 'waiting', mayAccept: true, mayObject: true },
   ]);
-  // A guardianship that holds keys expires, so the next sign-in starts a new key generation.
+  // When a guardianship that holds keys expires, the next sign-in starts a new key generation.
   const brief = await registerAndApprove(network, 'brief', 'patient');
   await scene.appoint(brief, 7.5);
   await maria.guardians.accept(brief.keys.id);

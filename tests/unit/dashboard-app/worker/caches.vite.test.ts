@@ -29,7 +29,7 @@ vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (ori
 const dropKeyrings = ({ root, id }: PersonKeys) =>
   draftCalls['draft.dropAll']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
 
-/** The views that the node stores for the user's next device. There is only one user here. */
+/** The cached views that the node stores for the user's other devices. These tests have only one user. */
 const atNode = new Map<string, string>();
 const withViews =
   (network: FakeNetwork): typeof fetch =>
@@ -86,8 +86,8 @@ it("a doctor's second visit decrypts no keyring again, and no other user can dec
   await dropKeyrings(alice.keys);
   expect(rows.size).toBe(0);
 
-  // Views computed from a record are cached too; the patient's audit list shows when the record was opened to
-  // compute them.
+  // Views computed from a record are cached too. The patient's audit list shows when the record was decrypted
+  // to compute them.
   const read = vi.fn(([one]: readonly OpenedRecord[]) => Promise.resolve(one!.resource.slice(0, 9)));
   const look = async (): Promise<Uint8Array> => {
     const [client] = await visit();
@@ -129,7 +129,7 @@ it('overwrites the digest of an erased record', async () => {
   await until(async () => expect(await stored()).toMatch(/none$/));
 });
 
-/** Every partial and final result of a doctor's home page. */
+/** Loads a doctor's home page, and returns every partial result and the final one. */
 async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   const client = browser(network, network.person('alice'));
   const views: DoctorHome[] = [];
@@ -152,7 +152,7 @@ it("a doctor's home page loads pending tasks first, and shows the cached list on
     [undefined, true],
     [1, false],
   ]);
-  // Before and after the tasks are counted.
+  // With a cached view, the patient is listed in every result, both before and after the tasks are counted.
   const whole = [
     [1, true],
     [1, true],

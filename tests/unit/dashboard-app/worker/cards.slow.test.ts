@@ -31,7 +31,7 @@ it("offers a replacement card only to the patient's doctor, whose dashboard acti
   expect(await deskCalls['desk.getRegistration'](office, input)).toMatchObject({
     card: { state: 'unsealed', letters },
   });
-  // The pages count tasks after each block.
+  // Counting the tasks, which the dashboard does after each block, activates the card.
   expect(await countHomeNotices(doctor)).toBe(0);
   expect(await gp.cards.status(patient)).toMatchObject({ state: 'active' });
 });
@@ -89,6 +89,6 @@ it("lets a home team at another institution confirm with the patient's card", as
   expect(await isOurs(gp)).toBe(false);
   await gp.carePeriods.admit({ card, team: practice });
   await gp.carePeriods.setHomeTeam({ patient, team: practice, card });
-  // The desk works for the practice's institution, but not for the team.
+  // The receptionist belongs to the practice's institution, but is not a member of the team.
   expect([await isOurs(gp), await isOurs(desk)]).toEqual([true, false]);
 });

@@ -55,7 +55,7 @@ async function twoDevices() {
   return { maria, next, atNode };
 }
 
-it('a cached page is the same on the next device, including plots and open ranges', async () => {
+it('a cached page is restored unchanged on another device, including plot data and unbounded ranges', async () => {
   const { maria, next } = await twoDevices();
   const course = { values: Float64Array.of(4.2, Number.NaN), isEntered: Uint8Array.of(0, 1) };
   const page = {
@@ -80,14 +80,14 @@ it('a one-megabyte view is cached in pages that are valid only as a set, and sur
   await until(() => expect([0, 1, 2].map((i) => atNode.get(`list/${i}`)?.length)).toEqual([0, 0, 0]));
 });
 
-it('messages read on one device count as read on the next', async () => {
+it('messages read on one device count as read on another device', async () => {
   const { maria, next } = await twoDevices();
   const mark = { records: 3, unread: 0, newestMs: 1 };
   await saveReadMarks(
     maria,
     new Map(Object.entries({ a: { ...mark, height: 7 }, b: { ...mark, height: 0 } })),
   );
-  // Later messages are counted again.
+  // Only the height is restored, so later messages are counted again.
   expect([...(await loadReadMarks(next))]).toEqual([
     ['a', { height: 7, records: -1, unread: 0, newestMs: null }],
   ]);

@@ -163,7 +163,7 @@ it('next of kin appear in the emergency summary, and can be removed', async () =
   expect(await section('contacts')).toEqual([]);
 });
 
-it('an allergy keeps its severity without a reaction, and is offered to the medicine form', async () => {
+it('an allergy without a reaction keeps its severity, and is available to the medicine form', async () => {
   const { doctor, patient, section } = await openChart();
   const entry = {
     kind: 'allergy',

@@ -3,8 +3,8 @@ import type { RecordListRow } from '../../../../dashboard/app/worker/record/reco
 import { dropPartialDay, takeWholeDays } from '../../../../dashboard/app/worker/record/day-paging.ts';
 
 /**
- * In `5w 4`, the first row is a reading by the device `w` on the 5th, and the second is an entry by a person
- * on the 4th.
+ * Parses a row list such as `5w 4`: a reading by the device `w` on the 5th, followed by a manual entry on the
+ * 4th.
  */
 const linesOf = (text: string): RecordListRow[] =>
   text.split(' ').map(

@@ -53,7 +53,7 @@ async function withCardAndGuardian(clinic: Clinic, given: string) {
   return { patient, card, decider };
 }
 
-/** A stay is only for a patient without an account. */
+/** Only a patient without an account can be enrolled for a stay. */
 async function withCardForStay({ dayNurse, consultant, ward }: Clinic, given: string) {
   const enrolment = { profile: { ...ERNA, given }, team: ward, emergency: false, stay: true };
   return { ...(await dayNurse.cards.enrol(enrolment)), decider: consultant };

@@ -89,7 +89,7 @@ describe('guardians in the dashboard', () => {
     expect(await whoCanEnd()).toEqual(['caller']);
     expect((await office()).rows).toMatchObject([waiting]);
     expect(await failureCode(open())).toBe('no-access');
-    // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
+    // A patient who lacks capacity cannot hand over keys either, so her doctor vouches for the guardian.
     await decide(contextOf(clinic.alice), 'vouch-guardian');
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'active', keys: 'newest' }]);
     expect(await whoCanEnd()).toEqual(['doctor']);

@@ -23,7 +23,10 @@ const CALLS = {
   ...teamCalls,
 };
 
-/** The worker calls of a named person or, given a number, of that administrator of the first institution. */
+/**
+ * Returns the worker calls for a named person or, given a number, for that administrator of the first
+ * institution.
+ */
 async function pagesOf(world: World, who: string | number) {
   const context =
     typeof who === 'number'

@@ -229,13 +229,17 @@ it('the import fills each anchor transaction, and counts each record once if it 
   network.requests.length = 0;
   const report = await patientCalls['patient.importFile'](contextOf(client), { file, resume });
   expect(report).toMatchObject({ stored: 300, alreadyPresent: 0 });
-  // The journal is read once. It is written for each of the two batches, as the last import, and at the end.
+  // Five requests: one read of the journal, and one write for each of the two batches, for the "last import"
+  // entry, and at the end.
   const forJournal = network.requests.filter(({ path }) => path.startsWith('/views')).length;
   expect(forJournal).toBe(5);
   expect(network.requests.length - forJournal).toBeLessThanOrEqual(34);
 });
 
-/** Signs in on a new device. The in-memory network keeps no views, so the devices share a map. */
+/**
+ * Returns a function that signs in on a new device. The in-memory network stores no views, so the devices
+ * share a map instead.
+ */
 function devicesOf({ network, maria }, views = new Map()) {
   return () => {
     const client: PhrClient = network.client(maria.keys);

@@ -104,7 +104,7 @@ describe('allergies in the patient banner', () => {
 });
 
 describe('an emergency summary', () => {
-  it('includes entries from any year, and is rewritten when an import adds more', async () => {
+  it('includes entries from any year, and rewrites the summary when an import adds more', async () => {
     await patientCalls['patient.enableEmergencyAccess'](maria);
     const before = await summary();
     expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
@@ -122,7 +122,7 @@ describe('an emergency summary', () => {
     });
   });
 
-  it('is rewritten when the doctor views a record that was written by another program', async () => {
+  it('rewrites the summary when the doctor views a record that another program has added to', async () => {
     const records = [uploadRecordFixture(allergyFixture('Latex', { recordedDate: '2026-12-01' }))];
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
@@ -132,7 +132,7 @@ describe('an emergency summary', () => {
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
   });
 
-  it('is written only once when two pages both find it missing', async () => {
+  it('writes the summary only once when two pages both find it missing', async () => {
     const client = await registerAndApprove(clinic.network, 'sara', 'patient');
     const patient = client.keys.id;
     await client.emergencies.optIn({ patient });
@@ -285,13 +285,13 @@ describe('a manual key information entry', () => {
 });
 
 describe('a share that is too large for one grant', () => {
-  it('appears as one share to issuer and recipient, names the patient, and is revoked as a whole', async () => {
+  it('shows the grants as one share to issuer and recipient, names the patient, and revokes them together', async () => {
     const patient = toHex(clinic.maria.keys.id);
     vi.useFakeTimers({ toFake: ['Date'], now: clinic.network.timeMs });
     try {
       const name = [{ family: 'Keller', given: ['Maria'] }];
       await write(clinic.maria, { resourceType: 'Patient', id: patient, name, birthDate: '1971-03-09' });
-      // The diabetes from 1995 is outside these months, but is still shared.
+      // The diabetes diagnosis from 1995 is outside these months, but is still shared.
       const months = [...monthsBetween('2024-01', '2026-12'), 'all'];
       const { grant } = await patientCalls['patient.share'](maria, {
         delegate: toHex(clinic.bob.keys.id),
@@ -385,7 +385,7 @@ describe("a Synthea patient's whole record", () => {
 });
 
 describe('imported CDA documents', () => {
-  it('are quoted on the pages and in the stored emergency summary', async () => {
+  it('quotes CDA documents on the pages and in the stored emergency summary', async () => {
     const client = await registerAndApprove(clinic.network, 'tomas', 'patient');
     const tomas = fakeWorkerContext(client);
     await patientCalls['patient.enableEmergencyAccess'](tomas);
@@ -429,7 +429,7 @@ describe('the records opened for the key information', () => {
     expect(held.length).toBeGreaterThan(80);
   });
 
-  it('exclude repeated smoking statuses, which are recorded at every visit', () => {
+  it('skips repeated smoking statuses, which are recorded at every visit', () => {
     const smoking = {
       resourceType: 'Observation',
       code: { text: 'Tobacco smoking status' },
@@ -444,7 +444,7 @@ describe('the records opened for the key information', () => {
 });
 
 describe('a month with hundreds of results', () => {
-  it('is listed up to a day boundary, with the number of remaining results', async () => {
+  it('ends the list at a day boundary, and shows the number of remaining results', async () => {
     const network = clinic.network;
     const nina = await registerAndApprove(network, 'nina', 'patient');
     const results = Array.from({ length: 230 }, (_, i) => ({

@@ -19,7 +19,7 @@ const result = (code: object, days: number, more: object) => ({
 });
 
 describe('laboratory results in the dashboard', () => {
-  it('list an urgent culture first, and trend one test across codes and units without mixing in urine results', async () => {
+  it('lists an urgent culture first, and trends one test across codes and units without mixing in urine results', async () => {
     const patient = await registerAndApprove((await openClinic()).network, 'irma', 'patient');
     const quantity = (value: number, unit: string) => ({ valueQuantity: { value, unit } });
     const resources = [

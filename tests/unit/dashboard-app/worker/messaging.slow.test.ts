@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(() => vi.useRealTimers());
 
 describe('messages between a patient and her doctor', () => {
-  it('count as unread for the recipient until they are read or answered', async () => {
+  it('counts messages as unread for the recipient until they are read or answered', async () => {
     expect(await waiting()).toEqual([0, 0]);
     await send(maria, doctor, 'May I take it with food?\nMaria');
     await send(maria, doctor, 'And with milk?');

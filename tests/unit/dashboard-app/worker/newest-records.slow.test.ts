@@ -54,7 +54,7 @@ describe('the list of a long record on a new device', () => {
     vi.useRealTimers();
   });
 
-  /** A device that receives the oldest anchors only after `seen` resolves. */
+  /** Creates a device whose requests for the oldest anchors are delayed until `seen` resolves. */
   const newDevice = (of: PhrClient, role = 'patient') => {
     const { network } = clinic;
     network.tampering = { logBytesMax: 1 };

@@ -92,7 +92,7 @@ describe('a record in a list', () => {
     ]);
   });
 
-  it('is struck through in all versions if entered in error, or if the ledger marks it as replaced', () => {
+  it('strikes through all versions of a record that was entered in error or that the ledger marks as replaced', () => {
     const [first, withdrawn, replaced] = shown(
       record(potassium(8.9)),
       record(potassium(8.9, { status: 'entered-in-error' })),
@@ -107,7 +107,7 @@ describe('a record in a list', () => {
     expect(said(withdrawn!.head)).toBe('Potassium');
   });
 
-  it('has its original date at its original precision, in every time zone', () => {
+  it("shows a record's original date at its original precision, in every time zone", () => {
     const [day, year] = shown(
       record(potassium(4, { effectiveDateTime: '2024-03-15T23:30:00-05:00' })),
       record(potassium(4, { id: 'k2', effectiveDateTime: '2019' })),
@@ -124,7 +124,7 @@ describe('a record in a list', () => {
     expect(one).toMatchObject({ type: 'Condition', written: '' });
   });
 
-  it('has no content if its bytes are not a JSON object', () => {
+  it('shows no content for a record that is not a JSON object', () => {
     for (const text of ['', '[]', 'null', '{"a":', '\u0000'])
       expect(parseRecordJson(new TextEncoder().encode(text))).toBeUndefined();
     expect(parseRecordJson(new Uint8Array([0xff, 0x7b, 0x7d]))).toBeUndefined();
@@ -164,7 +164,7 @@ describe('the displayed content of a record', () => {
       title: 'Note',
       bytes: new TextEncoder().encode('hello'),
     });
-    // "µ" from an old laboratory system, and an unknown character set.
+    // A "µ" in Latin-1, as an old laboratory system would send it, and an unknown character set.
     const micro = decodeAttachment('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
     expect(new TextDecoder().decode(micro?.bytes)).toBe('62,5 \u00b5g');
     expect(decodeAttachment('image/png', '%%%', '')).toBeNull();

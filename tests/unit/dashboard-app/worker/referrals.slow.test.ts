@@ -84,7 +84,7 @@ it('a referral task remains after an admission by card, and a second referral cr
   expect(await listReferrals(night)).toMatchObject([{ letter: 'Second' }]);
   await acceptReferral(day, ids);
 
-  // A referral that a program makes without a record does not inherit the previous letter.
+  // A referral created through the SDK without a letter does not inherit the previous referral's letter.
   wait(network, DAY_MS);
   await gp.carePeriods.open({ patient, team: ward });
   expect(await countOpenReferrals(night)).toBe(1);

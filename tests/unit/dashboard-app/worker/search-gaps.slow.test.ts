@@ -46,7 +46,7 @@ async function withPulse() {
 }
 
 describe('the pages of a record', () => {
-  it('never mark the record as complete when it has entries under keys that the reader lacks', async () => {
+  it('never marks the record as complete when it has entries under keys that the reader lacks', async () => {
     const { clinic, patient } = await withPulse();
     const [alice, maria] = [fakeWorkerContext(clinic.alice, 'doctor'), fakeWorkerContext(clinic.maria)];
     const whose = { patient: toHex(patient) };
@@ -58,7 +58,7 @@ describe('the pages of a record', () => {
     expect(await downloadAll(maria)).toMatchObject({ isComplete: false });
   });
 
-  it('never mark a share as complete once it no longer covers newer records', async () => {
+  it('never marks a share as complete once it no longer covers newer records', async () => {
     const { clinic, patient } = await withPulse();
     const grant = await shareWithBob(clinic, ['vital-signs', 'allergy'], MONTH);
     const [bob, whose] = [fakeWorkerContext(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
@@ -72,7 +72,7 @@ describe('the pages of a record', () => {
     });
   });
 
-  it('warn of an outdated share on the first page, even if the share covers nothing on that page', async () => {
+  it('warns of an outdated share on the first page, even if the share covers nothing on that page', async () => {
     const { clinic, patient } = await withPulse();
     const study = uploadRecordFixture({ resourceType: 'ImagingStudy', status: 'available', started: NOW });
     await clinic.maria.records.upload({ patient, records: [study] });
@@ -84,7 +84,7 @@ describe('the pages of a record', () => {
     expect(await told(bob, whose)).toMatchObject({ gaps: ['share-outdated'], isComplete: false });
   });
 
-  it('show "not shared" rather than "none" for categories outside a share', async () => {
+  it('shows "not shared" rather than "none" for categories outside a share', async () => {
     const { clinic, patient } = await withPulse();
     await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
     const grant = await shareWithBob(clinic, ['vital-signs'], MONTH);

@@ -78,7 +78,7 @@ it('a booking appears for the team on its day until it is cancelled, even after 
   const start = new Date(world.now + 70 * DAY_MS).toISOString();
   const entry = { what: 'Review', start, minutes: 20, who: 'Dr Lind', place: '', note: '' };
   await gp('entry.saveAppointment', { patient, record: '', entry });
-  // The partner is away while her colleagues keep the team's check up to date.
+  // The partner stays signed out while her colleagues keep refreshing the team's worklist.
   for (const days of [0, 30, 30]) {
     world.wait(days);
     await world.write('gp', 'allergy', `zq${world.now}`);

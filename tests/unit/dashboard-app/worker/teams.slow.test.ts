@@ -66,7 +66,7 @@ it('lets only a doctor of the home team activate a replacement card', async () =
   expect(await region.dayNurse.cards.patientOf(card)).toEqual(region.patient);
 });
 
-it('distinguishes between a duplicate, a reopening and a death', async () => {
+it('tells the approver whether a request closes a duplicate, reopens a record or records a death', async () => {
   const { patient } = await region.desk.cards.enrol({
     profile: ERNA,
     team: region.practice,

@@ -62,7 +62,10 @@ async function newPatient(route) {
     writePulse,
     setConsent: (isOn) => owner.alerts.setNotices(id, isOn),
     acknowledge: (...records) => acknowledge(openPage, { patient, records }),
-    /** Checks an open page, a new device of the same clinician, and a colleague's device. */
+    /**
+     * Checks that the records are listed on an open page, on a new device of the same clinician, and on a
+     * colleague's device.
+     */
     async expectListed(...records) {
       for (const device of [openPage, newDevice(clinician), newDevice(colleague)]) {
         const chart = (await worklist(device)).charts.find((one) => one.patient === patient);

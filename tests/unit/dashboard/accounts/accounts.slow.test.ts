@@ -60,7 +60,7 @@ describe('a change of credentials', () => {
     await clientOf(carol).account.addRecoveryCode();
   });
 
-  it('is refused for a browser session without a signature, however the token is sent', async () => {
+  it('rejects a change from a browser session without a signature, however the token is sent', async () => {
     const before = await lookups();
     const { headers } = await trySignIn(served.ask, served.services, signer, { origin: served.origin });
     const token = /=([^;]+)/.exec(headers['set-cookie']![0]!)![1]!;
@@ -108,7 +108,7 @@ describe('a change of credentials', () => {
 });
 
 describe('an account at its node', () => {
-  it('opens with the passphrase alone, with the passkey alone, and with the recovery code alone', async () => {
+  it('signs in with any one of the passphrase, the passkey and the recovery code', async () => {
     const { account } = clientOf(maria);
     await account.addPassphrase(MINE);
     await account.addPasskey({ prf: sha256(utf8('phone')), label: 'My phone' });
@@ -132,7 +132,7 @@ describe('an account at its node', () => {
     ]);
   });
 
-  it('opens with no other credential, and responds identically whether or not the name exists', async () => {
+  it('rejects any other credential, and responds identically whether or not the name exists', async () => {
     await clientOf(maria).account.addPassphrase(MINE);
     const wrong = [
       { kind: 'passphrase', name: 'maria', passphrase: 'a long passphrase of mine.' },
@@ -228,7 +228,7 @@ describe('an account at its node', () => {
 describe('the sessions of an account', () => {
   const CHROME = 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/140.0 Safari/537.36';
 
-  it("are listed with details that identify the device, and include nobody else's", async () => {
+  it("lists only the account's own sessions, with details that identify each device", async () => {
     const [here, there] = [clientOf(maria), clientOf(maria)];
     await here.account.endOtherSessions();
     await there.signIn();
@@ -241,7 +241,7 @@ describe('the sessions of an account', () => {
     expect(summarizeUserAgent(undefined)).toEqual({ browser: 'program', system: 'other' });
   });
 
-  it('can be ended individually, but only by their owner', async () => {
+  it('lets only the owner end an individual session', async () => {
     const [here, there] = [clientOf(maria), clientOf(maria)];
     await here.signIn();
     await here.account.endOtherSessions();
@@ -254,7 +254,7 @@ describe('the sessions of an account', () => {
     expect(left.map(({ current }) => current)).toEqual([true]);
   });
 
-  it('notify their event streams when they end, including a stream that connects late', async () => {
+  it("notifies a session's event streams when it ends, including a stream that connects late", async () => {
     const person = { id: maria.id, publicKey: maria.sign.publicKey, secretKey: maria.sign.secretKey };
     const token = await served.signIn(person);
     const view = await openView(token);
@@ -290,7 +290,7 @@ describe('the sessions of an account', () => {
     const state = served.services.accounts.get(toHex(bob.id))!;
     state.state = 'suspended';
     served.services.emit({ kind: 'block', block: served.services.blockEvent(200) });
-    // Sessions may have been checked a moment ago for another block.
+    // Advance past the throttle, since sessions may have just been checked for another block.
     served.clock.advance(250);
     await eventually(() => view.text()).toContain('event: session\ndata: {"state":"closed"}');
     state.state = 'active';

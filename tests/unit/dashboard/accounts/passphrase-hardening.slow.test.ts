@@ -31,7 +31,7 @@ describe('a passphrase hardened by other institutions', () => {
   const sent: { path: string; body: string }[] = [];
   let served: TestDashboard;
 
-  /** The responses that a dishonest node gives instead of the true ones, by path. */
+  /** Forged responses from a dishonest node, by path. */
   let lies: Record<string, (body: string) => Response> = {};
   const wire: typeof fetch = async (input, init) => {
     const url = new URL(fetchUrl(input));
@@ -96,11 +96,11 @@ describe('a passphrase hardened by other institutions', () => {
     ]);
   });
 
-  it('cannot be guessed offline from everything that the node has ever received', async () => {
+  it('prevents offline guessing, even from everything that the node has ever received', async () => {
     const { lookup, key } = await secretsFromPassphrase({ ...MINE, chainId, nodeId });
     const all = sent.map(({ body }) => body).join();
-    // Even with the right guess, the derived id was never sent, and the derived key opens nothing that was
-    // sent.
+    // Even the right guess cannot be confirmed: the derived id was never sent, and the derived key decrypts
+    // nothing that was sent.
     expect(all).not.toContain(toHex(lookup));
     const boxes = [...all.matchAll(/"box":"([^"]+)"/g)].map(([, box = '']) => Buffer.from(box, 'base64url'));
     expect(boxes.length).toBeGreaterThan(2);
@@ -137,15 +137,15 @@ describe('a passphrase hardened by other institutions', () => {
     await expect(open({ passphrase: 'five owls in the old barn' })).rejects.toMatchObject({
       reason: 'known-device',
     });
-    // The device could not distinguish the wrong guess from the right one, and the node saw the plain lookup
-    // id of neither.
+    // The device cannot tell a wrong guess from the right one locally, and the node never sees the unhardened
+    // lookup id of either.
     expect(sent.filter(({ path }) => path === '/unlock')).toHaveLength(2);
     expect(isSent(toHex((await secretsFromPassphrase({ ...unlock, chainId, nodeId })).lookup))).toBe(false);
     await client().account.removeWrap(lookup);
     await expect(open()).rejects.toMatchObject({ reason: 'known-device' });
   });
 
-  it('is not revealed to a node that impersonates the other institutions', async () => {
+  it('does not reveal the passphrase to a node that impersonates the other institutions', async () => {
     services.impostor = 0;
     sent.length = 0;
     expect(await opens()).toBe('unreachable');
@@ -153,7 +153,7 @@ describe('a passphrase hardened by other institutions', () => {
     services.impostor = undefined;
   });
 
-  it("cannot be guessed faster than an institution's hourly limit", () => {
+  it("limits guesses to an institution's hourly limit", () => {
     const hardener = new PassphraseHardener({
       backend,
       chainId,
@@ -177,7 +177,7 @@ describe('a passphrase hardened by other institutions', () => {
       () =>
         Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
     ],
-  ])('is neither used nor stored unhardened when the node claims that %s', async (_, lie) => {
+  ])('never uses or stores an unhardened passphrase when the node claims that %s', async (_, lie) => {
     lies = { '/unlock/evaluations': lie };
     sent.length = 0;
     expect(await opens()).toBe('unreachable');
@@ -220,7 +220,7 @@ describe('a passphrase hardened by other institutions', () => {
     const { lookup, box } = await storeFormer(old.passphrase);
     const keys = await unlockAccount(place(), old);
     expect(keys.id).toEqual(maria.id);
-    // Clients of release 0.1.0 ask in this way, and reject any other field.
+    // Clients of release 0.1.0 send this request, and reject any unknown field in the response.
     const unlocked = await served.ask({ method: 'POST', path: '/api/v1/unlock', json: { lookup } });
     expect(unlocked.json()).toEqual({ box });
     const next = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });

@@ -45,7 +45,7 @@ it("evicts a person's own oldest pages when that person exceeds the limit", () =
   expect(store.find(pia, home)).toEqual(utf8('hers'));
 });
 
-it('starts afresh if its file is damaged', () => {
+it('starts with an empty cache if its file is damaged', () => {
   const directory = folder();
   writeFileSync(
     join(directory, 'views.sqlite'),

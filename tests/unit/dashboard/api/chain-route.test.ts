@@ -38,7 +38,7 @@ describe('a range of blocks', () => {
     expect(await heightsFrom(2, [10, 10, 10])).toEqual([2, 3]);
   });
 
-  it('is limited in count and in bytes', async () => {
+  it('limits a range by block count and by size', async () => {
     const many = await heightsFrom(
       1,
       Array.from({ length: 200 }, () => 10),
@@ -46,7 +46,7 @@ describe('a range of blocks', () => {
     expect(many).toHaveLength(CHAIN_BLOCKS_MAX);
   });
 
-  it('has fewer blocks if they are large, but at least one', async () => {
+  it('returns fewer blocks when they are large, but always at least one', async () => {
     const third = Math.ceil(CHAIN_BYTES_MAX / 3);
     expect(await heightsFrom(1, [third, third, third, third])).toEqual([1, 2]);
   });

@@ -44,7 +44,7 @@ describe('an error response', () => {
   });
 
   it.each([new Error('secret'), 'secret', { code: 'not-found', message: 'secret' }, undefined])(
-    'is an internal error that reveals nothing when the error is unexpected (%#)',
+    'returns a generic internal error for an unexpected error (%#)',
     (thrown) => {
       const answer = toErrorResponse(thrown);
       expect(answer.status).toBe(500);

@@ -53,8 +53,8 @@ function fieldsOf({ properties, items, anyOf }: JsonSchema, path: readonly strin
 // The server validates every response against its route's schema, so the schema bounds what it can send.
 it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0', (key, fields) => {
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
-  // `isFormer` is sent only for sign-in methods, which that release never asks for: hardening.test.ts checks
-  // this. A limit is sent only in answer to a `purpose`, which that release never sends.
+  // These fields are sent only on request, and release 0.1.0 never requests them. `isFormer` is sent only for
+  // sign-in methods (checked by hardening.test.ts), and a limit only when the request has a `purpose`.
   const onRequest: Record<string, string> = {
     'POST /unlock': ' isFormer',
     'POST /identity/evaluations': ' refusals.limit.max refusals.limit.name refusals.limit.untilMs',

@@ -10,7 +10,7 @@ let served: TestDashboard;
 let token: string;
 
 beforeAll(async () => {
-  // Limits have their own tests, and would interfere here.
+  // Disable the rate limits, which have their own tests and would interfere here.
   const boundless = { perSecond: 1e6, burst: 1e6 };
   served = await startTestDashboard({
     limits: {
@@ -139,7 +139,7 @@ const MATRIX: Record<
     suspended: 401,
     revoked: 401,
   },
-  // The session was opened before the suspension, which ends it.
+  // A suspended account gets 401, because the suspension ends the session that it opened earlier.
   'any-session': { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   session: { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   active: { stranger: 401, pending: 403, active: 'in', refused: 401, suspended: 401, revoked: 401 },
@@ -206,7 +206,7 @@ describe.each(BODY_ROUTES.map((route) => ({ route, title: titleOf(route) })))(
       [other, {}],
       ['application/json; charset=utf-16', {}],
       ['OWN', { 'content-encoding': 'gzip' }],
-    ])('is refused as %s', async (type, more) => {
+    ])('rejects a body with an unsupported content type or encoding: %s', async (type, more) => {
       const own = route.request === 'dag-cbor' ? 'application/vnd.ipld.dag-cbor' : 'application/json';
       const headers = { ...more, 'content-type': type === 'OWN' ? own : type };
       const reply = await served.ask({ ...sampleOf(route), token, headers });
@@ -223,7 +223,7 @@ describe.each(BODY_ROUTES.map((route) => ({ route, title: titleOf(route) })))(
       ['an unknown field', '{"unknown":1}'],
       ['deep nesting', '['.repeat(100_000)],
       ['a polluted prototype', '{"__proto__":{"access":"x"}}'],
-    ])('is refused when it is %s', async (_, body) => {
+    ])('rejects a malformed body: %s', async (_, body) => {
       const { path, method, headers } = sampleOf(route);
       const reply = await served.ask({
         path,
@@ -236,14 +236,14 @@ describe.each(BODY_ROUTES.map((route) => ({ route, title: titleOf(route) })))(
       expect(served.services.calls).toEqual([]);
     });
 
-    it('is refused with an extra field', async () => {
+    it('rejects a body with an extra field', async () => {
       const sample = sampleOf(route);
       if (typeof sample.json !== 'object') return;
       const reply = await served.ask({ ...sample, token, json: { ...sample.json, admin: true } });
       expect([reply.status, codeOf(reply)]).toEqual([400, 'malformed']);
     });
 
-    it('is refused unread if its declared length exceeds the limit', async () => {
+    it('rejects a body without reading it if its declared length exceeds the limit', async () => {
       const sample = sampleOf(route);
       const bytes = Buffer.alloc(4 * 1024 * 1024 + 1, 0x20);
       const headers = sample.headers ?? { 'content-type': 'application/json' };
@@ -263,7 +263,7 @@ describe('transactions', () => {
     expect((await post('person.register', 'newcomer')).status).toBe(200);
   });
 
-  it('accepts nothing else without a session', async () => {
+  it('requires a session for every other kind of transaction', async () => {
     expect((await post('record.anchor', 'maria')).status).toBe(401);
     expect(served.services.calls).toEqual([]);
   });
@@ -296,7 +296,7 @@ describe('errors', () => {
     expect(reply.headers['www-authenticate']).toBe('Bearer');
   });
 
-  it('reveal nothing about an unexpected error, in the response or the log', async () => {
+  it('reveals nothing about an unexpected error in the response or the log', async () => {
     const stateRoute = ROUTES.find(({ path }) => path === '/state')!;
     served.services.failure = new Error('secret: blood group of Maria');
     try {
@@ -319,7 +319,7 @@ describe('errors', () => {
     expect(headers['x-content-type-options']).toBe('nosniff');
   });
 
-  it('return an error code for unknown API paths, and a page for unknown pages', async () => {
+  it('returns an error code for unknown API paths, and an HTML page for unknown pages', async () => {
     const api = await served.ask({ path: '/api/v1/nothing' });
     expect([api.status, codeOf(api)]).toEqual([404, 'not-found']);
     const page = await served.ask({ path: '/nothing' });

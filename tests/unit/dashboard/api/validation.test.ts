@@ -48,11 +48,14 @@ describe('a request', () => {
     [api.tagsRequestSchema, { patient: ID, tags: 'AAAA' }, 'tags invalid_format'],
     [api.viewRequestSchema, { view: ID, box: '!'.repeat(400_000) }, 'box too_big'],
     [api.releasesRequestSchema, { ground: 'whim', id: ID, items: [] }, 'ground invalid_value'],
-  ])('is refused with the same message as in earlier releases: case %#', (schema, value, fault) => {
-    expect(faultOf(schema, value)).toBe(fault);
-  });
+  ])(
+    'rejects an invalid request with the same message as earlier releases: case %#',
+    (schema, value, fault) => {
+      expect(faultOf(schema, value)).toBe(fault);
+    },
+  );
 
-  it('is refused for a long list before any item is read', () => {
+  it('rejects an overlong list before reading any item', () => {
     const long = counted(ID, api.STATE_KEYS_MAX + 1);
     expect(faultOf(api.stateRequestSchema, { keys: long.list })).toBe('keys too_big');
     expect(long.seen.reads).toBe(0);
@@ -63,7 +66,7 @@ describe('a request', () => {
 });
 
 describe('a response', () => {
-  it('is stripped of unknown fields at any depth, and of facts of an unknown type', () => {
+  it('strips unknown fields at any depth, and facts of an unknown type', () => {
     const error = { code: 'a', message: 'b', safe: 'c', action: 'd' };
     const later = { error: { ...error, more: 1, facts: { plain: 1, nested: {} } }, more: 1 };
     expect(api.parseAnswer(api.errorSchema, later, 'error')).toEqual({
@@ -76,7 +79,7 @@ describe('a response', () => {
     [api.conversionsSchema, 'answers', '!'],
     [api.receiptsSchema, 'receipts', { node: 'no id', signature: '' }],
     [api.wrapsSchema, 'wraps', { lookup: ID, kind: 'passkey', label: '', createdAtMs: 2 ** 53 }],
-  ])('is refused at the first bad item of a list: case %#', (schema, field, item) => {
+  ])('rejects a response at the first invalid item of a list: case %#', (schema, field, item) => {
     const { list, seen } = counted(item, 1000);
     expect(() => api.parseAnswer(schema, { [field]: list }, field)).toThrow(
       `answer-malformed: The node's response has an unexpected format (${field})`,

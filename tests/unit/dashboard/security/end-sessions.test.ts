@@ -38,7 +38,7 @@ async function signedIn(name: string): Promise<PhrClient> {
 }
 
 describe("ending a person's sessions", () => {
-  it("is allowed for an administrator of the person's institution, and ends all sessions", async () => {
+  it("lets an administrator of the person's institution end all of that person's sessions", async () => {
     const [phone, desk, ingrid] = await Promise.all(['maria', 'maria', 'ingrid'].map(signedIn));
     expect(await phone!.account.sessions()).toHaveLength(2);
     await ingrid!.account.endSessionsOf(people['maria']!.id);
@@ -47,7 +47,7 @@ describe("ending a person's sessions", () => {
     expect(await ingrid!.account.sessions()).toHaveLength(1);
   });
 
-  it('is refused for an administrator of another institution, a patient, and an unknown person', async () => {
+  it("rejects a request from another institution's administrator or a patient, or for an unknown person", async () => {
     const [maria, bob, foreign, ingrid] = await Promise.all(
       ['maria', 'bob', 'foreign', 'ingrid'].map(signedIn),
     );

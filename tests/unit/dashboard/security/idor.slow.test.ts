@@ -60,7 +60,10 @@ const forOwn =
   (own: number, other: number) =>
   (owner: Owner): number =>
     owner === 'own' ? own : other;
-/** A route that names nobody's resource: it returns the caller's own data, or data that every member has. */
+/**
+ * Describes a route that takes no resource id: it returns the caller's own data, or data that every member
+ * has.
+ */
 const nobodys = (title: string, status = 200): Row => ({
   ask: () => sampleOf(ROUTES.find((route) => titleOf(route) === title)!),
   status: () => status,
@@ -106,7 +109,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'DELETE /sessions': nobodys('DELETE /sessions', 204),
   'DELETE /sessions/:session': {
     ask: ({ session }) => to('DELETE', `/sessions/${session}`),
-    // Another person's resource and a missing one get the same response, so that existence is not revealed.
+    // Another person's resource and a missing resource get the same response, so that the response does not
+    // reveal whether it exists.
     status: () => 204,
     changes: isOwn,
   },
@@ -263,7 +267,7 @@ function expectAnswer(reply: TestResponse, others: readonly Belongings[], row: R
   for (const { session, token, lookup } of others)
     for (const secret of [session, token, lookup]) expect(text).not.toContain(secret);
   if (row.isByAsker !== true || reply.status >= 300) return;
-  // The service must have been given the session's owner.
+  // The service must have been called with the session's owner as the requester.
   const [told] = served.services.calls.map(({ args }) =>
     args instanceof Uint8Array ? args : (args as { requester: Uint8Array }).requester,
   );

@@ -149,13 +149,16 @@ it.each([
 });
 
 describe('UserInfo', () => {
-  it.each([401, 403, 500])('may respond with %i when the ID token is sufficient', async (userInfoStatus) => {
-    const { state, signIn } = await imitate({}, { neededClaim: 'groups' });
-    Object.assign(state, { userInfoStatus, claims: { groups: ['theatre'] } });
-    const session = await signIn();
-    await session.recheck();
-    expect(session.claims.groups).toEqual(['theatre']);
-  });
+  it.each([401, 403, 500])(
+    'tolerates a %i response from UserInfo when the ID token is sufficient',
+    async (userInfoStatus) => {
+      const { state, signIn } = await imitate({}, { neededClaim: 'groups' });
+      Object.assign(state, { userInfoStatus, claims: { groups: ['theatre'] } });
+      const session = await signIn();
+      await session.recheck();
+      expect(session.claims.groups).toEqual(['theatre']);
+    },
+  );
 
   it.each([{}, { 'www-authenticate': 'Bearer error="invalid_token"' }])(
     'when UserInfo is the only source of groups, a failure counts as an outage, and the refusal %j yields no groups',

@@ -113,18 +113,21 @@ afterEach(async () => {
 });
 
 describe('a linked account', () => {
-  it.each(SILENT_EDITS)('is not signed in by an existing session at the provider (%s)', async (edit) => {
-    await linked();
-    const [browser, atProvider] = [new Browser(), new CookieJar()];
-    const begin = async () => (await browser.get('/openid/authorization')).json<{ url: string }>().url;
-    await signInAtProvider(await begin(), 'alice', 'password', atProvider);
-    vi.setSystemTime(Date.now() + 5_000);
-    const { search: query } = await skipCredentials(atProvider, await begin(), edit);
-    expect(await browser.post('/openid/callback', { query })).toBe('provider-sign-in-failed');
-    expect(await browser.signIn()).toBe('provider-required');
-  });
+  it.each(SILENT_EDITS)(
+    'does not sign a user in from an existing session at the provider (%s)',
+    async (edit) => {
+      await linked();
+      const [browser, atProvider] = [new Browser(), new CookieJar()];
+      const begin = async () => (await browser.get('/openid/authorization')).json<{ url: string }>().url;
+      await signInAtProvider(await begin(), 'alice', 'password', atProvider);
+      vi.setSystemTime(Date.now() + 5_000);
+      const { search: query } = await skipCredentials(atProvider, await begin(), edit);
+      expect(await browser.post('/openid/callback', { query })).toBe('provider-sign-in-failed');
+      expect(await browser.signIn()).toBe('provider-required');
+    },
+  );
 
-  it('gets no session from the provider alone', async () => {
+  it('does not create a session from a provider sign-in alone', async () => {
     await linked();
     const browser = await admitted();
     expect(await browser.session()).toBe('unauthorized');
@@ -132,7 +135,7 @@ describe('a linked account', () => {
     expect(await browser.signIn()).toBe('ok');
   });
 
-  it('gets neither a wrapped root nor a session without its own sign-in at the provider', async () => {
+  it("returns neither a wrapped root nor a session until the account's own user signs in at the provider", async () => {
     const token = await node.signIn(alice);
     for (const kind of WRAP_KINDS) {
       const doors = kind === 'passphrase' ? [{ lookup: hexOf('hardened'), box: 'AAAA' }] : [];
@@ -160,7 +163,7 @@ describe('a linked account', () => {
     expect(await earlier.session()).toBe('unauthorized');
   });
 
-  it('is refused at another member’s node, and at a node without a provider', async () => {
+  it('refuses a linked account at another member’s node, and at a node without a provider', async () => {
     const browser = await linked();
     const login = services.account(alice.id)!.login!;
     setLogin(login, idOf('east'));
@@ -172,7 +175,7 @@ describe('a linked account', () => {
     expect(await browser.signIn()).toBe('ok');
   });
 
-  it('must sign in at the provider again after a sign-out, and after 12 hours', async () => {
+  it('requires a new provider sign-in after a sign-out, and after 12 hours', async () => {
     const [left, stayed] = [await linked(), await admitted()];
     await left.ask({ method: 'DELETE', path: '/api/v1/openid' });
     expect([await left.signIn(), await stayed.signIn()]).toEqual(['provider-required', 'ok']);
@@ -213,7 +216,7 @@ describe('a disabled user', () => {
     expect(outcomeOf(await refusals(admin))).toBe('forbidden');
   });
 
-  it('can still raise an objection, but do nothing else', async () => {
+  it('lets a disabled user raise an objection, but nothing else', async () => {
     const browser = await linked();
     provider.disable('alice');
     node.clock.advance(ANSWER_REUSE_MS);
@@ -308,7 +311,7 @@ describe('the configuration', () => {
     expect(() => configWith(issuer)).toThrow('openid.issuer');
   });
 
-  it('is checked by phr doctor', async () => {
+  it('phr doctor checks the OpenID configuration', async () => {
     const diagnose = async (secret?: string, rules?: number): Promise<string> => {
       if (secret !== undefined) writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 });
       const found = await diagnoseOpenId(configWith(provider.issuer), rules);

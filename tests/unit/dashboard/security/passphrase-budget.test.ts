@@ -37,7 +37,7 @@ describe('the passphrase sign-in budget', () => {
     ['an IPv6 /48', (i) => `2001:db8:0:${hex(i)}::1`, 420],
     ['an IPv6 /32', (i) => `2001:db8:${hex(i)}::1`, 800],
     ['forwarded values that are not addresses', (i) => `192.0.2.1:${i}`, 420],
-  ])('cannot be exhausted by a stranger with %s', (_, addressOf, most) => {
+  ])('a stranger with %s cannot exhaust the budget', (_, addressOf, most) => {
     const { clock, admits } = open();
     const admitted = flood(clock, (i) => admits(addressOf(i)));
     expect(admitted).toBeGreaterThan(most - 5);
@@ -56,7 +56,7 @@ describe('the passphrase sign-in budget', () => {
     expect(admits(VISITOR)).toBe(true);
   });
 
-  it('is enough for a shift change behind one address, if the address is trusted or the browsers are known', () => {
+  it('allows a whole shift to sign in from one address, if the address is trusted or the browsers are known', () => {
     const shift = (trusted: string[], isKnown: boolean): number => {
       const { admits } = open(trusted);
       const staff = Array.from({ length: 700 }, (_, i) => (isKnown ? `nurse ${i}` : undefined));
@@ -80,7 +80,7 @@ describe('the passphrase sign-in budget', () => {
 });
 
 describe('the cookie of a known browser', () => {
-  it('is valid only unmodified, at its own node and for 90 days, and does not name the account', () => {
+  it('accepts the cookie only unmodified, at its own node and for 90 days, and keeps the account name out of it', () => {
     const clock = new ManualClock();
     const browsers = new KnownBrowsers(idOf('key'), clock);
     const [cookie = ''] = browsers.cookieFor(idOf('maria')).split(';');

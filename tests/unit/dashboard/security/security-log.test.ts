@@ -137,7 +137,7 @@ describe('the log of a node', () => {
 });
 
 describe('the pseudonyms of a log', () => {
-  it('are stable for one person within a process, and differ between people and processes', () => {
+  it('gives a person a stable pseudonym within a process, which differs between people and between processes', () => {
     const pseudonymsOf = (key: string, names: string[]): unknown[] => {
       const logger = recordingLogger();
       const log = new SecurityLog(logger, new ManualClock(), idOf(key));

@@ -49,14 +49,14 @@ const each = (routes: typeof ASKED, status: number): string[] =>
   routes.map((route) => `${titleOf(route)} ${status}`);
 
 describe('session checks on every route', () => {
-  it('deny access once the session has been idle for too long', async () => {
+  it('denies access once the session has been idle for too long', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     served.clock.advance(SESSION_IDLE_MS);
     expect(await statuses(served, SHUT, () => ({ token }))).toEqual(each(SHUT, 401));
   });
 
-  it('deny access once the session is too old, however much it was used', async () => {
+  it('denies access once the session has reached its maximum age, even if it is in use', async () => {
     const served = await serve();
     const token = await served.signIn(maria);
     const step = SESSION_IDLE_MS - 1;
@@ -80,7 +80,7 @@ describe('session checks on every route', () => {
     ['as Basic', (token) => ({ headers: { authorization: `Basic ${token}` } })],
     ['in lower case', (token) => ({ token: token.toLowerCase() })],
     ['with a letter more', (token) => ({ token: `${token}A` })],
-  ])('deny access to a token %s', async (where, more) => {
+  ])('denies access to a token %s', async (where, more) => {
     const served = await serve();
     const token = await served.signIn(maria);
     const asked = await statuses(served, SHUT, (route) => ({
@@ -88,11 +88,11 @@ describe('session checks on every route', () => {
       ...(where === 'in the query' ? { path: `${sampleOf(route).path}?token=${token}` } : {}),
     }));
     expect(asked).toEqual(each(SHUT, 401));
-    // Control: the same token in the right place.
+    // Control: the same token is accepted when it is sent correctly.
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it("accept a cookie in an unsafe request only from the node's own page", async () => {
+  it("accepts a cookie in an unsafe request only from the node's own page", async () => {
     const changing = SHUT.filter(({ method }) => method !== 'GET');
     const served = await serve();
     const token = await served.signIn(maria);
@@ -103,7 +103,7 @@ describe('session checks on every route', () => {
 });
 
 describe('rate limits on every route', () => {
-  it('limit an account on every route without affecting other accounts', async () => {
+  it('limits an account on every route without affecting other accounts', async () => {
     const served = await serve({ limits: { accountRate: { perSecond: 0.000_1, burst: 2 } } });
     const token = await served.signIn(maria);
     for (let i = 0; i < 2; i++) await served.ask({ path: '/api/v1/status', token });
@@ -113,7 +113,7 @@ describe('rate limits on every route', () => {
     expect((await served.ask({ path: '/api/v1/status' })).status).toBe(200);
   });
 
-  it('limit an address on every route and page, but not its signed-in users', async () => {
+  it('limits an address on every route and page, but not its signed-in users', async () => {
     const served = await serve({ limits: { addressRate: { perSecond: 0.000_1, burst: 3 } } });
     const token = await served.signIn(maria);
     await served.ask({ path: '/' });
@@ -123,7 +123,7 @@ describe('rate limits on every route', () => {
     expect((await served.ask({ path: '/api/v1/sessions', token })).status).toBe(200);
   });
 
-  it('limit sign-in and unlock attempts before processing them', async () => {
+  it('limits sign-in and unlock attempts before processing them', async () => {
     const served = await serve({ limits: { signInRate: { perSecond: 0.000_1, burst: 1 } } });
     const doors = ROUTES.filter(
       ({ path }) => path.startsWith('/unlock') || ['/session', '/session/challenge'].includes(path),
@@ -167,7 +167,7 @@ describe('security headers on every route and page', () => {
     return wanted.filter(([, isSafe]) => !isSafe).map(([fault]) => fault);
   };
 
-  it('allow WebAssembly only in the key worker', async () => {
+  it('allows WebAssembly only in the key worker', async () => {
     const allowed: string[] = [];
     for (const name of readdirSync(new URL('assets/', DIST)).filter((one) => one.endsWith('.js'))) {
       const { headers } = await served.ask({ path: `/assets/${name}` });
@@ -177,12 +177,12 @@ describe('security headers on every route and page', () => {
     expect(allowed).toEqual(['worker: wasm-unsafe-eval']);
   });
 
-  it('prevent framing, caching and content sniffing of every page', async () => {
+  it('prevents framing, caching and content sniffing of every page', async () => {
     expect(pages.length).toBeGreaterThan(50);
     for (const path of pages) expect([path, ...unsafe(await served.ask({ path }))]).toEqual([path]);
   });
 
-  it('prevent framing, caching and content sniffing of every successful API response', async () => {
+  it('prevents framing, caching and content sniffing of every successful API response', async () => {
     const answered = ASKED.filter((route) => !needsOtherServer(route));
     for (const route of answered.toSorted((a) => (a.method === 'DELETE' ? 1 : -1))) {
       const token = await served.signIn(maria);

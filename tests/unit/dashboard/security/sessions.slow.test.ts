@@ -88,7 +88,7 @@ describe('the session table', () => {
     ]);
   });
 
-  it('cannot be filled by unapproved accounts', () => {
+  it('does not let unapproved accounts fill the table', () => {
     const { sessions, open } = table();
     const approved = open('maria');
     for (let stranger = 0; stranger < 50; stranger++) open(`stranger ${stranger}`, true);
@@ -130,13 +130,13 @@ describe('the token of a request', () => {
       { token: 'abc', from: 'bearer' },
     ],
     [{}, undefined],
-  ])('is parsed from %j as %j', (headers, expected) => {
+  ])('parses %j as %j', (headers, expected) => {
     expect(readSessionToken(headers)).toEqual(expected);
   });
 });
 
 describe('challenges', () => {
-  it('are unique 32-byte values that work once, for one person, for a minute', () => {
+  it('issues unique 32-byte challenges that are valid once, for one person, for a minute', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock);
     const { challenge, expiresAtMs } = challenges.issue(maria.id);
@@ -151,7 +151,7 @@ describe('challenges', () => {
     expect(challenges.redeem(maria.id, late)).toBe('invalid');
   });
 
-  it('cannot be forged or extended', () => {
+  it('rejects a challenge that was modified, truncated or issued by another server instance', () => {
     const clock = new ManualClock();
     const challenges = new Challenges(backend, clock);
     const { challenge } = challenges.issue(maria.id);
@@ -308,7 +308,8 @@ describe('signing in', () => {
       toBase64Url(new Uint8Array(64)),
     ];
     for (const signature of signatures) expect((await answer(challenge, signature)).status).toBe(401);
-    // The failures above did not consume the challenge, so other people's attempts lock nobody out.
+    // The failed attempts above did not consume the challenge, so an attacker cannot use them to lock a user
+    // out.
     expect((await answer(challenge, signatureOver(services, maria, challenge))).status).toBe(200);
   });
 

@@ -72,7 +72,7 @@ describe('the settings', () => {
   const example = (name: string): object =>
     JSON.parse(readFileSync(new URL(`../../../../examples/${name}.json`, import.meta.url), 'utf8')) as object;
 
-  it('accept the examples', () => {
+  it('accepts the example settings', () => {
     expect(parseOpenIdSettings(example('fhir-openid')).recheck_seconds).toBe(60);
     expect(parseRegisteredClients(example('fhir-clients')).at(-1)?.permissions).toEqual(['launch']);
   });
@@ -84,7 +84,7 @@ describe('the settings', () => {
     [{ access: [{ group: 'ward' }] }, 'access.0.teams'],
     [{ access: [{ group: 'ward', teams: ['Ward 3'] }] }, 'access.0.teams'],
     [{ access: [{ group: 'ward', teams: 'all', scope: 'system/*.rs' }] }, 'access.0.scope'],
-  ])('refuse %j', (change, message) => {
+  ])('rejects %j', (change, message) => {
     expect(() => parseOpenIdSettings({ ...example('fhir-openid'), ...change })).toThrow(message);
   });
 });

@@ -16,7 +16,10 @@ afterAll(() => ward.router.close());
 
 const skipSeconds = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000);
 
-/** The provider's cookies have their own jar, so a new `CookieJar` is this browser without the server's cookies. */
+/**
+ * Simulates a shared computer. The provider's cookies are kept in a separate jar, so a new `CookieJar` acts
+ * as the same browser without the FHIR server's cookies.
+ */
 async function sharedComputer(prompt?: string) {
   const access = [{ group: 'ward', teams: 'all' }];
   const smart = await startSmartServer((await ward.start()).router, { access, prompt });
@@ -39,7 +42,10 @@ async function sharedComputer(prompt?: string) {
       skipSeconds(5);
       return await page.text();
     },
-    /** Opens the staff page and follows redirects, typing nothing. Returns the title of the last page. */
+    /**
+     * Opens the staff page and follows redirects without entering credentials. Returns the title of the last
+     * page.
+     */
     async visit(jar: CookieJar) {
       let response = await jar.fetch(smart.home);
       while (response.status === 303) {
@@ -52,7 +58,7 @@ async function sharedComputer(prompt?: string) {
 }
 
 describe.each(SILENT_EDITS)('a later user of the browser who replaces the login prompt with "%s"', (edit) => {
-  it('is refused after a sign-out, while the password still works', async () => {
+  it('refuses the user after a sign-out, while the password still works', async () => {
     const { smart, browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
     await signIn();
     await signOut();
@@ -66,7 +72,7 @@ describe.each(SILENT_EDITS)('a later user of the browser who replaces the login 
     expect(await isSignedIn()).toBe(true);
   });
 
-  it('is refused in a tab that was opened before the sign-out', async () => {
+  it('refuses the user in a tab that was opened before the sign-out', async () => {
     const { browser, atProvider, begin, signIn, signOut, isSignedIn } = await sharedComputer();
     const earlier = await begin();
     await signIn();
@@ -77,7 +83,7 @@ describe.each(SILENT_EDITS)('a later user of the browser who replaces the login 
     expect(await isSignedIn()).toBe(false);
   });
 
-  it('is refused without a sign-out if the operator set prompt to login', async () => {
+  it('refuses the user even without a sign-out if the operator set prompt to login', async () => {
     const { atProvider, begin, signIn, isSignedIn } = await sharedComputer('login');
     await signIn();
     const next = new CookieJar();

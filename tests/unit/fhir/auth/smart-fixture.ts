@@ -12,7 +12,7 @@ import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid
 export const SERVER_TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 export const SECRET = 'a-secret-of-a-test-that-is-long-enough-0123';
 const VERIFIER = 'a-verifier-of-43-characters-or-more-as-pkce-asks';
-/** Never visited: the tests only read the redirects to it. */
+/** The app's redirect URI. It is never visited: the tests only read the redirects to it. */
 const APP = 'http://127.0.0.1/app';
 
 export const systemClient = (id: string, more: object = {}): object => ({

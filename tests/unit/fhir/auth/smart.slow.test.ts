@@ -111,7 +111,7 @@ describe('staff sign-in', () => {
       expect((await doctor.fetch(smart.authorizeUrl(OFFLINE, change))).status).toBe(400);
   });
 
-  it("refuses another browser's callback, a cross-site form, and the cookie at the API", async () => {
+  it("rejects another browser's callback, a cross-site form, and cookie authentication at the FHIR API", async () => {
     const begun = await new CookieJar().fetch(smart.home);
     expect(begun.headers.get('set-cookie')).toMatch(/HttpOnly; SameSite=Lax/);
     expect((await doctor.fetch(await signInAtProvider(locationOf(begun), 'ana', 'password'))).status).toBe(
@@ -122,7 +122,7 @@ describe('staff sign-in', () => {
     expect((await doctor.fetch(`${smart.base}/Patient`)).status).toBe(401);
   });
 
-  it('finds the patient by number or name, and lists nobody without a search', async () => {
+  it('finds a patient by number or name, and lists no patients without a search', async () => {
     const namesFor = async (search: string) =>
       (await (await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search })).text())
         .match(/(?<=LIND, )\w+/g)
@@ -250,7 +250,7 @@ describe('EHR launch', () => {
     expect(errors).toEqual(['access_denied', 'invalid_request', 'access_denied', 'invalid_request']);
   });
 
-  it('can be created only by a permitted system, with valid fields', async () => {
+  it('lets only a permitted system create a launch, and validates its fields', async () => {
     expect([(await create({}, 'lab')).error, (await create({}, 'chart')).error]).toEqual([
       'unauthorized_client',
       'invalid_client',
@@ -293,7 +293,7 @@ describe('tokens', () => {
     expect(await revoke({ client_id: 'lab', client_secret: SECRET })).toEqual([200, 401]);
   });
 
-  it('can be introspected only by their own client or a permitted system', async () => {
+  it("lets only the token's own client or a permitted system introspect it", async () => {
     const held = await smart.approve(doctor, 'openid fhirUser patient/*.rs online_access', {
       patient: idOf(ward.a),
     });
@@ -320,7 +320,7 @@ describe('tokens', () => {
       expect(answer).toEqual({ status: 200, active: false });
   });
 
-  it('are revoked when a used code or refresh token is replayed later', async () => {
+  it('revokes tokens when a used code or refresh token is replayed later', async () => {
     skipSeconds(0);
     for (const kind of ['code', 'refresh token']) {
       const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
@@ -336,7 +336,7 @@ describe('tokens', () => {
     }
   });
 
-  it('are not issued for a code that is a minute old', async () => {
+  it('issues no token for a code that is a minute old', async () => {
     const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
     skipSeconds(60);
     expect((await smart.redeem(approved)).error).toBe('invalid_grant');

@@ -36,7 +36,7 @@ export async function startMockSource() {
     origin,
     requests,
     files,
-    /** Responses that a path returns, once each, before its usual one. */
+    /** One-off responses that a path returns before its normal response. */
     faults,
     /** The `_since` of each export that was started. */
     exports: () =>

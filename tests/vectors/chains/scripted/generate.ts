@@ -163,7 +163,7 @@ function useDeviceRecords(chain: Recorder, device: string): void {
     chain.expect('record-unknown', report('p1'));
     return;
   }
-  // Only the first short tag of a writer is noted in the state, and short tags may repeat.
+  // The state records only a writer's first short tag, and short tags may repeat.
   chain.expect('ok', anchor({ short: ['short', '~word'] }));
   chain.expect('ok', anchor({ again: ['again', '~word'] }));
 

@@ -81,9 +81,7 @@ function addCreations(list: CaseList): void {
   list.bad('grant-create', 'a node that nothing can be sealed to', { ...good, nodes: [{ ...holder, seal }, other] }, 'key-invalid');
 }
 
-/**
- * Evaluates f at any x from as many points as it has coefficients, by Lagrange interpolation shifted by x.
- */
+/** Evaluates a polynomial at x by Lagrange interpolation, given as many points as it has coefficients. */
 function valueAt(points: readonly (readonly [number, Uint8Array])[], x: number): Uint8Array {
   const sum = points.reduce((total, [i, share]) => {
     const others = points.flatMap(([j]) => (j === i ? [] : [j]));

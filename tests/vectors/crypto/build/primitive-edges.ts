@@ -137,7 +137,8 @@ export function addKeyEdges(list: CaseList): void {
     'no element to delegate to': { delegate: 'ff'.repeat(32) },
   };
   for (const [label, change] of Object.entries(changes)) list.is('public-keys-verify', label, { ...good, ...change }, false);
-  // The proof covers the other keys, so each bad key needs its own proof. These are valid apart from the key.
+  // The proof of possession covers all keys, so each invalid key needs its own proof. These cases are valid
+  // except for that key.
   const nothing = noPoint();
   list.is('public-keys-verify', 'a signing key that is no point, with its proof', provenWith(nothing, seal), false);
   list.is('public-keys-verify', 'a signing key of small order, with its proof', provenWith(fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a'), seal), false);

@@ -34,7 +34,10 @@ export const kitJson = (compartment: Compartment, writer: Uint8Array = RECORD_WR
   };
 };
 
-/** A sealing with its draws: 32 bytes for sigma, then 32 per slot for the proof's nonces. */
+/**
+ * Seals a record and returns the random draws used: 32 bytes for sigma, then 32 per slot for the proof's
+ * nonces.
+ */
 export function sealing(label: string, compartments: readonly Compartment[], plaintext: string) {
   const backend = deterministic(nobleBackend, `record ${label}`);
   return {

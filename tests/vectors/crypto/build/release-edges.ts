@@ -164,7 +164,8 @@ function joinEdges(list: CaseList, emergency: Example, recovery: Example): void 
     const releases = [0, 1, 2].map((i) => releaseOf(`of ${length}`, made, { i, part: must(made.parts[i]), commitments }, []).open);
     list.bad('releases-combine', `an emergency that ${length} bytes were sealed for`, { releases, name: NAME }, 'share-invalid');
   }
-  // t - 1 shares do not combine to r, but an issuer could still seal under their result.
+  // t - 1 shares do not combine to r, but a dishonest issuer could still seal under the value that they do
+  // combine to.
   const early = sealedOf(emergency.sharing.id, openingOf(emergency.parts.slice(0, 2)), new Uint8Array(64));
   const made = { ...emergency, made: { ...emergency.made, sealed: early } };
   const few = [0, 1].map((i) => releaseOf('few', made, { i, part: must(made.parts[i]), commitments }, []).open);

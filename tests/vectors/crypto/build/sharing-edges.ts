@@ -13,7 +13,7 @@ export const small = (value: bigint): Uint8Array => scalarToBytes(value);
 export const pointOf = (value: bigint): Uint8Array => nobleBackend.group.multiplyBase(small(value));
 /** An invalid recipient key, whose first coefficient is above the ML-KEM modulus. */
 export const noSealKey = (seal: string): string => `ffff${seal.slice(4)}`;
-/** Enough random draws for the code that would run if a check were missing. */
+/** Supplies enough random draws for the operation to complete if a check were missing. */
 export const draws = (label: string, lengths: readonly number[]): string[] =>
   lengths.map((length, i) => toHex(deterministic(nobleBackend, `${label} ${i}`).random(length)));
 

@@ -57,7 +57,7 @@ export type Outcome = unknown;
 
 export type Operation = (backend: Backend, input: Fields) => Outcome;
 
-/** The backend with the draws of the case as its randomness; a draw of another length is an error. */
+/** Returns a backend that replays the case's random draws. Requesting a different length is an error. */
 export function withDraws(backend: Backend, input: Fields): Backend {
   const draws = input.bytesList('random');
   return {
