@@ -23,8 +23,8 @@ export const withoutBom = (bytes: Uint8Array): Uint8Array =>
   bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
 
 /**
- * Undefined if the bytes are not UTF-8 JSON. The engine's error is dropped, because it quotes a patient's
- * data.
+ * Parses JSON, or returns undefined if the bytes are not UTF-8 JSON. The engine's error is dropped, because
+ * it could quote patient data.
  */
 export function tryParseJson(bytes: Uint8Array): unknown {
   try {
@@ -85,7 +85,7 @@ export function jsonValueSpan(bytes: Uint8Array, at: number): JsonSpan {
   return { start, end: i };
 }
 
-/** Members of the object at `span`, names decoded, in order and with repetitions. */
+/** Yields the members of the object at `span` in order, including duplicates, with their names decoded. */
 export function* jsonMembers(
   bytes: Uint8Array,
   span: JsonSpan,
@@ -137,8 +137,8 @@ export function findJsonMember(bytes: Uint8Array, span: JsonSpan, name: string):
 }
 
 /**
- * The same JSON without the white space between its tokens: one line, number forms and escapes untouched, so that
- * "1.50" stays "1.50". The text must already have passed `JSON.parse`.
+ * Removes the white space between JSON tokens. Number formats and escapes are unchanged, so "1.50" stays
+ * "1.50". The text must already have passed `JSON.parse`.
  */
 export function compactJson(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   const compact = new Uint8Array(bytes.length);

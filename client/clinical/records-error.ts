@@ -29,7 +29,7 @@ export const RECORDS_ERROR_CODES = [
   'no-measure-column',
   /** A file yielded no records. */
   'nothing-found',
-  /** A file is entirely about somebody other than the patient, and the user has not confirmed it. */
+  /** A file is entirely about somebody other than the patient, and the user has not confirmed the import. */
   'somebody-else',
   /** A checkpoint belongs to another file, or the part of the file before it has changed. */
   'checkpoint-mismatch',

@@ -1,4 +1,4 @@
-/** An unvalidated JSON object from outside. */
+/** An unvalidated JSON object from an external source. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /** A FHIR resource of any type; only `resourceType` has been validated. */

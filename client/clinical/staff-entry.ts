@@ -1,4 +1,7 @@
-/** Nodes cannot read records, so they cannot stop staff from writing a prescription. Readers mark it instead. */
+/**
+ * The tag for prescriptions written by staff. Nodes cannot read records, so they cannot prevent such writes;
+ * readers add this tag instead.
+ */
 import { concatBytes, utf8 } from '#crypto';
 import { findJsonMember, jsonValueSpan, tryParseJson, withoutBom } from './json-bytes.ts';
 import { RecordsError } from './records-error.ts';
@@ -15,7 +18,10 @@ const PRESCRIPTION_TYPES = new Set([
   'MedicationPrescription',
   'VisionPrescription',
 ]);
-/** A reported plan would read as a medicine that the patient takes. */
+/**
+ * Intents that are not marked as `reported`, because a reported plan would look like a medicine that the
+ * patient takes.
+ */
 const NOT_ORDERS = new Set<string | undefined>(['proposal', 'plan', 'option']);
 
 const metaOf = ({ meta }: JsonObject): JsonObject => (isObject(meta) ? meta : {});
@@ -50,7 +56,8 @@ function withMember(bytes: Uint8Array, name: string, value: unknown): Uint8Array
     const member = findJsonMember(bytes, jsonValueSpan(bytes, 0), name);
     if (member !== undefined) return splice(member.start, member.end, JSON.stringify(value));
   } catch (error) {
-    // The name occurs twice, or the nesting is too deep. Parsers take the last occurrence, which is added below.
+    // The member is duplicated or too deeply nested. Append it below instead, since parsers use the last
+    // occurrence.
     if (!(error instanceof RecordsError)) throw error;
   }
   const end = bytes.lastIndexOf('}'.charCodeAt(0));

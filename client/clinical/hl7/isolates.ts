@@ -20,17 +20,23 @@ import {
 /** Other findings that describe one isolate. */
 const DETAIL = /count|colon[yi]|growth|quantit|zahl|ESBL|lactamase|carbapenemase|comment/i;
 
-/** A concentration or a zone's diameter, which may come without an interpretation. */
+/**
+ * The units of a minimum inhibitory concentration or a zone diameter, which may be sent without an
+ * interpretation.
+ */
 const MIC_UNIT = /^(?:mg\/L|(?:[uµμ]|mc)g\/mL|mm)$/i;
 
 /** A reference to the isolate, `unclear`, or undefined if the result has none. */
 export type IsolateLink = JsonObject | 'unclear' | undefined;
 
 const nameOf = (isolate: JsonObject): string => findingOf(isolate).replaceAll(/\s+/g, ' ').trim();
-/** `2.1`, and `^2^1` from v2.8.2 on, belong to the second group. */
+/** Returns the group number of a sub-id. Both `2.1` and `^2^1` (the form since v2.8.2) belong to group 2. */
 const groupOf = (subId: string): string => /[^.^]+/.exec(subId)?.[0] ?? '';
 
-/** Two isolates of one species are told apart by their position. */
+/**
+ * Returns an isolate's name, with its position appended if the culture has several isolates of the same
+ * species.
+ */
 function isolateName(isolate: JsonObject, all: readonly JsonObject[]): string {
   const twins = all.filter((one) => nameOf(one) === nameOf(isolate) && isOrganism(one));
   return twins.length > 1 ? `${nameOf(isolate)} #${twins.indexOf(isolate) + 1}` : nameOf(isolate);
@@ -104,7 +110,10 @@ export class IsolateFinder {
     return isDetail && others.length === 0 ? isolate : undefined;
   }
 
-  /** Undefined if the result's label belongs to an isolate that this message does not repeat. */
+  /**
+   * Finds a result's isolate within its own order. Returns undefined if the result's label refers to an
+   * isolate that this message does not repeat.
+   */
   #inOrder(result: Result): Result | 'unclear' | undefined {
     const organisms = this.#organisms;
     const sequence = this.#sequence;
@@ -196,7 +205,8 @@ export class IsolateFinder {
         .filter((one) => hasNumber(one, parentNumbers) && distance(one) <= COLLECTION_SHIFT_MS_MAX),
     );
     const beside = this.#earlierReports.flatMap((key) => this.#draft.get(key) ?? []);
-    // Without a number in common, only OBR-26 or the same collection time ties a panel to a culture in its message.
+    // If no order number matches, a panel is linked to a culture in the same message only by OBR-26 or by an
+    // identical collection time.
     const found =
       numbered.length > 0
         ? numbered
@@ -252,7 +262,10 @@ export function followIsolates(draft: ChartDraft, orders: readonly Order[]): voi
   }
 }
 
-/** Release 0.3.0 stored no link, but the key of a panel shows which isolate of its order it belongs to. */
+/**
+ * Finds panels stored by release 0.3.0. That release stored no isolate link, but a panel's key identifies the
+ * isolate that it belongs to.
+ */
 function legacyPanels(draft: ChartDraft, orders: readonly Order[]): [key: string, status: unknown][] {
   return orders.flatMap((order) => {
     if (!isWithdrawn(order.status) && !order.results.some(({ status }) => isWithdrawn(status))) return [];

@@ -1,4 +1,7 @@
-/** Parses an ADT, ORU, OUL or MDM message into one part for each patient. Every check that needs no record happens here. */
+/**
+ * Parses an ADT, ORU, OUL or MDM message into one part for each patient. All validation that does not need
+ * the patient's record happens here.
+ */
 import { joinBytes } from '../import/streams/byte-reader.ts';
 import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
 import type { LocalCodes } from '../measurement/local-codes.ts';
@@ -28,7 +31,10 @@ const EVENTS = new Map([
   ['OUL', /^R2[1-4]$/],
   ['MDM', /^T(?:0[1-9]|1[01])$/],
 ]);
-/** Segments with clinical content that stays in the original unless it is converted. */
+/**
+ * Segments with clinical content. Unless they are converted, that content is available only in the original
+ * message.
+ */
 const CLINICAL_SEGMENTS = ['AL1', 'IAM', 'DG1', 'PR1', 'OBX'];
 
 export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'> {
@@ -42,7 +48,7 @@ export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'>
 
 /** The part of a message that is about one patient. */
 export interface PatientMessage {
-  /** Equal for a message and its retransmission, even with a new MSH-7. */
+  /** A digest that is the same for a message and its retransmission, even if MSH-7 has changed. */
   readonly digest: string;
   readonly type: string;
   readonly event: string;
@@ -51,7 +57,10 @@ export interface PatientMessage {
   readonly sent: string;
   /** When the sender recorded the event. ADT messages take effect in this order. */
   readonly recorded: string;
-  /** The bytes as received. If the message has several patients, its MSH and EVN and this patient's segments. */
+  /**
+   * The bytes as received. For a message about several patients, only the MSH and EVN segments and this
+   * patient's segments.
+   */
   readonly original: Uint8Array;
   /** The numbers, names, date of birth and sex, as a Patient. */
   readonly patient: Resource;
@@ -64,7 +73,7 @@ export interface PatientMessage {
   readonly allergies: Readonly<Record<string, JsonObject>>;
   readonly orders: readonly Order[];
   readonly document: SentDocument | undefined;
-  /** The names of the clinical segments that stay in the original only. */
+  /** The names of the clinical segments that were not converted. */
   readonly unconverted: readonly string[];
   /**
    * Faults that did not cause the message to be rejected. Each names a field and never quotes it, so it may
@@ -75,7 +84,10 @@ export interface PatientMessage {
 
 type Header = Pick<PatientMessage, 'type' | 'event' | 'sender' | 'controlId'>;
 
-/** @returns nothing for a message that is about no patient, such as the status of a bed @throws Hl7Error */
+/**
+ * @returns no parts for a message that is not about a patient, such as a bed status update
+ * @throws Hl7Error
+ */
 export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientMessage[] {
   const problems = new Set<string>();
   const [msh, ...body] = decodeSegments(bytes, settings.charset, problems);
@@ -162,8 +174,9 @@ function readContent(
 }
 
 /**
- * The OBX segments of an admission or a document that are results too: dated vital signs, and whatever is flagged as
- * critical. Later messages repeat them, so those of one time form one order.
+ * Selects the OBX segments of an admission or a document that also count as results: dated vital signs, and
+ * anything flagged as critical. Later messages repeat these segments, so they are grouped into one order per
+ * observation time.
  */
 function incidentalResults(groups: readonly OrderGroup[], context: SenderContext): OrderGroup[] {
   return groups.flatMap((group) => {

@@ -6,7 +6,7 @@ export const HL7_SYSTEM = 'urn:phr-mesh:hl7';
 /** The code system of an original message's type, and of its sharing category. */
 export const HL7_ORIGINAL_SYSTEM = 'urn:phr-mesh:hl7:original';
 
-/** The extension of a void result that a later version of its report has replaced. */
+/** The extension that marks a result as void because a later version of its report has replaced it. */
 export const HL7_REPLACED_URL = `${HL7_SYSTEM}:replaced`;
 
 /** Matches line numbers such as "Report Line 7", which some senders put in place of the test name. */
@@ -18,7 +18,7 @@ export const isFromMessage = (resource: JsonObject | undefined): boolean =>
 export const isOriginal = ({ type }: JsonObject): boolean =>
   codingsOf(type).some(({ system }) => system === HL7_ORIGINAL_SYSTEM);
 
-/** An original's message with one character for each byte, since its character set is not stored. */
+/** Returns the stored original message with one character per byte, since its character set is not stored. */
 export function originalText(original: JsonObject): string {
   try {
     return atob(textOf(at(original, 'content', 'attachment', 'data')) ?? '');

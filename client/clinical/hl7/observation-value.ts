@@ -11,7 +11,10 @@ import type { SenderContext } from './sender.ts';
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I SDD NS MS VS POS NEG IND DET ND RR NR WR'.split(' '),
 );
-/** Widespread spellings of "critical" and "panic". A bare `C` is not among them, because it also means "corrected". */
+/**
+ * Common spellings of the "critical" and "panic" flags. A bare `C` is excluded because it can also mean
+ * "corrected".
+ */
 const CRITICAL_FLAGS: Readonly<Record<string, string>> = Object.fromEntries([
   ...['H', 'L'].flatMap((side) =>
     ['C#', '#C', 'P#', '#P', '#*', '*#', '#!', '!#'].map((form) => [form.replace('#', side), side + side]),
@@ -34,7 +37,8 @@ export function readValue(
       valueCodeableConcept: only ? concept(only, facility) : { text: values.map(conceptText).join('; ') },
     };
   const isNumber = ['NM', 'NUM', 'SN'].includes(type);
-  // Two numbers on separate lines would be misread as one number with a space as its thousands separator.
+  // Join numbers with a semicolon: on separate lines, two numbers could be misread as one with a space as its
+  // thousands separator.
   const text = isNumber
     ? values.map((one) => (type === 'SN' ? structuredText(one) : one.text)).join('; ')
     : lines.map((line) => line.text(5)).join('\n');
@@ -49,16 +53,20 @@ export function readValue(
   return { valueString: isMeasure ? `${text} ${unit.unit}`.trimEnd() : text };
 }
 
-/** NM, or a number with a decimal comma that cannot be a thousands separator. */
+/** Parses an NM value, or a number whose comma can only be a decimal separator. */
 const localDecimal = (text: string): unknown =>
   decimal(text) ?? (isAmbiguousNumber(text, undefined) ? undefined : decimal(text.replace(',', '.')));
 
-/** SN, as in `>300`, `1:128`, `5-10` or `2+`. Two numbers without a separator must not run together. */
+/**
+ * Formats an SN value, such as `>300`, `1:128`, `5-10` or `2+`. Two numbers without a separator are kept
+ * apart by a space.
+ */
 const structuredText = (sn: Field): string =>
   [sn.at(1).replace(/\d$/, '$& '), sn.at(2), sn.at(3).replace(/^(?=\d|$)/, ' '), sn.at(4)].join('').trim();
 
 function readUnit(field: Field): { unit: string; system?: string; code?: string } {
-  // The caret of an exponent, as in `10^9/L` or `kg/m^2`, is rarely escaped.
+  // Rejoin exponents that were split into components: senders rarely escape the caret in `10^9/L` or
+  // `kg/m^2`.
   const parts: string[] = [];
   for (const part of field.components) {
     const base = parts.at(-1) ?? '';
@@ -96,7 +104,7 @@ export function readFlags(
     const text = conceptText(flag);
     const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
     if (own !== undefined || FLAGS.has(code)) return coded(own ?? code);
-    // A local flag stays as text; its meaning is stored with the record when the record is written.
+    // Keep a local flag as text. Its meaning is attached when the record is written.
     if (localCodes?.flags.some((one) => one.flag === text)) return { text };
     const critical = lookupOwn(CRITICAL_FLAGS, code);
     if (critical !== undefined) return { ...coded(critical), text };

@@ -11,12 +11,15 @@ import type { SenderContext } from './sender.ts';
 
 export type OrderCategory = NonNullable<SenderHabits['category']>;
 
-/** HL7 table 0074, and DICOM's modalities, which radiology systems send in its place. */
+/** The imaging codes of HL7 table 0074, plus the DICOM modality codes that radiology systems send instead. */
 const IMAGING_SECTIONS = new Set(
   'RAD RX CT NMR NMS CUS OUS RUS VUS XRC CR DX MG MR MRI NM US XA XR'.split(' '),
 );
 const PROCEDURE_SECTIONS = new Set('AU CTH EC EN PF'.split(' '));
-/** `CT/NG` is a test for chlamydia, and `CRP US` an ultrasensitive one. */
+/**
+ * Matches the names of imaging orders, but not `CT/NG` (a chlamydia test) or `CRP US` (an ultrasensitive CRP
+ * test).
+ */
 const IMAGING_NAME =
   /^(?:CT|MRI?|MRT|US|XR|CXR|PET|NM)(?:$| (?!.*\b(?:NG|GC|PCR|NAAT?|DNA|RNA)\b))|\b(?:CT|MRI)$/;
 const IMAGING_WORD =
@@ -27,7 +30,7 @@ const PROCEDURE_WORD =
 export const specimenOf = ({ obr, spm }: OrderGroup): string =>
   spm ? conceptText(spm.field(4)) : obr.field(15).at(1, 2) || obr.field(15).at(1, 1);
 
-/** IEEE 11073-10101, the codes of bedside devices. */
+/** Whether a result has an IEEE 11073-10101 code, as bedside devices send. */
 export const isDeviceCode = (obx: Segment): boolean =>
   [obx.at(3, 3), obx.at(3, 6)].some((system) => system.toUpperCase() === 'MDC');
 
@@ -57,7 +60,7 @@ export function orderCategory(group: OrderGroup, context: SenderContext): OrderC
     IMAGING_NAME.test(name) ||
     IMAGING_WORD.test(`${name} ${section}`) ||
     /^(?:RIS|PACS|RAD|RADIOLOGY)$/i.test(context.application);
-  // An ultrasound-guided biopsy that pathology reports is not imaging.
+  // An ultrasound-guided biopsy is reported by pathology, so it does not count as imaging.
   if (isImaging && !/biops|histo|cyto|aspirat/i.test(name)) return 'imaging';
   if (specimenOf(group) !== '') return 'laboratory';
   if (PROCEDURE_WORD.test(name) && section === '') return 'procedure';

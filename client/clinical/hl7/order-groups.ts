@@ -6,7 +6,9 @@ import { LINE_NAME } from './names.ts';
 import type { Segment } from './segments.ts';
 import type { SenderContext } from './sender.ts';
 
-/** Some senders stamp each line of a text with the second in which they wrote it. */
+/**
+ * Maximum time between lines of the same text. Some senders give each line its own timestamp, to the second.
+ */
 const LINE_GAP_MS_MAX = 59_000;
 
 interface NotedResult {
@@ -78,14 +80,17 @@ const isText = (obx: Segment): boolean =>
 
 export const isAppendedLine = (obx: Segment): boolean => obx.at(11).toUpperCase() === 'B';
 
-/** A number, a pressure or a susceptibility that was sent as text. */
+/** Whether a text line holds only a number, a blood pressure or a susceptibility. */
 const isBareValue = (obx: Segment): boolean =>
   /^[<>= ]*\d[\d.,/:+ -]*$/.test(obx.text(5)) || isSusceptibilityLine(obx);
 
 const isSusceptibilityLine = (obx: Segment): boolean =>
   SUSCEPTIBILITY_TEXT.test(obx.at(8)) || SUSCEPTIBILITY_TEXT.test(obx.at(5));
 
-/** The OBX-4 values that name an isolate in these orders, and so do not number the lines of a text. */
+/**
+ * Returns the OBX-4 values that identify an isolate in these orders, as opposed to numbering the lines of a
+ * text.
+ */
 export const isolateLabels = (orders: readonly OrderGroup[]): Set<string> =>
   new Set(
     orders

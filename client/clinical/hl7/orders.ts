@@ -32,7 +32,7 @@ import { isWithdrawn, stageOf, type ResultStatus } from './revision.ts';
 import type { Segment } from './segments.ts';
 import type { SenderContext } from './sender.ts';
 
-/** Orders and results of one patient. They must fit into one FHIR transaction. */
+/** Maximum number of orders and results per patient, so that they fit into one FHIR transaction. */
 const RESULTS_MAX = 500;
 
 export const ATTACHED = 'Attached to the report';
@@ -81,7 +81,8 @@ const ORDER_STATUSES: StatusTable = {
 
 export interface Order {
   /**
-   * The sender, order number and test. Laboratories reuse numbers, so the collection time must match as well.
+   * A key derived from the sender, order number and test. Laboratories reuse order numbers, so a match also
+   * requires the same collection time.
    */
   readonly key: string;
   /** The sender and order number, from which `orderKey` derives the keys of other tests on the same order. */
@@ -97,14 +98,14 @@ export interface Order {
   readonly parent: { readonly test: string; readonly subId: string; readonly name: string } | undefined;
   /** The identifiers of the parent order in OBR-29, falling back to this order's identifiers. */
   readonly parentNumbers: readonly JsonObject[];
-  /** Whether OBX-4 holds numbers, and some are missing from their sequence. */
+  /** Whether the line numbers in OBX-4 have gaps. */
   readonly skipsLines: boolean;
   /** Further elements of the DiagnosticReport. */
   readonly elements: JsonObject;
   readonly results: readonly Result[];
 }
 
-/** The numbers that OBX-4 gives the lines of a text. */
+/** The range of OBX-4 line numbers in a text. */
 export type LineSpan = readonly [first: number, last: number, count: number];
 
 export interface Result {
@@ -117,9 +118,9 @@ export interface Result {
   /** OBX-2. */
   readonly valueType: string;
   readonly status: ResultStatus;
-  /** The status U, which makes an earlier value final without repeating it. */
+  /** Whether the status is U, which makes an earlier value final without repeating it. */
   readonly isStatusOnly: boolean;
-  /** The status A, which some senders use for a correction and others for an addendum. */
+  /** Whether the status is A, which some senders use for a correction and others for an addendum. */
   readonly isAmended: boolean;
   /** Further elements of the Observation. */
   readonly elements: JsonObject;
@@ -141,7 +142,10 @@ export function readOrders(groups: readonly OrderGroup[], context: SenderContext
   return separateRepetitions(sorted.map(({ group, results }) => readOrder(group, results, context)));
 }
 
-/** Orders that report the same result under the same number and time differ only by their position. */
+/**
+ * Gives separate keys to orders that report the same result under the same number and time, and so differ
+ * only by their position in the message.
+ */
 function separateRepetitions(orders: readonly Omit<Order, 'nextKey'>[]): Order[] {
   const [seen, counts] = [new Set<string>(), new Map<string, number>()];
   const keyed = orders.map((order) => {
@@ -193,8 +197,8 @@ function readOrder(
   const number = (filler?.at(1) ?? '') || (placer === '' ? group.sample : '');
   const stated = statedStatus(group, context);
   const category = orderCategory(group, context);
-  // A device describes its components in segments without a value, which may be the only segments with a
-  // time.
+  // A device describes its components in segments without a value, and sometimes only those segments have a
+  // timestamp.
   const [parts, measured] = [true, false].map((isPart) =>
     resultGroups.filter(
       ({ lines: [obx] }) => (isDeviceCode(obx) && obx.at(2) + obx.raw(5) === '') === isPart,

@@ -21,7 +21,10 @@ const BIRTH_ADDRESSES = new Set(['N', 'BDL', 'BR', 'F']);
 /** Account, visit, subscriber and member numbers. An authority may issue them from the same range as patient numbers. */
 const IMPERSONAL_TYPES = new Set(['AN', 'VN', 'SN', 'MB']);
 
-/** Elements of a FHIR Patient. `null` deletes an element, and `undefined` leaves it as it is. */
+/**
+ * Reads the demographics as elements of a FHIR Patient. `null` deletes an element, and `undefined` leaves it
+ * unchanged.
+ */
 export function readDemographics(pid: Segment, context: SenderContext): JsonObject {
   const list = (position: number, read: (field: Field) => JsonObject): JsonObject[] | null | undefined => {
     if (pid.isNull(position)) return null;
@@ -43,7 +46,7 @@ export function readDemographics(pid: Segment, context: SenderContext): JsonObje
   };
 }
 
-/** CX. Medical record numbers come first. */
+/** Reads CX identifiers, with medical record numbers first. */
 export function readIdentifiers(
   segment: Segment,
   positions: readonly number[],
@@ -67,7 +70,7 @@ export function readIdentifiers(
  * ignored.
  */
 export function contradicts(sent: JsonObject, stored: JsonObject): boolean {
-  // Twins can share a middle name.
+  // Compare only the first given name, because twins can share a middle name.
   const name = objectsOf(sent['name']).map(({ family, given }) => ({
     family,
     given: [given].flat().slice(0, 1),
@@ -77,7 +80,7 @@ export function contradicts(sent: JsonObject, stored: JsonObject): boolean {
 
 function identifierSystem(field: Field, { authorities, facility }: SenderContext): string {
   const [universal, kind, type] = [field.at(4, 2), field.at(4, 3), field.at(5) || 'MR'];
-  // Two hospitals can use one short name, so a universal id takes precedence.
+  // Prefer the universal id, because two hospitals can use the same short name.
   const name = universal || field.at(4, 1) || `@${facility}`;
   const declared =
     authorities?.get(`${name}:${type}`) ?? (type === 'MR' ? authorities?.get(name) : undefined);

@@ -12,7 +12,7 @@ import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
 
 const NO_GROWTH = /^no (?:\w+ ){0,2}growth|^kein wachstum/i;
 const PENDING = /to follow|pending|in progress|to date|await|prelim|interim/i;
-/** Bounds the search for a sentence that two texts have in common. */
+/** Maximum number of sentences compared when looking for one that two texts have in common. */
 const SENTENCES_MAX = 200;
 
 /** A finding from a message or from the record, in the form that the rules compare. */
@@ -30,7 +30,7 @@ export interface ReportUpdate {
   readonly revision: Revision;
   /** The id of each of the order's results. */
   readonly ids: ReadonlyMap<Result, string>;
-  /** The results that the stored report has and that are not withdrawn. */
+  /** The stored report's results that have not been withdrawn. */
   readonly standing: readonly StoredResult[];
   readonly storedStatus: unknown;
   readonly isConfirmed: boolean;
@@ -38,7 +38,7 @@ export interface ReportUpdate {
 
 const plainTexts = new WeakMap<JsonObject, string>();
 
-/** The finding without its line breaks, which senders move when they issue a text again. */
+/** Returns the finding's text without line breaks, because senders may rewrap a text when they reissue it. */
 function plain(elements: JsonObject): string {
   const text = plainTexts.get(elements) ?? findingOf(elements).replaceAll(/\s+/g, ' ').trim();
   plainTexts.set(elements, text);
@@ -64,7 +64,10 @@ export const isReportText = (result: Pick<Result, 'kind' | 'test' | 'elements'>,
     ['', storedTest(order.elements)].includes(result.test) ||
     findingOf(result.elements).includes('\n'));
 
-/** The notes of a report or a result. Some senders put a whole report there, and later only its addendum. */
+/**
+ * Combines new notes of a report or result with the stored ones. Some senders put a whole report in the
+ * notes, and later send only its addendum.
+ */
 export function withEarlierNotes(sent: unknown, stored: unknown, isAddendum = false): string | undefined {
   const [later, earlier] = [textOf(sent) ?? '', textOf(stored) ?? ''];
   if (!(isAddendum || ADDENDUM.test(later)) || repeats({ valueString: later }, { valueString: earlier }))
@@ -72,7 +75,7 @@ export function withEarlierNotes(sent: unknown, stored: unknown, isAddendum = fa
   return (earlier.includes(later) ? earlier : `${earlier}\n${later}`.trim()) || undefined;
 }
 
-/** An addendum that repeats the report is the whole new text. */
+/** Treats an addendum that repeats the report as the complete new text. */
 export function withWholeText(result: Result, standing: readonly StoredResult[]): Result {
   const texts = standing.filter(({ test, kind }) => test === result.test && kind === 'text');
   const isWhole =
@@ -83,7 +86,8 @@ export function withWholeText(result: Result, standing: readonly StoredResult[])
 }
 
 /**
- * @returns the stored results that the order replaces, and its own results that a later version has replaced already
+ * @returns the stored results that the order replaces, and the order's results that a later version has
+ * already replaced
  * @throws Hl7Conflict
  */
 export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult>; overtaken: Set<Result> } {
@@ -169,7 +173,8 @@ function replaces(
   if (later.kind === earlier.kind && later.kind !== 'value')
     return isWhole && (isSameTime || later.kind === 'file' || isReportText(later, order) || isCorrectedText);
   if (later.kind === 'file' || earlier.kind === 'file') return false;
-  // An isolate stays until it is withdrawn by its number, because many senders repeat only what has changed.
+  // An isolate is kept until it is explicitly withdrawn by its sub-id, because many senders resend only what
+  // has changed.
   if (earlier.hasSubId === later.hasSubId) return isPending && later.isComplete;
   if (earlier.hasSubId) return isFinished || later.status === 'corrected';
   return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
@@ -213,8 +218,8 @@ function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean 
 }
 
 /**
- * When one section of a final narrative changes, it is unclear whether the sections that the message omits
- * are still valid.
+ * Finds the stored sections that a message omits when it changes one section of a final narrative. It is
+ * unclear whether those sections are still valid.
  */
 function unrepeatedSections(
   { order, revision, ids, standing }: ReportUpdate,

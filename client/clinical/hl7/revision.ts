@@ -29,7 +29,10 @@ export interface Revision {
   readonly issued: string | undefined;
 }
 
-/** `unclear` means that the times and the statuses disagree. Arrival order settles a complete tie. */
+/**
+ * Compares two versions of a result. `unclear` means that the times and the statuses disagree. On a complete
+ * tie, the later arrival wins.
+ */
 export function compareRevisions(
   incoming: Revision,
   stored: Revision | undefined,
@@ -37,7 +40,7 @@ export function compareRevisions(
   if (stored === undefined) return 'newer';
   const byStage = stageOf(incoming.status) - stageOf(stored.status);
   const bySending = Date.parse(incoming.sent) - Date.parse(stored.sent);
-  // NaN unless both have the time.
+  // This is NaN unless both versions have an issue time.
   const byIssue = Date.parse(incoming.issued ?? '') - Date.parse(stored.issued ?? '');
   if (byIssue < 0) return byStage > 0 ? 'unclear' : 'older';
   if (byStage < 0 && incoming.status === 'registered') return 'older';

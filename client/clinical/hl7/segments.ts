@@ -11,13 +11,13 @@ import { Hl7Error } from './hl7-error.ts';
 
 export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 const SEGMENTS_MAX = 5_000;
-/** Each delimiter costs an object when a field is parsed. */
+/** Maximum number of delimiters, since parsing allocates an object for each. */
 const DELIMITERS_MAX = 200_000;
 const [CR, LF] = [0x0d, 0x0a];
 /** HL7's explicit null, which deletes a value. An empty field leaves the value unchanged. */
 const NULL = '""';
 
-/** Names of HL7 table 0211 that `TextDecoder` knows under another label. */
+/** Maps character set names of HL7 table 0211 to their `TextDecoder` labels, where the two differ. */
 const CHARSETS: Readonly<Record<string, string>> = {
   'UNICODE UTF-8': 'utf-8',
   UNICODE: 'utf-8',
@@ -43,7 +43,7 @@ export class Field {
     this.#syntax = syntax;
   }
 
-  /** Includes any delimiters, because senders often fail to escape them in free text. */
+  /** The field's text including any delimiters, because senders often fail to escape them in free text. */
   get text(): string {
     return unescapeText(
       this.#components.join(this.#syntax.context.componentSeparator),
@@ -67,7 +67,7 @@ export class Field {
 
 export class Segment {
   readonly name: string;
-  /** As received, without the terminator. */
+  /** The segment's bytes as received, without the terminator. */
   readonly bytes: Uint8Array;
   readonly #parsed: Hl7Segment;
   readonly #syntax: Syntax;
@@ -130,11 +130,16 @@ export class Segment {
   }
 }
 
-/** One character for each byte. `TextDecoder` has no such encoding: its "latin1" is Windows-1252. */
+/**
+ * Decodes bytes as one character each. `TextDecoder` cannot do this, because its "latin1" is Windows-1252.
+ */
 const byteString = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => String.fromCodePoint(byte)).join('');
 
-/** The MSH segment with its bytes undecoded, which is enough to answer even an unreadable message. */
+/**
+ * Reads the MSH segment without decoding its character set, which is enough to acknowledge even an unreadable
+ * message.
+ */
 export function peekHeader(message: Uint8Array): Segment | undefined {
   const [line = new Uint8Array()] = splitSegments(withoutBom(message).subarray(0, 4096));
   const context = delimitersOf(line);
@@ -178,7 +183,10 @@ export function decodeSegments(
   return [new Segment(first, declared), ...rest];
 }
 
-/** Joins a segment with its ADD segments, and with the lines that a line break inside a field has split off. */
+/**
+ * Joins a segment with its ADD continuation segments, and with any lines that were split off by a line break
+ * inside a field.
+ */
 function joinBrokenLines(
   lines: readonly Uint8Array[],
   separator: string,
@@ -195,7 +203,7 @@ function joinBrokenLines(
     if (name === 'ADD' && last !== undefined && (line.length > 4 || i < lines.length - 1))
       last.push(isNote ? Uint8Array.of(LF) : new Uint8Array(), line.subarray(4));
     else if (/^[A-Z][A-Z0-9]{2}$/.test(name)) segments.push([line]);
-    // A damaged name could put results under the wrong patient or order.
+    // Reject a damaged segment name, which could put results under the wrong patient or order.
     else if (
       last === undefined ||
       (name !== head && /(?:^|[^a-z])(?:MSH|PID|ORC|OB[RX]|AL1|IAM)\s*$/i.test(name))
@@ -248,7 +256,10 @@ function splitSegments(bytes: Uint8Array): Uint8Array[] {
 const startsSegment = (bytes: Uint8Array, at: number, separator: number | undefined): boolean =>
   bytes[at + 3] === separator && /^[A-Z][A-Z0-9]{2}/.test(byteString(bytes.subarray(at, at + 3)));
 
-/** Senders that declare nothing, or ASCII, use UTF-8 or Windows-1252 in practice. */
+/**
+ * Returns the decoder for a declared character set. Senders that declare ASCII or nothing use UTF-8 or
+ * Windows-1252 in practice.
+ */
 function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
   const name = declared.toUpperCase();
   const guess = (bytes: Uint8Array): string =>
@@ -257,10 +268,11 @@ function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
   let decoder: TextDecoder | undefined;
   try {
     const label = lookupOwn(CHARSETS, name) ?? name.replace(/^8859\//, 'iso-8859-');
-    // A message whose header can be read byte by byte is not in UTF-16.
+    // Ignore a declared UTF-16: the header was readable byte by byte, so the message cannot be in that
+    // encoding.
     if (!label.startsWith('UTF-16')) decoder = new TextDecoder(label, { fatal: true });
   } catch {
-    // The name is unknown, which only matters for text outside ASCII.
+    // The character set is unknown, which matters only for non-ASCII text.
   }
   return (bytes) => {
     try {

@@ -8,7 +8,10 @@ export interface SenderContext {
   /** MSH-4. */
   readonly facility: string;
   readonly zone: ImportTimeZone | undefined;
-  /** Identifier systems by `AUTHORITY` or `AUTHORITY:TYPE`. `@FACILITY` stands for a sender's missing authority. */
+  /**
+   * Identifier systems keyed by `AUTHORITY` or `AUTHORITY:TYPE`. The key `@FACILITY` applies when that sender
+   * omits the authority.
+   */
   readonly authorities?: ReadonlyMap<string, string> | undefined;
   readonly localCodes: LocalCodes | undefined;
   readonly habits: SenderHabits | undefined;
@@ -18,7 +21,10 @@ export interface SenderContext {
   readonly problems: Set<string>;
 }
 
-/** An entry for the application takes precedence over one for its whole facility. */
+/**
+ * Returns the settings for a sender. An entry for the application takes precedence over one for its whole
+ * facility.
+ */
 export function habitsOf(
   local: LocalCodes | undefined,
   application: string,

@@ -1,8 +1,14 @@
-/** Finds the stored messages and reports that repeat a converted entry, without loading the parser. */
+/**
+ * Finds the stored messages and reports that contain a copy of a converted entry's data, without loading the
+ * parser.
+ */
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { isConvertedOriginal, isOriginal, originalText } from './names.ts';
 
-/** Finds every possible source. A converted original has no `type:` keyword, but its type has the word "HL7". */
+/**
+ * Search keywords that find every possible source. A converted original has no `type:` keyword, but its type
+ * contains the word "HL7".
+ */
 export const HL7_SOURCE_KEYWORDS = ['hl7', 'type:DiagnosticReport'];
 
 interface Hl7Source {
@@ -47,7 +53,8 @@ export function findHl7Sources(versions: readonly Resource[], others: readonly R
       isConvertedOriginal(resource) && !hasAllergies && related.length > 0 && related.every(holdsNothingElse);
     return [{ resource, isShared: !isSole }];
   });
-  // A report on several results only refers to them, unless it has their files or a conclusion.
+  // A report with several results holds only references to them, and no copy of their data, unless it has
+  // attached files or a conclusion.
   const repeating = parents.filter(
     (key) => holdsNothingElse(key) || has(key, 'presentedForm') || has(key, 'conclusion'),
   );

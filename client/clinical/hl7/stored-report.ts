@@ -12,7 +12,10 @@ import { revisionExtension, revisionOf, type Revision } from './revision.ts';
 
 export const ORDER_SYSTEM = `${HL7_SYSTEM}:order`;
 const KIND_URL = `${HL7_SYSTEM}:kind`;
-/** How far a correction may move the collection time. Beyond this, the laboratory has reused the order number. */
+/**
+ * Maximum change of the collection time in a correction. A larger change means that the laboratory has reused
+ * the order number.
+ */
 export const COLLECTION_SHIFT_MS_MAX = 31 * DAY_MS;
 
 export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
@@ -27,7 +30,7 @@ export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
 export const timeOf = (resource: JsonObject): number =>
   Date.parse(textOf(resource['effectiveDateTime']) ?? '');
 
-/** OBX-3 or OBR-4 of a stored resource. */
+/** Returns the test of a stored resource, as it was sent in OBX-3 or OBR-4. */
 export function storedTest({ code }: JsonObject): string {
   const test = textOf(at(code, 'coding', 'code') ?? at(code, 'text')) ?? '';
   return ['Results', 'Report text', 'Unnamed result'].includes(test) || LINE_NAME.test(test) ? '' : test;
@@ -53,7 +56,7 @@ export const resultEntry = (
   ],
 });
 
-/** In the report's order, without the results that were erased. */
+/** Returns a report's stored results in the report's order, skipping any that were erased. */
 export function storedResults(draft: ChartDraft, report: Resource | undefined): StoredResult[] {
   const entries = objectsOf(report?.['result']);
   return entries.flatMap((entry) => {

@@ -35,7 +35,7 @@ export interface Visit {
   readonly key: unknown;
   /** Elements of an Encounter, with the period as `start` and `end`. `null` deletes one. */
   readonly elements: JsonObject;
-  /** The time of an admission event, for a visit whose start no message states. */
+  /** The time of an admission event, used as the visit's start if no message gives one. */
   readonly impliedStart: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Who stated a resource, according to the ledger. The SDK attaches this when it opens a record. It is never read from the
- * resource or from an imported file, which can claim any author.
+ * The author of a resource according to the ledger. The SDK attaches this when it opens a record. It is never
+ * read from the resource or from an imported file, which can claim any author.
  */
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 
@@ -22,13 +22,13 @@ export interface Authorship {
   readonly corrects?: string;
 }
 
-/** A symbol, so that it follows a resource through `{ ...resource }` and never reaches its JSON. */
+/** The property key for authorship. A symbol survives `{ ...resource }` but is not serialised to JSON. */
 const AUTHORSHIP = Symbol('authorship');
 
 export const withAuthorship = <T extends JsonObject>(resource: T, authorship: Authorship | undefined): T =>
   authorship === undefined ? resource : { ...resource, [AUTHORSHIP]: authorship };
 
-/** Undefined for a resource that was not read from a chart. */
+/** Returns a resource's authorship, or undefined if the resource was not read from a chart. */
 export const authorshipOf = (resource: unknown): Authorship | undefined =>
   isObject(resource) ? (resource as { [AUTHORSHIP]?: Authorship })[AUTHORSHIP] : undefined;
 
@@ -41,8 +41,8 @@ export const yieldsTo = (resource: unknown, other: unknown): boolean =>
   authorshipOf(resource) !== undefined && !isByClinician(resource) && isByClinician(other);
 
 /**
- * Categories without clinical statements, in which a patient's version may replace anybody's. The same
- * applies to a patient's Appointment.
+ * Categories without clinical statements. In these, and for an Appointment, a patient's version may replace
+ * one by any other writer.
  */
 export const NON_CLINICAL_CATEGORIES: readonly string[] = ['demographics', 'administrative', 'emergency'];
 
@@ -78,7 +78,7 @@ export function markCorrection(resource: Resource): Resource {
 
 const EXTENSION_URL = 'urn:phr-mesh:authorship';
 
-/** The `Bundle.entry.extension` in which a patient summary repeats an entry's authorship. */
+/** Builds the `Bundle.entry.extension` that carries an entry's authorship in a patient summary. */
 export function authorshipExtension(resource: unknown): JsonObject[] {
   const authorship = authorshipOf(resource);
   return authorship ? [{ url: EXTENSION_URL, valueString: JSON.stringify(authorship) }] : [];

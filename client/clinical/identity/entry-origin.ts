@@ -1,4 +1,7 @@
-/** The origin of a Bundle entry: its full URL, and the extension in which our exports keep the rest. */
+/**
+ * Encodes the origin of a Bundle entry: its full URL, plus an extension in which our exports store the other
+ * origin fields.
+ */
 import { digest64, digestHex } from '../import/digest-set.ts';
 import { compactJson } from '../json-bytes.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
@@ -32,7 +35,7 @@ export function originExtension(values: Origin & ExportNote): JsonObject[] {
   ];
 }
 
-/** `note` is present if the entry is from one of our exports. */
+/** Reads a Bundle entry's origin. `note` is present if the entry is from one of our exports. */
 export function readEntryOrigin(entry: JsonObject): { origin: Origin; note?: ExportNote } {
   const fullUrl = textOf(entry['fullUrl']);
   const extension = objectsOf(entry['extension']).find(({ url }) => url === EXTENSION_URL);

@@ -53,20 +53,23 @@ export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown
   };
 }
 
-/** A symbol, so that the origin follows a resource through `{ ...resource }` and never reaches its JSON. */
+/** The property key for the origin. A symbol survives `{ ...resource }` but is not serialised to JSON. */
 const ORIGIN = Symbol('origin');
 
 /** Copies a parsed resource and attaches its origin, which `createRecordContext` reads. */
 export const withOrigin = <T extends JsonObject>(resource: T, origin: Origin | undefined): T =>
   origin === undefined ? resource : { ...resource, [ORIGIN]: origin };
 
-/** Empty if the resource was written locally, or imported by a release that stored no origin. */
+/**
+ * Returns a resource's origin. It is empty if the resource was written locally, or imported by a release that
+ * stored no origin.
+ */
 export const originOf = (resource: unknown): Origin =>
   (isObject(resource) ? (resource as { [ORIGIN]?: Origin })[ORIGIN] : undefined) ?? {};
 
 /**
- * The full URL of a Medication that has no id. Prescriptions find their drug only by that URL, so equal copies under
- * different URLs must all be kept.
+ * Returns the full URL of a Medication that has no id. Prescriptions can refer to it only by that URL, so
+ * identical copies under different URLs must all be kept.
  */
 export const soleNameOf = (
   resource: JsonObject | undefined,

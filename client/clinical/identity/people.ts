@@ -2,7 +2,10 @@
 import { codingsOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { identifiersOf } from './versions.ts';
 
-/** `unsure`: the names do not agree, and nothing else decides. `unknown`: there is nothing to compare. */
+/**
+ * The result of comparing two people. `unsure` means that the names differ and no other evidence decides;
+ * `unknown` means that there is nothing to compare.
+ */
 export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
 
 /** Subscriber and member numbers (HL7 table 0203), which a family may share. */
@@ -23,7 +26,10 @@ const nameWords = (person: JsonObject, ...parts: readonly string[]): string[] =>
 
 const isLatin = (words: readonly string[]): boolean => words.some((word) => /\p{Script=Latin}/u.test(word));
 
-/** Undefined if a name is missing or the two are in different scripts. */
+/**
+ * Whether two names have a word in common. Undefined if a name is missing or the two are in different
+ * scripts.
+ */
 const shareWord = (a: readonly string[], b: readonly string[]): boolean | undefined =>
   a.length === 0 || b.length === 0 || isLatin(a) !== isLatin(b)
     ? undefined
@@ -33,7 +39,7 @@ const shareWord = (a: readonly string[], b: readonly string[]): boolean | undefi
 export const lacksNameOf = (text: string, person: JsonObject): boolean =>
   shareWord(wordsOf(text), nameWords(person, 'text', 'given', 'family')) === false;
 
-/** Undefined if a date is missing. One system may know the year alone. */
+/** Whether two birth dates agree, allowing for one that has only a year. Undefined if a date is missing. */
 export function shareBirthDate(a: JsonObject, b: JsonObject): boolean | undefined {
   const [first, second] = [textOf(a['birthDate']), textOf(b['birthDate'])];
   return first === undefined || second === undefined

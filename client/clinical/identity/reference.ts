@@ -6,7 +6,7 @@ import { originOf } from './origin.ts';
 export const EXPORT_HOST = 'https://record.invalid';
 
 export interface ParsedReference {
-  /** `Type/id`; the whole text of any other reference, such as `urn:uuid:`. */
+  /** `Type/id`, or the whole text for other forms of reference, such as `urn:uuid:`. */
   readonly key: string;
   readonly type?: string;
   /** Base URL of an absolute reference. */
@@ -14,7 +14,7 @@ export interface ParsedReference {
   readonly version?: string;
 }
 
-/** The text of a Reference, or the text itself. */
+/** Returns the `reference` string of a Reference, or the argument if it is already a string. */
 export const referenceTextOf = (reference: unknown): string | undefined =>
   textOf(reference) ?? textOf(at(reference, 'reference'));
 
@@ -38,7 +38,7 @@ export function referenceKeyOf(reference: unknown): string | undefined {
   return text === undefined ? undefined : parseReference(text).key;
 }
 
-/** `Type/id` of a resource; one without an id may have it in its full URL. */
+/** Returns a resource's `Type/id`, taking it from the full URL if the resource has no id. */
 export function resourceKeyOf(resource: JsonObject): string | undefined {
   const id = textOf(resource['id']);
   if (id !== undefined) return `${resourceTypeOf(resource)}/${id}`;

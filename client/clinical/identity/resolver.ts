@@ -77,8 +77,8 @@ const isSameFolder = (a: unknown, b: unknown): boolean =>
   folderOf(originOf(a)) !== undefined && folderOf(originOf(a)) === folderOf(originOf(b));
 
 /**
- * Tests for source closeness, closest first. The last one matches two records from a release that stored no
- * origin.
+ * Predicates for how closely two resources' sources match, closest first. The last one matches two records
+ * from a release that stored no origin.
  */
 const CLOSENESS: readonly ((a: unknown, b: unknown) => boolean)[] = [
   (a, b) => declaredHostOf(a) !== undefined && declaredHostOf(a) === declaredHostOf(b),

@@ -53,7 +53,7 @@ export class Subjects {
   readonly #resolver: ReferenceResolver;
   readonly #known: Resource | undefined;
   readonly #isOneSource: boolean;
-  /** Sources that have their own Patient resource for the patient. */
+  /** The sources that contain their own Patient resource for the record's owner. */
   readonly #knowing = new Set<string | undefined>();
   /** Sources that are our own exports. They combine many sources, so one person may have many ids. */
   readonly #merged = new Set<string | undefined>();
@@ -92,8 +92,8 @@ export class Subjects {
     const found = new Set(targets.map((person) => this.#ofPerson(person)));
     const [only] = found;
     const read = only === undefined ? this.#ofUnresolved(reference, from) : found.size > 1 ? 'unsure' : only;
-    // The patient's own document lists the resource, and its reference is dangling. The reference is more
-    // likely wrong than the document.
+    // The reference is dangling, but one of the patient's own documents lists the resource. Trust the
+    // document over the reference.
     const isLoose = only === undefined && read === 'other' && from !== undefined && this.#listed.has(from);
     if (isLoose && mayFollowDocument(from) && originOf(from).about !== 'other') return 'unsure';
     const isSubject =
@@ -138,8 +138,8 @@ export class Subjects {
     if (isLiteral && !isElsewhere && this.#knowsHer(from))
       return key.startsWith('Patient/') && (display === undefined || isOtherName) ? 'other' : 'unsure';
     if (!isOtherName) return 'patient';
-    // Trends and the blood group would merge the value with the patient's own, so it is listed under its own
-    // subject's name.
+    // Treat an Observation as another person's, because trends and the blood group would otherwise merge its
+    // value with the patient's own.
     return from?.['resourceType'] === 'Observation' ? 'other' : 'unsure';
   }
 
@@ -164,7 +164,7 @@ export class Subjects {
   }
 }
 
-/** The Patient that most resources refer to. A document names its subject explicitly. */
+/** Returns the Patient that most resources refer to, unless a document names its subject explicitly. */
 function mostNamed(
   all: readonly Resource[],
   newestFirst: readonly Resource[],

@@ -19,7 +19,7 @@ import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from
  * linear even if a whole file shares one id.
  */
 const COMPARED_MAX = 64;
-/** Members that say what a resource is about, and when. An update rarely changes them. */
+/** Fields that identify a resource's topic and time, which an update rarely changes. */
 const TOPIC = /^(?:code|vaccineCode|medicationCodeableConcept|substance|type|title|birthDate)$/;
 const TIME = /^(?:effective|onset|performed|occurrence|authoredOn|recordedDate|date$)/;
 
@@ -62,7 +62,7 @@ export function findVersions(all: readonly Resource[]): Versions {
   return { superseded, clashing, corrections };
 }
 
-/** The corrections that name their clinician's entry on the ledger, each with that entry. */
+/** Returns the corrections that the ledger links to a clinician's entry, each paired with that entry. */
 function ledgerCorrections(all: readonly Resource[]): [Resource, Resource][] {
   const corrections = all.filter((one) => authorshipOf(one)?.corrects !== undefined);
   if (corrections.length === 0) return [];
@@ -93,8 +93,8 @@ function isAnswered(correction: Resource, entry: Resource): boolean {
 }
 
 /**
- * A source does not know about local stops and dose changes, so its next export must not undo them. Both
- * versions are kept.
+ * Whether a local stop or dose change survives a newer import. The source system does not know about such
+ * changes, so its next export must not undo them. Both versions are kept.
  */
 const outlasts = (older: Resource, newer: Resource): boolean =>
   authorshipOf(newer)?.isImported === true &&
@@ -112,8 +112,8 @@ export function versionKeyOf(resource: Resource): string | undefined {
 }
 
 /**
- * The origin of a correction. If the correction has lost the id or the version of the import that it replaces, the origin
- * keeps them. Otherwise an even older import would count as current again.
+ * Builds the origin of a correction. If the correction lacks the id or version of the imported resource that
+ * it replaces, they are stored in the origin. Otherwise an even older import would count as current again.
  */
 export function correctionOrigin(before: Resource, correction: Resource | undefined): Origin | undefined {
   const { corrects: _, ...origin } = originOf(before);
@@ -149,7 +149,7 @@ const subjectOf = (resource: Resource): string | undefined => referenceKeyOf(res
 export const isSameServer = (a: Resource, b: Resource): boolean =>
   originOf(a).server !== undefined && originOf(a).server === originOf(b).server;
 
-/** Whether two resources of one id are known to be different things. */
+/** Whether two resources with the same id are known to describe different things. */
 export const areDistinct = (a: Resource, b: Resource): boolean =>
   !isSameServer(a, b) &&
   (differ(subjectOf(a), subjectOf(b)) ||
@@ -164,7 +164,7 @@ function membersOf(resource: Resource, names: RegExp): string | undefined {
 /** A resource's topic as comparable text; undefined if it has none. */
 export const topicOf = (resource: Resource): string | undefined => membersOf(resource, TOPIC);
 
-/** A source may withdraw a resource by sending little more than its id. */
+/** Whether a resource is a withdrawal with little more than an id, as some sources send. */
 export const isBareWithdrawal = (resource: Resource): boolean =>
   isEnteredInError(resource) && topicOf(resource) === undefined;
 

@@ -35,7 +35,10 @@ const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
   [128, 'DICM', 'a DICOM image'],
 ];
 
-/** The first entry, or the marker that precedes it in an archive that was set to split (APPNOTE.TXT 8.5.3 and 8.5.4). */
+/**
+ * The signatures that can start a zip archive: a first entry, or the marker that precedes it in a split
+ * archive (APPNOTE.TXT 8.5.3 and 8.5.4).
+ */
 const ZIP_SIGNATURES = ['PK\u0003\u0004', 'PK\u0007\u0008PK', 'PK00PK'];
 
 /** The supported methods: stored and DEFLATE. */
@@ -70,7 +73,7 @@ const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|
  */
 function kindOfArchive(head: Uint8Array): DetectedFormat {
   const entries = new TextDecoder('windows-1252').decode(head).split('PK\u0003\u0004').slice(1);
-  // Only the first signature certainly starts an entry, since compressed data can contain the same bytes.
+  // Check only the first signature, since later matches may be part of the compressed data.
   if (((entries[0]?.charCodeAt(2) ?? 0) & 1) === 1)
     throw new RecordsError('format-unknown', { is: 'an archive with a password: unpack it first' });
   if (entries[0] !== undefined && !ZIP_COMPRESSION_METHODS.includes(entries[0].charCodeAt(4)))

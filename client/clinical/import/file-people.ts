@@ -134,8 +134,8 @@ export class FilePeople {
   /** The subject of the document that lists an entry, by the entry's id. */
   readonly #listedFor = new Map<string | undefined, string>();
   /**
-   * Maps an id to a person's id if only entries of that person's documents refer to it, and to null
-   * otherwise.
+   * For each subject id, the person whose documents list every entry with that subject, or null if there is
+   * no such person.
    */
   readonly #loose = new Map<string, string | null>();
   /**
@@ -166,7 +166,10 @@ export class FilePeople {
     this.#people.set(key, { ...best, records: (before?.records ?? 0) + 1 });
   }
 
-  /** A document's Composition comes before its entries. */
+  /**
+   * Records the subject of each entry that a Composition lists. A document's Composition comes before its
+   * entries.
+   */
   #noteListing({ resource, origin }: Pick<ImportRecord, 'resource' | 'origin'>, id: string): void {
     if (resource.resourceType === 'Composition')
       for (const entry of sectionEntries(resource)) {
@@ -190,7 +193,7 @@ export class FilePeople {
     }
   }
 
-  /** `Anna Muster (born 1971-03-14)`, or the id where the file has no name. */
+  /** Returns a label such as `Anna Muster (born 1971-03-14)`, or the id if the file has no name. */
   label(id: string): string {
     const named = this.#ids.get(id) ?? id;
     const { patient = {} } = fullest([...this.#people.values()].filter((one) => one.id === named)) ?? {};
@@ -248,7 +251,10 @@ export class FilePeople {
   }
 }
 
-/** An export is one patient's record: everybody in it is that patient, unless a birth date says otherwise. */
+/**
+ * Merges the people in one of our exports. An export is one patient's record, so everybody in it is that
+ * patient unless their birth date differs.
+ */
 function joinExported(people: readonly Entry[], known: readonly JsonObject[]): readonly Entry[] {
   const byRecords = people.toSorted((a, b) => b.records - a.records);
   const main =

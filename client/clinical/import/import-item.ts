@@ -12,7 +12,7 @@ export const REJECT_CODES = [
   'ambiguous',
   'too-large',
   'bad-time',
-  /** A spreadsheet serial date such as 46094, which may count from either of two epochs. */
+  /** A spreadsheet serial date such as 46094, whose epoch (1900 or 1904) is unknown. */
   'date-number',
   'bad-value',
   'unit-unknown',
@@ -30,7 +30,7 @@ export const REJECT_CODES = [
   'sheet-hidden',
   /** An error code that a device writes in place of a reading. */
   'device-error',
-  /** The user can resolve these for a whole table with one answer. */
+  /** The user can resolve the following reasons for a whole table with one answer. */
   'unit-missing',
   'zone-missing',
   'date-order-missing',
@@ -60,11 +60,11 @@ export const REJECT_CODES = [
   'hl7-problem',
   /** A record of a patient who was not selected for import. */
   'other-person',
-  /** In an export: a grant or an access, which belongs to the account that it was exported from. */
+  /** A grant or access entry in an export. It belongs to the account that it was exported from. */
   'ledger-entry',
   /** A record refers to an attached file that is neither in the export nor in the patient's chart. */
   'file-missing',
-  /** In an archive. */
+  /** The following reasons apply to files in an archive. */
   'file-unknown',
   'file-damaged',
   'file-empty',
@@ -124,7 +124,7 @@ interface RecordItem extends ItemPlace {
   readonly url?: string;
   /** Where a FHIR resource came from; to be stored beside it. */
   readonly origin?: Origin;
-  /** Hex id of the record that one of our exports made this item from. */
+  /** For an item from one of our exports, the hex id of the record that it was exported from. */
   readonly copyOf?: string;
   /** The attached file that the resource names, if the export holds it; see `restoreFile`. */
   readonly contents?: SeekableFile;
@@ -158,7 +158,7 @@ export interface RejectDetails {
   readonly column?: string;
   /** The unit as written in the file. */
   readonly unit?: string;
-  /** The word that makes a column something other than the vital sign that it names, or the fault in an HL7 message. */
+  /** The qualifier that changes the meaning of a vital sign's column, or the fault in an HL7 message. */
   readonly qualifier?: string;
   /** The number of affected values in this column, if more than one. */
   readonly count?: number;

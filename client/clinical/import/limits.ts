@@ -21,7 +21,7 @@ export interface ImportLimit {
   readonly max: number;
 }
 
-/** The limit that an error names, as a member to spread into a report. */
+/** Returns the limit that an error reports, as an object to spread into a report. */
 export function exceededLimit({ facts }: Pick<RecordsError, 'facts'>): { limit?: ImportLimit } {
   for (const kind of Object.keys(LIMIT_TEXTS) as ImportLimit['kind'][]) {
     const max = facts[`${kind}Max`];

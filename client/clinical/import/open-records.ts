@@ -21,7 +21,7 @@ import type { ByteCounter } from './streams/byte-reader.ts';
 export interface OpenedFile {
   readonly format: ImportFormat;
   readonly items: AsyncGenerator<ImportItem>;
-  /** The files of an archive or a folder that are to be kept as they are; see `keepsDocuments`. */
+  /** The files of an archive or folder that should be stored unchanged as documents; see `keepsDocuments`. */
   readonly documents: readonly ImportDocument[];
 }
 
@@ -136,7 +136,10 @@ function inputOf(source: Parameters<typeof openRecords>[0], signal: AbortSignal 
   return { first: readChunks(whole), reopen: () => readChunks(whole), whole };
 }
 
-/** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */
+/**
+ * Returns a function that reads the file from the start. The first call uses the open stream, and later calls
+ * use `reopen`.
+ */
 async function rereadable(
   opened: ByteSource,
   reopen: (() => ByteSource) | undefined,

@@ -176,7 +176,7 @@ export async function buildImportOverview(
   };
 }
 
-/** One at a time, because a PDF is held in memory while it is read. */
+/** Previews documents one at a time, because a PDF is held in memory while it is read. */
 async function previewDocuments(documents: readonly ImportDocument[]): Promise<DocumentPreview[]> {
   const previews: DocumentPreview[] = [];
   for (const document of documents) previews.push(previewDocument(document, await document.describe()));

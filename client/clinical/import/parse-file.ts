@@ -18,9 +18,9 @@ export interface OpenRecordsOptions extends TableImportOptions {
   readonly name: string;
   /** A format chosen by the user, which overrides detection. */
   readonly format?: Exclude<ImportFormat, 'folder'>;
-  /** The caller stores `OpenedFile.documents`. Otherwise they are reported as left out. */
+  /** Whether the caller stores `OpenedFile.documents`. If not, they are reported as skipped. */
   readonly keepsDocuments?: boolean;
-  /** The institution's codes, whose entries for senders say how to read HL7 v2 messages. */
+  /** Loads the institution's local codes, whose sender entries configure how HL7 v2 messages are read. */
   readonly loadLocalCodes?: () => Promise<LocalCodes | undefined>;
   /**
    * The resources from earlier HL7 files. Reading a file adds to them, so each pass over the files needs its

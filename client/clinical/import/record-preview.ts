@@ -5,7 +5,7 @@ import { at, isObject, numberOf, objectsOf, textOf, type Resource } from '../res
 
 /** A preview of a record before it is stored, as plain data in English. */
 export interface ResourcePreview {
-  /** `Heart rate`, `Blood pressure`, `Latex`. */
+  /** The record's name, such as `Heart rate`, `Blood pressure` or `Latex`. */
   readonly what: string;
   /** A number, `121/79` for a blood pressure, or text; omitted if there is no value. */
   readonly value?: number | string;
@@ -16,7 +16,7 @@ export interface ResourcePreview {
   readonly type: string;
   readonly category: string;
   readonly month: string;
-  /** Present if it will be shown with "Cannot be read safely". */
+  /** Set if the record will be shown with "Cannot be read safely". */
   readonly isUnsafe?: true;
 }
 

@@ -14,7 +14,10 @@ const HELD_MAX = 10_000;
 const DATING_MEMBER =
   /^(resourceType|id|identifier|meta|result|hasMember|specimen|collection|issued|effective\w+)$/;
 
-/** A report may come after its results, or in another file, so undated results come last. */
+/**
+ * Adds report dates to undated results. Those results are yielded last, because their report may come later
+ * or in another file.
+ */
 export async function* addReportDates(items: AsyncIterable<ParsedItem>): AsyncGenerator<ParsedItem> {
   const held: RecordItem[] = [];
   const parents: Resource[] = [];

@@ -1,8 +1,8 @@
 /**
- * The common laboratory tests on blood. Serum, plasma and whole blood count as one specimen. A test on another specimen,
- * with a timing of its own (fasting) or by an assay whose numbers differ (high-sensitivity troponin) is another analyte.
- *
- * Codes are from LOINC (loinc.org, copyright Regenstrief Institute, Inc.).
+ * The common laboratory tests on blood. Serum, plasma and whole blood count as one specimen. A test is a
+ * separate analyte if it has a different specimen, a specific timing (fasting), or an assay with different
+ * values (high-sensitivity troponin). Codes are from LOINC (loinc.org, copyright Regenstrief Institute,
+ * Inc.).
  */
 export interface Analyte {
   /** The short name that clinicians use. */
@@ -13,7 +13,7 @@ export interface Analyte {
   readonly units: Readonly<Record<string, string>>;
   /** Every LOINC code of this test. */
   readonly codes: readonly string[];
-  /** Grams per mole. Without it, masses and moles are not converted into each other. */
+  /** The molar mass in grams per mole. Without it, results are not converted between mass and molar units. */
   readonly molarMass?: number;
   /** Equivalents per mole of an ion. */
   readonly valence?: number;
@@ -28,8 +28,8 @@ export interface Analyte {
    */
   readonly needsCode?: boolean;
   /**
-   * Whether no value of the test is urgent by itself, so that it is never marked as unchecked. This is
-   * model-labelled.
+   * Whether no value of the test is urgent by itself, so that it is never marked as unchecked. These labels
+   * were assigned by a model.
    */
   readonly isRoutine?: boolean;
 }

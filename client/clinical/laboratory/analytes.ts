@@ -19,10 +19,10 @@ export const analyteIn = (concept: unknown): Analyte | undefined =>
 const BLOOD_WORDS = new Set(
   'serum plasma blood whole venous capillary arterial blut vollblut ser plas bld blda bldc bldv'.split(' '),
 );
-/** Words that do not change which test is meant. Any other word, such as "urine" or "free", does. */
+/** Words that do not change which test a name refers to, unlike "urine" or "free". */
 const NEUTRAL_WORDS = new Set([...BLOOD_WORDS, 'level', 'concentration', 'measurement', 'in', 'or']);
 
-/** A plus is kept, because "Ca++" may be ionised calcium. */
+/** Splits a name into words. Plus signs are kept, because "Ca++" may mean ionised calcium. */
 const wordsOfName = (name: string): string[] =>
   name
     .normalize('NFKD')

@@ -57,7 +57,8 @@ const OTHERS: Readonly<Record<string, LabUnit>> = {
 };
 
 /**
- * Undefined for a unit that we do not know. The empty unit is a ratio.
+ * Parses a laboratory unit, or returns undefined if it is unknown. An empty unit means a ratio.
+ *
  * @param expected the kind of unit in which the test is measured
  */
 export function parseLabUnit(written: string, expected?: string): LabUnit | undefined {

@@ -11,7 +11,7 @@ const ORGANISM =
   /cocc[iu]|bacill|bacter(?!ia\b)|monas\b|[a-z]{3}ella\b|escherichia|\bcoli|proteus|candida|serratia|clostrid|ha?emophilus|neisseria|staph|strep|aspergillus|listeria|\bMRSA\b/i;
 const NO_ORGANISM =
   /^(?:no|not|none|nil|kein\w*|negativ\w*|see|pending|final|prelim\w*)\b|\bnot (?:done|tested|isolated|detected)|^(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
-/** A longer text is a report, not the name of an organism. */
+/** Maximum length of an organism's name. A longer text is treated as a report. */
 const ORGANISM_LENGTH_MAX = 160;
 
 export const testNameOf = ({ code }: JsonObject): string => textOf(at(code, 'text')) ?? '';

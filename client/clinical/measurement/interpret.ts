@@ -34,7 +34,7 @@ export interface Measurement {
   /** The same part with a normalised LOINC code, quantity and flags. */
   readonly standard: JsonObject;
   readonly test: Test | undefined;
-  /** Whether a code says which test it is. Otherwise only its name does. */
+  /** Whether the test was identified by a code, rather than only by its name. */
   readonly isCoded: boolean;
   /** `other`: urine, spinal fluid or anything else to which the limits for blood do not apply. */
   readonly specimen: 'blood' | 'other';
@@ -42,7 +42,7 @@ export interface Measurement {
   readonly testIfBlood: Test | undefined;
   /** The number in the unit in which it was reported. */
   readonly reported: { readonly value: number; readonly unit: string } | undefined;
-  /** In the unit of the test. Empty if there is a `problem`. */
+  /** The values in the test's unit. Empty if there is a `problem`. */
   readonly numbers: readonly MeasuredNumber[];
   readonly problem: 'test' | 'specimen' | 'value' | 'unit' | undefined;
 }
@@ -69,7 +69,10 @@ export function interpretObservation(
   return { written, timeMs: fhirDateStartMs(written), local, measurements };
 }
 
-/** When it was measured. The time of issue comes last, because an export may stamp old results with its own day. */
+/**
+ * Returns the date of measurement. The issue time is the last resort, because an export may stamp old results
+ * with the export date.
+ */
 export function measuredDateOf(observation: JsonObject, context: RecordContext): string | undefined {
   const own = effectiveOf(observation);
   if (own !== undefined) return own;
@@ -91,7 +94,10 @@ export const effectiveOf = (resource: JsonObject): string | undefined =>
       at(resource, 'effectivePeriod', 'end'),
   );
 
-/** "Target weight after dialysis" has the code of a weight, but is not a measurement. */
+/**
+ * Whether a value is a target rather than a measurement. For example, "Target weight after dialysis" has the
+ * code of a weight.
+ */
 export function isTargetValue(part: JsonObject): boolean {
   const name = conceptName(part['code'], 'en');
   return typeof name === 'string' && /\b(target|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name);
@@ -108,7 +114,7 @@ const valueTextOf = (part: JsonObject): string | undefined =>
       conceptName(part['valueCodeableConcept'], 'en'),
   );
 
-/** A blood pressure that was sent as one text, `230/135 mmHg`, as its two components. */
+/** Splits a blood pressure that was sent as one text, such as `230/135 mmHg`, into its two components. */
 function pressuresIn(
   part: JsonObject,
   resource: JsonObject,
@@ -215,7 +221,7 @@ function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): Report
   if (written === undefined) return undefined;
   const words = written.remarks.filter((word) => /\p{L}/u.test(word)).map((text) => ({ text }));
   const flags = words.filter((word) => interpretationFlags(word) !== undefined);
-  // Without a unit, a number among other words is part of a sentence: "48 hours without growth".
+  // A number without a unit among other words is probably prose, as in "48 hours without growth".
   if (written.unit === undefined && flags.length < words.length) return undefined;
   return { ...written, comparator: written.comparator ?? comparator, flags };
 }
@@ -235,7 +241,8 @@ function offScaleSide(part: JsonObject, { sign }: Test): '<' | '>' | undefined {
   if (reasons.includes('positive-infinity')) return '>';
   const text = valueTextOf(part)?.trim() ?? '';
   if (sign !== GLUCOSE || text === '') return undefined;
-  // An import keeps a meter's word in its own language, under the code of the sign and with a flag.
+  // An import stores a meter's "low" or "high" text in its original language, with the glucose code and a
+  // flag, so use that flag.
   const isFromMeter = conceptCodes(part['code']).includes(GLUCOSE.code) && !/\d/.test(text);
   const flags =
     interpretationFlags({ text: text.split(' ')[0] }) ??

@@ -7,7 +7,7 @@ import { BLOOD_PRESSURE_PANEL, type VitalSign } from '../vitals/vital-sign-codes
 import { withoutMdcUnit } from './standard-codes.ts';
 
 export interface Test {
-  /** The LOINC code under which limits and alerts name it, whatever its method or unit. */
+  /** The LOINC code that limits and alerts use for this test, regardless of method or unit. */
   readonly code: string;
   /** The unit of its limits. Undefined for a test that is in none of our tables. */
   readonly unit: string | undefined;
@@ -55,7 +55,10 @@ const SIGN_NAMES: ReadonlyMap<string, string> = new Map(
  */
 export const signCodeByName = (name: string): string | undefined => SIGN_NAMES.get(nameKey(name));
 
-/** Converts a value of a test between two units. Undefined if a unit is unknown, because a guess could be tenfold wrong. */
+/**
+ * Converts a test's value between two units. Returns undefined if a unit is unknown, because a guess could be
+ * off by a factor of ten.
+ */
 export function convertValue(
   value: number,
   from: string,

@@ -164,7 +164,7 @@ function readCodes(sources: CodesFile['sources'], problems: string[]): Map<strin
   return found;
 }
 
-/** Converts each limit to the unit of its test. A test that we do not know has the unit of its first limit. */
+/** Converts each limit to the unit of its test. An unknown test uses the unit of its first limit. */
 function readLimits(rows: CodesFile['limits'], problems: string[]): LocalLimit[] {
   const found: LocalLimit[] = [];
   for (const [i, row] of rows.entries()) {

@@ -1,4 +1,7 @@
-/** Applies an institution's local codes, flags and limits to a record that is being written, and finds the codes that they lack. */
+/**
+ * Applies an institution's local codes, flags and limits to a record that is being written, and finds codes
+ * that have no mapping.
+ */
 import { isLabResult } from '../category.ts';
 import { conceptName } from '../display/datatypes/codeable-concept.ts';
 import { unknownFlags } from '../display/measurements/flags.ts';
@@ -28,7 +31,10 @@ export interface SenderHabits {
   readonly application?: string | undefined;
   /** The category of all its reports. */
   readonly category?: 'laboratory' | 'imaging' | 'procedure' | 'vital-signs' | undefined;
-  /** `reported`: OBX-14 holds the time of the report, so results take their order's collection time. */
+  /**
+   * The meaning of OBX-14. With `reported` it holds the report time, so results use their order's collection
+   * time.
+   */
   readonly obx14?: 'collected' | 'reported' | undefined;
   /** The zone of its times that have no offset. */
   readonly zone?: string | undefined;
@@ -82,8 +88,8 @@ function sourceOf(system: string | undefined): CodeSource {
 }
 
 /**
- * The resource with its applicable local code entries attached. Entries from an earlier version are kept
- * unless replaced.
+ * Returns the resource with the applicable local code entries attached. Entries from an earlier version are
+ * kept unless replaced.
  */
 export function withLocalCodes(resource: Resource, local: LocalCodes | undefined): Resource {
   const parts = observationsIn(resource).flatMap((one) => [one, ...objectsOf(one['component'])]);
@@ -123,7 +129,10 @@ export function withLocalCodes(resource: Resource, local: LocalCodes | undefined
 const distinctBy = <T>(all: readonly T[], keyOf: (one: T) => string): T[] =>
   [...Map.groupBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
 
-/** The search keywords of the LOINC codes that a record's other codes stand for, so that a trend finds it. */
+/**
+ * Returns search keywords for the LOINC equivalents of a record's other codes, so that trends include the
+ * record.
+ */
 export const localKeywords = (resource: JsonObject): string[] =>
   [
     ...(originOf(resource).local?.codes ?? []).map(({ loinc }) => loinc),

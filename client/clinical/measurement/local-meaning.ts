@@ -9,7 +9,7 @@ export interface LocalTest {
   /** The result's code, or its name if it has no code. */
   readonly code: string;
   readonly loinc: string;
-  /** Applies to a number that comes without a unit. */
+  /** The default unit for a number that has none. */
   readonly unit?: string | undefined;
 }
 
@@ -26,8 +26,8 @@ export interface LocalMeaning {
 }
 
 /**
- * Maximum size of the JSON in UTF-8 bytes. It is stored in the record's keyword list, so a larger meaning is
- * dropped.
+ * Maximum size of a `LocalMeaning` as UTF-8 JSON. It is stored in the record's keyword list, so a larger one
+ * is dropped.
  */
 const MEANING_BYTES_MAX = 3000;
 
@@ -37,7 +37,7 @@ export const labelsOf = (concept: unknown): string[] =>
     .flatMap(({ coding, text }) => [...objectsOf(coding).map(({ code }) => code), text])
     .flatMap((label) => textOf(label)?.trim() ?? []);
 
-/** Reads a meaning that another writer stored, without the entries that are malformed. */
+/** Parses a `LocalMeaning` that another writer stored, dropping malformed entries. */
 export function parseLocalMeaning(value: unknown): LocalMeaning | undefined {
   if (!isObject(value) || new TextEncoder().encode(JSON.stringify(value)).length > MEANING_BYTES_MAX)
     return undefined;

@@ -1,6 +1,6 @@
 /**
- * Screens the values of an Observation. Each is urgent, not urgent or not checked: a value that we fail to understand
- * must never look like one that we found safe.
+ * Screens the values of an Observation. Each value is urgent, not urgent or not checked, so that a value that
+ * could not be interpreted never looks safe.
  */
 import { ageInYears } from '../display/datatypes/person.ts';
 import { flagsByRanges, sourceFlags, unknownFlags, usualRanges } from '../display/measurements/flags.ts';
@@ -30,15 +30,15 @@ export type Screening =
   | { readonly kind: 'not-checked'; readonly reason: UncheckedReason };
 
 export interface ScreenedMeasurement extends Measurement {
-  /** Undefined if there is no result, only a reason for its absence. */
+  /** The screening outcome. Undefined if the Observation has only a reason for an absent result. */
   readonly screening: Screening | undefined;
   /** The limits that apply to the patient. */
   readonly limits: UrgentRange | undefined;
   /** The numbers that are beyond the limits. */
   readonly urgent: readonly (MeasuredNumber & { readonly side: UrgentSide })[];
   /**
-   * Set if the value was not checked because its specimen was guessed not to be blood, but it would be urgent
-   * in blood.
+   * Set if the value was skipped because its specimen was assumed not to be blood, but it would be urgent in
+   * blood.
    */
   readonly isUrgentIfBlood?: boolean;
   /** The flags shown with the value. A flag is never a diagnosis. */
@@ -87,7 +87,7 @@ export const uncheckedReason = ({ screening }: ScreenedMeasurement): UncheckedRe
 export function needsReview(one: ScreenedMeasurement): boolean {
   const reason = uncheckedReason(one);
   if (reason === undefined || reason === 'implausible') return false;
-  // "Neutrophils" in per cent is another test, not a count that we failed to read.
+  // "Neutrophils" as a percentage is a different test, not an unreadable cell count.
   const isOtherTest = !one.isCoded && reason === 'unit' && one.reported?.unit === '%';
   const isUnread = one.limits !== undefined && !isOtherTest && ['value', 'unit', 'bound'].includes(reason);
   return (
@@ -114,8 +114,8 @@ function screen(
   const hasOwnLimits = Object.hasOwn(patient.limits ?? {}, test?.code ?? '');
   const isAllowed =
     side !== undefined && !hasOwnLimits && !flags.includes(side) && rangesAllow(one, patient, side, limits);
-  // A laboratory that calls such a value normal, or flags it the other way, has probably measured something
-  // else.
+  // If the laboratory calls an out-of-limit value normal, or flags it in the opposite direction, it has
+  // probably measured a different test.
   const isContradicted =
     side !== undefined &&
     test?.analyte !== undefined &&
@@ -149,13 +149,13 @@ function reasonOf(one: Measurement, limits: UrgentRange | undefined): UncheckedR
   if (!isRoutine) {
     if (problem !== undefined) return problem;
     if (limits === undefined) return hasLimitsAtSomeAge(test?.code ?? '') ? 'age' : 'limits';
-    // "Above 4" may be on either side of a limit of 5.
+    // A bound such as "above 4" cannot be compared with a limit of 5.
     if (numbers.some(({ bound }) => bound && limits[bound === '<' ? 'low' : 'high'] !== null)) return 'bound';
   }
   return unknownFlags(standard).length > 0 ? 'flag' : undefined;
 }
 
-/** Whether each of the source's own ranges allows the value on this side. */
+/** Whether all of the source's reference ranges treat the value as normal on this side. */
 function rangesAllow(
   { standard, reported, test }: Measurement,
   patient: PatientDemographics,

@@ -1,6 +1,7 @@
 /**
- * Reads the LOINC codes of a concept, and translates common SNOMED CT and IEEE 11073-10101 (MDC) codes into them. The
- * translations are model-labelled. Each names the same quantity, though not always the same method or unit.
+ * Reads the LOINC codes of a concept, and translates common SNOMED CT and IEEE 11073-10101 (MDC) codes into
+ * them. The mappings were assigned by a model. Each maps to the same quantity, though not always the same
+ * method or unit.
  */
 import { HL7_SYSTEM } from '../hl7/names.ts';
 import { codingsOf } from '../resource.ts';
@@ -9,7 +10,10 @@ import { codingsOf } from '../resource.ts';
 const inverted = (table: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
   new Map(Object.entries(table).flatMap(([to, all]) => all.split(' ').map((from) => [from, to] as const)));
 
-/** The long codes are from the UK edition. A code that names no specimen is left out, so that the name and specimen decide. */
+/**
+ * Maps SNOMED CT codes to LOINC; the long codes are from the UK edition. Codes without a specimen are
+ * omitted, so that the result's name and specimen identify the test.
+ */
 export const SNOMED_TO_LOINC = inverted({
   '8867-4': '364075005 78564009 8499008',
   '9279-1': '86290005',
@@ -69,7 +73,7 @@ const MDC_TO_UCUM = inverted({
   cm: '263441 MDC_DIM_CENTI_M',
 });
 
-/** Each terminology by its address, its OID and its names in HL7 table 0396. */
+/** Maps each terminology's URL, OID and HL7 table 0396 names to that terminology. */
 const TERMINOLOGIES = inverted({
   loinc: 'loinc.org urn:oid:2.16.840.1.113883.6.1',
   snomed: 'snomed.info/sct urn:oid:2.16.840.1.113883.6.96 SNM SNOMED SNOMEDCT',
@@ -83,7 +87,7 @@ const terminologyOf = (system: string): string | undefined =>
       : system.replaceAll(/^https?:\/\/|\/$/g, ''),
   );
 
-/** The LOINC codes that a CodeableConcept has or stands for. */
+/** Returns the LOINC codes of a CodeableConcept, including those translated from other code systems. */
 export const loincCodesOf = (concept: unknown): string[] =>
   codingsOf(concept).flatMap(({ system, code: written }) => {
     const [terminology, code] = [terminologyOf(system), written.trim()];

@@ -4,7 +4,7 @@ import { isAmbiguousNumber, parseNumberCell, splitComparator } from '../import/t
 export interface WrittenValue {
   readonly value: number;
   readonly comparator: string | undefined;
-  /** Undefined if the text names none. */
+  /** The unit, or undefined if the text has none. */
   readonly unit: string | undefined;
   /** The words beside the number and its unit, which may be flags. */
   readonly remarks: readonly string[];
@@ -15,7 +15,7 @@ const WORDS_MAX = 8;
 /** The number must end at a space, a unit or a mark: `2+`, `3-5` and `1:160` are not numbers. */
 const NUMBER_AND_REST = /^=?\s*(-?\d+(?:[.,'’]\d+|\s\d{3}(?![\d^*/]))*)(?=$|[\s\p{L}%°×/!*↑↓(])(.*)$/su;
 
-/** Undefined unless the text has exactly one number, which can be read in only one way. */
+/** Parses a value from text. Returns undefined unless the text has exactly one unambiguous number. */
 export function parseWrittenValue(text: string, isUnit: (unit: string) => boolean): WrittenValue | undefined {
   if (text.length > TEXT_LENGTH_MAX) return undefined;
   const [comparator, bound] = splitComparator(text.trim());

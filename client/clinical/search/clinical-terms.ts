@@ -3,7 +3,7 @@
  * widen a search, and the pages show the added terms. Laboratory tests are in laboratory/analyte-table.ts.
  */
 
-/** Names that mean the same, separated by semicolons: each finds the others. */
+/** Groups of synonyms, separated by semicolons. A search for one also finds the others. */
 export const EQUIVALENT_TERMS: readonly string[] = [
   // Conditions
   'AF; AFib; atrial fibrillation',

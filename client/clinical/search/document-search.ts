@@ -15,7 +15,7 @@ export const documentWords = (resource: unknown): string[] => wordsOf(documentWo
 
 /** A record's keywords, with the remaining slots filled by words from its file. */
 export function withDocumentWords(resource: unknown, keywords: readonly string[], max: number): string[] {
-  // In every language, long words are the rare ones: names of drugs, diagnoses and procedures.
+  // Prefer long words, which tend to be the distinctive ones: names of drugs, diagnoses and procedures.
   const words = documentWords(resource).toSorted((a, b) => b.length - a.length);
   const all = [...new Set([...keywords, ...words])];
   return words.length === 0 || all.length <= max
@@ -23,7 +23,10 @@ export function withDocumentWords(resource: unknown, keywords: readonly string[]
     : [...all.slice(0, max - 1), MORE_WORDS_KEYWORD];
 }
 
-/** Whether an opened document meets every term (see `searchTermsOf`) by its keywords or the words of its file. */
+/**
+ * Whether an opened document matches every term (see `searchTermsOf`), using its keywords or the words of its
+ * file.
+ */
 export function documentMatches(
   resource: unknown,
   terms: readonly (readonly string[])[],

@@ -124,16 +124,19 @@ const normalised = (keyword: string): string[] => {
   try {
     return [normaliseKeyword(keyword)];
   } catch {
-    // Too long for a keyword, so it could not be searched for either.
+    // The text is too long for a keyword, so nobody could search for it anyway.
     return [];
   }
 };
 
-/** The parts of a phrase that come from the record, without our messages. */
+/** Returns the parts of a phrase that come from the record, excluding our own UI text. */
 const ownWords = (phrase: Phrase): string[] =>
   typeof phrase === 'string' ? [phrase] : 'length' in phrase ? phrase.flatMap(ownWords) : [];
 
-/** Every abnormal value gets `flag:abnormal`; the other flags say in what way. */
+/**
+ * Returns the flag keywords. Every abnormal value gets `flag:abnormal`, plus a keyword for each specific
+ * flag.
+ */
 const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
   flags.length === 0 ? [] : [...new Set(['abnormal', ...flags])].map((flag) => `flag:${flag}`);
 
@@ -160,8 +163,8 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     '*',
     `category:${context.category}`,
     `month:${context.month}`,
-    // Converted HL7 originals get no `type:` keyword: the banner opens every document, and a feed stores
-    // thousands of originals.
+    // Converted HL7 originals get no `type:` keyword. Otherwise the patient banner, which opens every
+    // document, would open the thousands of originals that a feed stores.
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
     ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),
@@ -172,7 +175,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
   // there are few.
   const max = Math.min(context.keywordsMax ?? KEYWORDS_MAX, KEYWORDS_MAX);
   const room = max - named.length - Math.min(texts.length, WORDS_BESIDE_SAMPLES);
-  // Values that are void, about somebody else or not understood are not indexed as the patient's.
+  // Do not index values that are void, belong to somebody else or cannot be read safely.
   const isHers = display.standing !== 'void' && display.about === null && display.isSafe;
   const buckets = type === 'Observation' && isHers ? numericBucketKeywords(resource, room) : [];
   return [...new Set([...named, ...buckets, ...texts].flatMap(normalised))].slice(0, max);

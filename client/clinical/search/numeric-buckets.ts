@@ -82,7 +82,10 @@ function bucketsOfPart(part: JsonObject): string[] {
   return Array.from({ length: LEVELS }, (_, level) => keywordOf(sign, level, Math.floor(index / 2 ** level)));
 }
 
-/** At most `max` keywords (but never fewer than two): the finest level of buckets that fits, and all coarser ones. */
+/**
+ * Returns the buckets of the finest level that fits, plus all coarser levels. There are at most `max`
+ * keywords, but never fewer than two.
+ */
 function bucketsOfSamples({ sign, values }: { sign: VitalSign; values: number[] }, max: number): string[] {
   const steps = new Set(values.map((value) => indexOf(sign, value)));
   if (steps.size === 0) return [];

@@ -56,8 +56,8 @@ export const splitQuery = (query: string): string[] =>
 export const isQueryDate = (part: string): boolean => DATE.test(part);
 
 /**
- * The months of a year that is the whole query; undefined for any other query. Next to other words, 2000 may
- * be a dose.
+ * If the whole query is a year, returns its months. A number next to other words is not treated as a year,
+ * since 2000 may be a dose.
  */
 export const monthsOfYear = (query: string): string[] | undefined =>
   YEAR.test(query.trim()) ? MONTHS.map((_, i) => dateOf(query.trim(), String(i + 1))) : undefined;

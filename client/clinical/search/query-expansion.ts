@@ -10,7 +10,7 @@ import { wordsOf } from './tokenizer.ts';
 /** One or more words of a query that belong together. */
 export interface QueryPhrase {
   readonly words: readonly string[];
-  /** The other names that it finds; undefined if it is not a known term. */
+  /** The phrase's synonyms; undefined if it is not a known term. */
   readonly names?: readonly string[];
 }
 
@@ -21,13 +21,16 @@ const TERMS_MAX = 16;
 const keyOf = (name: string): string => wordsOf(name).join(' ');
 const split = (names: string): string[] => names.split('; ');
 
-/** The index has no single letters, so "Vitamin D" would be reduced to "vitamin". */
+/**
+ * Whether a name can be searched for. The index has no single letters, so "Vitamin D" would be reduced to
+ * "vitamin".
+ */
 const isSearchable = (name: string): boolean =>
   wordsOf(name).length > (/\b\p{L}\b/u.test(name) && name.length > 1 ? 1 : 0);
 
 /**
- * In a record, "mg", "MS" and "got" mostly mean something else. They expand to other names, but are never
- * added to a query.
+ * Whether a name is distinctive enough to add to a query. In a record, "mg", "MS" and "got" usually mean
+ * something else, so they are expanded when typed but never added as synonyms.
  */
 const isDistinctive = (name: string): boolean =>
   name.length > 2
@@ -49,7 +52,7 @@ function buildVocabulary(): Map<string, string[]> {
   return built;
 }
 
-/** Groups words into the longest terms that we know, such as "heart attack"; any other word stands alone. */
+/** Groups words into the longest known terms, such as "heart attack". Any other word forms its own phrase. */
 export function queryPhrases(words: readonly string[]): QueryPhrase[] {
   vocabulary ??= buildVocabulary();
   const phrases: QueryPhrase[] = [];
@@ -85,8 +88,8 @@ export function addedNames({ words, names = [] }: QueryPhrase): string[] {
 }
 
 /**
- * A phrase as terms that must all match, each by any of its keywords. "AF or (atrial and fibrillation)" becomes
- * "(AF or atrial) and (AF or fibrillation)".
+ * Expands a phrase into terms that must all match, each by any of its keywords. "AF or (atrial and
+ * fibrillation)" becomes "(AF or atrial) and (AF or fibrillation)".
  */
 export function expandPhrase(phrase: QueryPhrase): string[][] {
   const codes = (phrase.names ?? [])

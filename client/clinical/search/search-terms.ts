@@ -7,7 +7,7 @@ import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
 
 /** Splits a query into phrases. Each date, range or code is a separate phrase. */
 function parseQuery(query: string): QueryPhrase[] {
-  // A single letter is not a keyword, but "K" on its own can only mean the test.
+  // A single letter is not a keyword, but a query of just "K" can only mean potassium.
   const symbol = query.trim().length === 1 ? analyteByName(query) : undefined;
   const words = splitQuery(symbol?.name ?? query).flatMap((part) =>
     isQueryDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
@@ -39,10 +39,13 @@ export const addedSearchNames = (query: string): string[] => [
   ...new Set(parseQuery(query).flatMap(addedNames)),
 ];
 
-/** A short word in capitals is an abbreviation, whether we know it or not. */
+/** Matches short upper-case words, which are treated as abbreviations even if they are unknown. */
 const ABBREVIATION = /\b[A-Z][A-Z\d]{1,4}s?\b/g;
 
-/** The words of a query that may be mistyped, and the rest: dates, ranges, codes, abbreviations and terms that we know. */
+/**
+ * Splits a query into words that are eligible for typo correction, and the rest: dates, ranges, codes,
+ * abbreviations and known terms.
+ */
 export function splitQueryWords(query: string): { words: string[]; others: string[] } {
   const abbreviations = wordsOf(query.match(ABBREVIATION)?.join(' ') ?? '');
   const { words = [], others = [] } = Object.groupBy(parseQuery(query), ({ words: [word = ''], names }) =>

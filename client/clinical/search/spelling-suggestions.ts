@@ -5,7 +5,10 @@ import { isObject, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
 const SIMILAR_MAX = 16;
-/** Shorter input would match too many words as a prefix, a substring or a typo: "AF" is not "after". */
+/**
+ * Minimum input lengths for prefix, substring and typo matching. Shorter input would match too many words;
+ * for example, "AF" would match "after".
+ */
 const PREFIX_LETTERS_MIN = 3;
 const INFIX_LETTERS_MIN = 4;
 const SLIP_LETTERS_MIN = 5;

@@ -37,7 +37,7 @@ export interface MeasuredValue {
   readonly value: number;
   /** The true value lies beyond `value`, which is the limit of the device. */
   readonly comparator?: Comparator;
-  /** UCUM code or a common spelling of it; the sign's own unit when left out. */
+  /** A UCUM code or a common spelling of one. Defaults to the vital sign's standard unit. */
   readonly unit?: string | undefined;
 }
 
@@ -128,8 +128,8 @@ export const recordLaboratoryResult = (result: LaboratoryResult, context: Measur
 });
 
 /**
- * With a low systolic pressure, a very low diastolic one is not an artefact, and rejecting it would hide the
- * shock.
+ * A wider plausible range for the diastolic pressure when the systolic is low. A very low value then
+ * indicates shock, and must not be rejected as an artefact.
  */
 const DIASTOLIC_IN_SHOCK: VitalSign = { ...DIASTOLIC, plausible: [10, DIASTOLIC.plausible[1]] };
 

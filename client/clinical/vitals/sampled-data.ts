@@ -3,7 +3,7 @@ import { UCUM, type VitalSign } from './vital-sign-codes.ts';
 
 /** FHIR R5's `SampledData.offsets`, as an R4 cross-version extension. */
 export const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';
-/** With more grid slots per reading than this, listing each reading's offset is smaller. */
+/** Maximum grid slots per reading. Above this, listing each reading's offset takes less space. */
 const SLOTS_PER_READING_MAX = 8;
 const SLOTS_FREE = 64;
 const GAP = 'E';

@@ -33,7 +33,7 @@ export const ALERT_AGE_MS_MAX = 7 * DAY_MS;
 
 /** The keyword of every record that raised an alert. */
 export const ALERT_KEYWORD = 'alert:urgent';
-/** The keyword of a record with a value that was not checked, and that a doctor should therefore look at. */
+/** The keyword of a record with an unchecked value that a doctor should review. */
 export const REVIEW_KEYWORD = 'alert:review';
 const FINDING_KEYWORD = /^alert:(\d+-\d)-(low|high)$/;
 
@@ -51,7 +51,7 @@ export interface LimitedValue {
 /** The patient data that a writer needs for screening. */
 export interface WriterLimits {
   readonly limits: PatientLimits;
-  /** A FHIR date. Without it an adult's limits apply. */
+  /** The birth date as a FHIR date. Without it, adult limits apply. */
   readonly birthDate?: string | undefined;
   /** The limits of the writer's institution. */
   readonly local?: readonly LocalLimit[] | undefined;
@@ -98,9 +98,9 @@ export interface RecordScreening {
   readonly findings: readonly UrgentFinding[];
   /** One reason for each result that was not checked. */
   readonly unchecked: readonly UncheckedReason[];
-  /** Whether a new result that was not checked belongs on the doctor's list of results to review. */
+  /** Whether the record has a new, unchecked result that belongs on the doctor's review list. */
   readonly needsReview: boolean;
-  /** Whether it has a value that is recent enough for an alert. */
+  /** Whether the record has a value that is recent enough for an alert. */
   readonly isNew: boolean;
   /** Whether the patient's age could change the result. If not, the age need not be looked up. */
   readonly dependsOnAge: boolean;
@@ -153,11 +153,15 @@ function isAboutPatient(observation: JsonObject): boolean {
   return standing !== 'void' && standing !== 'not-done' && about === null;
 }
 
-/** The age of a late-reported result is counted from the time of its report. */
+/**
+ * Whether a result is recent enough for an alert. The age of a late-reported result is counted from the time
+ * of its report.
+ */
 function isNews(timeMs: number, observation: JsonObject, context: RecordContext): boolean {
   const sinceMs = context.nowMs - ALERT_AGE_MS_MAX;
   if (timeMs >= sinceMs) return true;
-  // A system that exports years of results may stamp each with the day of the export.
+  // Ignore the report time of much older results, because a system that exports years of results may stamp
+  // each with the export date.
   if (timeMs < context.nowMs - 8 * ALERT_AGE_MS_MAX) return false;
   const issued = [observation, ...parentsOf(observation, context)].find((one) => one['issued'])?.['issued'];
   return (fhirDateStartMs(textOf(issued)) ?? 0) >= sinceMs;
@@ -180,17 +184,23 @@ export const alertKeywords = (findings: readonly UrgentFinding[]): string[] =>
 
 /** One urgent result of a record. */
 export interface UrgentResult {
-  /** Identifies a run of results with the same measures and sides. Each flagged result is a separate run. */
+  /**
+   * Identifies a series of results with the same measures and sides. Each flagged result is a separate
+   * series.
+   */
   readonly run: string;
-  /** For a series of samples, an Observation of the most extreme one. */
+  /** The urgent resource. For sampled data, an Observation of the most extreme sample. */
   readonly resource: Resource;
-  /** Greater is worse, within one run. */
+  /** A higher number is more severe. It is comparable only between results with the same `run`. */
   readonly severity: number;
   /** Undefined when the resource has no date. */
   readonly timeMs: number | undefined;
 }
 
-/** The urgent results of a record, by the keywords that its writer gave it. There is always at least one. */
+/**
+ * Returns the urgent results of a record, based on the keywords that its writer stored. There is always at
+ * least one.
+ */
 export function urgentResults(stored: Resource, keywords: readonly string[]): UrgentResult[] {
   const findings = keywords.flatMap((keyword) => {
     const [, code, side] = FINDING_KEYWORD.exec(keyword) ?? [];
@@ -222,8 +232,8 @@ export function urgentResults(stored: Resource, keywords: readonly string[]): Ur
       const own = values.filter((one) => one.code === code);
       if (own.length === 0) return [];
       const { value, offsetMs } = own.reduce((a, b) => (sign * b.value >= sign * a.value ? b : a));
-      // Attach a finding only to the report's worst value; otherwise a high and a low value would form one
-      // run.
+      // Attach a finding only to the report's worst value, so that a high and a low value are not merged into
+      // one series.
       if (allValues.some((one) => one.code === code && sign * one.value > sign * value)) return [];
       const timeMs = (startMs ?? 0) + offsetMs;
       const shown = withMeaning(sampleAt(observation, startMs ?? 0, timeMs));

@@ -40,7 +40,10 @@ import {
   type VitalSign,
 } from './vital-sign-codes.ts';
 
-/** A value at or below `low`, or at or above `high`, is urgent. Null: no limit on that side. */
+/**
+ * A value at or below `low`, or at or above `high`, is urgent. Null means that there is no limit on that
+ * side.
+ */
 export interface UrgentRange {
   readonly low: number | null;
   readonly high: number | null;
@@ -74,11 +77,11 @@ type AgeBand = readonly [yearsMax: number, low?: number | null, high?: number | 
 
 /** A quantity that has urgent limits. */
 export interface UrgentMeasure {
-  /** LOINC. Stored limits and search keywords name it, so it never changes. */
+  /** The LOINC code. Stored limits and search keywords refer to it, so it must never change. */
   readonly code: string;
   readonly display: string;
   readonly ucum: string;
-  /** Youngest first; the last band has no end. */
+  /** The age bands, youngest first. The last band has no upper bound. */
   readonly bands: readonly AgeBand[];
 }
 
@@ -112,13 +115,14 @@ const CHILD_PRESSURES = Array.from({ length: 9 }, (_, i): AgeBand => [
 // oxfmt-ignore
 export const URGENT_MEASURES: readonly UrgentMeasure[] = [
   sign(HEART_RATE, [MONTH, 59, 206], [1, 59, 191], [3, 59, 150], [5, 59, 140], [6, 59, 130], [8, 57, 120], [12, 57, 119], [ADULT, 40, 131]),
-  // Ours: the high limit from 12 to 16 years, where Bedside PEWS has a higher one than adults have.
+  // The high limit from 12 to 16 years is ours, because the Bedside PEWS limit there is higher than the adult
+  // limit.
   sign(SYSTOLIC, [MONTH, 59, 130], [3 * MONTH, 69, 130], [1, 69, 150], ...CHILD_PRESSURES, [12, 89, 170], [16, 90, 170], [ADULT, 90, 180]),
-  // Ours for children: about 30 mmHg above the usual range of that age.
+  // The children's limits are ours: about 30 mmHg above the usual range for each age.
   sign(DIASTOLIC, [3, null, 90], [6, null, 100], [16, null, 110], [ADULT, null, 120]),
   sign(OXYGEN_SATURATION, [12, 89, null], [ADULT, 91, null]),
   sign(RESPIRATION, [1, 15, 61], [3, 12, 50], [4, 12, 40], [5, 10, 40], [6, 10, 29], [8, 10, 27], [12, 10, 26], [16, 9, 25], [ADULT, 8, 25]),
-  // Ours: 39 °C from 3 to 6 months.
+  // The limit of 39 °C from 3 to 6 months is ours.
   sign(TEMPERATURE, [3 * MONTH, 35.4, 38], [6 * MONTH, 35.4, 39], [12, 35.4, 40], [16, 35, 40], [ADULT, 35, 39.1]),
   sign(GLUCOSE, [MONTH, 2.2, 16.7], [16, 2.8, 15], [ADULT, 3, 20]), // Iowa; Iowa and SWLP; RMH
 
@@ -177,7 +181,7 @@ const MEASURE_BY_CODE = new Map(
   ),
 );
 
-/** The measure of a LOINC code, other methods for the same quantity included. */
+/** Returns the measure for a LOINC code, including codes for other methods of measuring the same quantity. */
 export const urgentMeasureOf = (code: string): UrgentMeasure | undefined =>
   MEASURE_BY_CODE.get(measuredSignOf(code)?.code ?? code);
 
@@ -208,8 +212,10 @@ export function urgentRangeFor(
 }
 
 /**
- * The side on which a value in the measure's unit is urgent.
- * @param comparator of a FHIR Quantity: "< 50" says nothing about a limit of 40, and "> 200" nothing about a low one
+ * Returns the side on which a value, in the measure's unit, is urgent.
+ *
+ * @param comparator the comparator of a FHIR Quantity. A bound is urgent only if it is conclusive: "< 50"
+ * cannot be compared with a limit of 40, nor "> 200" with a low limit.
  */
 export function urgentSide(
   value: number,
@@ -231,7 +237,10 @@ export const LIMITS_RECORD = {
   keyword: 'form:urgent-limits',
 } as const;
 
-/** Whether every entry names a measure by its own code, with finite limits of which the low one is the smaller. */
+/**
+ * Whether every entry uses a measure's canonical code and has finite limits, with the low limit below the
+ * high one.
+ */
 export function areValidLimits(limits: PatientLimits): boolean {
   return Object.entries(limits).every(
     ([code, { low, high }]) =>
@@ -267,7 +276,7 @@ export function limitsResource(limits: PatientLimits, init: { subject: string; t
   };
 }
 
-/** The limits in the newest of these resources that holds any; empty when the defaults apply. */
+/** Returns the limits from the newest limits resource in the list; empty if the defaults apply. */
 export function patientLimitsIn(resources: readonly unknown[]): PatientLimits {
   const newest = resources
     .filter(isLimitsResource)

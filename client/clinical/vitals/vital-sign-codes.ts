@@ -11,7 +11,9 @@ export interface VitalSign {
   readonly ucum: string;
   /** Inclusive bounds. A reading outside them is an artefact and is not stored. */
   readonly plausible: readonly [number, number];
-  /** Inclusive bounds of the usual adult range; outside it a reading is flagged, never interpreted. */
+  /**
+   * Inclusive bounds of the usual adult range. A reading outside them is flagged, which is not a diagnosis.
+   */
   readonly usual: readonly [number, number];
 }
 
@@ -108,7 +110,7 @@ export const GLUCOSE: VitalSign = {
   plausible: [0.5, 80],
   usual: [3.9, 10],
 };
-/** Counted over the period that the Observation names. */
+/** The step count over the Observation's effective period. */
 export const STEPS: VitalSign = {
   code: '55423-8',
   display: 'Number of steps in unspecified time Pedometer',
@@ -132,7 +134,7 @@ export const SINGLE_SIGNS = [
 /** Every quantity that we record and index in numeric buckets. */
 export const MEASURED: readonly VitalSign[] = [...SINGLE_SIGNS, SYSTOLIC, DIASTOLIC, GLUCOSE, STEPS];
 
-/** The measured sign of a LOINC code, pulse oximetry included. */
+/** Returns the vital sign for a LOINC code, including the code for pulse oximetry. */
 export const vitalSignOf = (code: string): VitalSign | undefined =>
   MEASURED.find((sign) => sign.code === (code === PULSE_OXIMETRY.code ? OXYGEN_SATURATION.code : code));
 

@@ -28,7 +28,9 @@ const instant = z.iso.datetime({ offset: true });
 /** The profile requires at least the day (vs-1), which is all that some scales record. */
 const dayOrInstant = z.union([instant, z.iso.date()]);
 
-/** Most readings share these parts as one immutable object, which is validated only once. */
+/**
+ * Memoises a schema. Most readings share these parts as one immutable object, so it is validated only once.
+ */
 const once = <T extends object>(schema: z.ZodMiniType<T>): z.ZodMiniType<T> =>
   z.custom<T>(memoizeFrozen((part) => schema.safeParse(part).success));
 

@@ -61,9 +61,9 @@ function readingAt(
   index: number,
   random: () => number,
 ): VitalSignsObservation {
-  // Sum of three draws: bell-shaped, mean 0, about -1.5..1.5.
+  // Bell-shaped noise with mean 0 and a range of about -1.5 to 1.5, from the sum of three random draws.
   const noise = (): number => random() + random() + random() - 1.5;
-  // Lowest at four in the morning, highest in the afternoon (UTC; the simulated person lives in Greenwich).
+  // The daily rhythm: lowest at 04:00 UTC and highest in the afternoon.
   const day = -Math.cos(((timeMs / HOUR_MS - 4) / 24) * 2 * Math.PI);
   const effort = random() < 0.05 ? random() * (init.effortMax ?? 1) : 0;
   const base = {
@@ -107,10 +107,10 @@ function readingAt(
 }
 
 /**
- * A simulated wearable: heart rate, blood pressure, temperature and oxygen saturation in turn, one reading an interval.
+ * Simulates a wearable that measures heart rate, blood pressure, temperature and oxygen saturation in turn,
+ * one reading per interval. Values follow the time of day, with noise and occasional exercise. They always
+ * stay within the plausible range, and every reading is valid under `vitalSignsSchema`.
  *
- * Values follow the time of day with noise and rare effort, always within the plausible range, and every reading is
- * valid under `vitalSignsSchema`.
  * @throws RangeError when the interval is not positive or gives more than `WEARABLE_READINGS_MAX` readings.
  */
 export function* simulateWearable(init: WearableInit): Generator<VitalSignsObservation> {

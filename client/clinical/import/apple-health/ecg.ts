@@ -7,7 +7,10 @@ import type { ByteCounter } from '../streams/byte-reader.ts';
 import { parseTimeCell, toFhirDateTime } from '../table/parse-time.ts';
 import { parseNumberCell } from '../table/parse-value.ts';
 
-/** A 30-second recording at 512 Hz takes 150 KB, so a file over ten times that size is not a watch ECG. */
+/**
+ * Maximum file size. A 30-second recording at 512 Hz takes 150 KB, so a file over ten times that size is not
+ * a watch ECG.
+ */
 const LENGTH_MAX = 2 * 1024 * 1024;
 /** Maximum number of header lines. Their labels are in the phone's language, but their order is fixed. */
 const HEADER_LINES_MAX = 16;

@@ -59,7 +59,7 @@ function timeOf(text = ''): string | undefined {
   const match = TIME.exec(text);
   const iso = match && `${match[1]}T${match[2]}${match[3]}:${match[4]}`;
   if (iso && !Number.isNaN(Date.parse(iso))) return iso;
-  // Phones with a 12-hour clock use their own format.
+  // Phones with a 12-hour clock export times in a different format.
   const written = parseTimeCell(text);
   const said = written && toFhirDateTime(written, {}, Date.now());
   return said && 'iso' in said && said.iso.includes('T') ? said.iso : undefined;
@@ -188,7 +188,7 @@ export async function* parseAppleHealthExport(
   });
   parser.on('closetag', ({ name }) => reader.close(name));
   parser.on('error', (error) => {
-    // The errors of saxes have no codes.
+    // Match on the message, because saxes errors have no codes.
     if (!STRANGE_ATTRIBUTE.test(error.message) || error.message.includes('duplicate')) throw error;
   });
   let failure: RecordsError | undefined;
@@ -196,7 +196,7 @@ export async function* parseAppleHealthExport(
     try {
       work();
     } catch (error) {
-      // The parser's messages quote the text, which is a patient's data.
+      // Replace the parser's error, because its message could quote patient data.
       const code = reader.isRooted ? 'breaks-off' : 'format-unknown';
       failure = error instanceof RecordsError ? error : new RecordsError(code, { line: parser.line });
     }

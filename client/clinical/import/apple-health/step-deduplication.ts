@@ -1,4 +1,4 @@
-/** The steps that one source counted between two FHIR times. */
+/** The steps that one source counted in one interval. */
 export interface StepRecord {
   readonly source: string;
   readonly unit: string;
@@ -9,8 +9,8 @@ export interface StepRecord {
 }
 
 /**
- * Maximum edge overlap between separate walks. It allows for two devices never starting and stopping at the
- * same moment.
+ * Maximum overlap at which two records still count as separate walks, since two devices never start and stop
+ * at exactly the same moment.
  */
 const EDGE_MS_MAX = 30_000;
 const EDGE_SHARE = 0.1;
@@ -25,7 +25,7 @@ const [FROM, TO, VALUE, LINE, START, END, LABEL, FIELDS] = [0, 1, 2, 3, 4, 5, 6,
  */
 export class StepRecords {
   readonly #numbers: number[] = [];
-  /** Source, unit and the zones of both times, of which an export has few combinations. */
+  /** The distinct combinations of source, unit and time zones. An export has only a few. */
   readonly #labels: (readonly string[])[] = [];
   readonly #labelIndexes = new Map<string, number>();
 
@@ -47,7 +47,7 @@ export class StepRecords {
     );
   }
 
-  /** Every record in the order of the export, and whether its steps count. */
+  /** Yields every record in export order, and whether its steps are counted. */
   *take(): Generator<StepRecord & { readonly isCounted: boolean }> {
     const counted = this.#choose();
     for (const [i, isCounted] of counted.entries()) {

@@ -13,12 +13,17 @@ const TRAILER_BYTES = 8;
  * header.
  */
 const HEADER_BYTES_MAX = 4096;
-/** Maximum trailing zeros of a member. An empty member has the most: one data byte and its whole trailer. */
+/**
+ * Maximum number of zero bytes that can end a gzip member. An empty member has the most: one data byte and
+ * its whole trailer.
+ */
 const FINAL_ZEROS_MAX = 1 + TRAILER_BYTES;
 
 /**
- * The contents of a gzip file (RFC 1952) with any number of members. Zeros after the last member are padding, as they are
- * for gzip itself. A checksum follows its data, so nothing is verified until the generator ends.
+ * Decompresses a gzip file (RFC 1952) with any number of members. Zeros after the last member are treated as
+ * padding, as gzip itself does. Each checksum follows its data, so the output is not verified until the
+ * generator ends.
+ *
  * @throws RecordsError `file-damaged`, `too-large`
  */
 export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
@@ -68,7 +73,8 @@ export async function* gunzip(source: ByteSource): AsyncGenerator<Uint8Array> {
     zeros += slice.length - length;
   }
 
-  // fflate needs only the first zero, which can be data. Any later zero may be the end of the trailer.
+  // Only the first trailing zero can be compressed data, so fflate needs no more. The trailer may end at any
+  // of the later zeros.
   const end = position + Math.min(zeros, FINAL_ZEROS_MAX);
   yield* inflate(new Uint8Array(Math.min(zeros, 1)), true);
   if (zeros > 0 && isTrailerBefore(position - 1)) return;
@@ -85,7 +91,7 @@ async function* readSlices(source: ByteSource): AsyncGenerator<Uint8Array> {
 
 /** CRC-32 and length of a stream, as gzip records them. fflate computes these when it writes, but never checks them. */
 class Crc32 {
-  // An uncompressed zip entry is fflate's only public way to its CRC-32.
+  // fflate exposes its CRC-32 only through an uncompressed zip entry.
   readonly #entry = new ZipPassThrough('');
 
   constructor() {

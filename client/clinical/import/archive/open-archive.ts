@@ -1,4 +1,6 @@
-/** Folders and zip archives, read as a whole: their data becomes items, and their other files become documents. */
+/**
+ * Opens folders and zip archives. Data files are parsed into import items, and other files become documents.
+ */
 import { EarlierRecords } from '../../hl7/earlier-records.ts';
 import { RecordsError } from '../../records-error.ts';
 import { detectFormat } from '../detect-format.ts';
@@ -15,7 +17,7 @@ import { sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.t
 import { UnpackBudget } from './unpack-budget.ts';
 import { listZip, verifyMember } from './zip.ts';
 
-/** Levels of compressed files inside compressed files that are opened. */
+/** Maximum nesting depth of compressed files. */
 const NESTING_MAX = 3;
 /** If more files than this in one folder are skipped for one reason, the folder is reported instead. */
 const NAMED_MAX = 5;
@@ -43,7 +45,7 @@ export async function openArchive(
   return readFolder(contents, file.size, options, counter);
 }
 
-/** Opens a sorted folder. A compressed file in it that is damaged is reported, and the others are read. */
+/** Opens a classified folder. A damaged compressed file is reported, and the other files are still read. */
 export async function openSortedFolder(
   folder: SortedFolder,
   options: OpenRecordsOptions,
@@ -55,7 +57,7 @@ export async function openSortedFolder(
 
 const sizeOf = (files: readonly FolderFile[]): number => files.reduce((sum, { size }) => sum + size, 0);
 
-/** Sorts the members of an archive, and checks the checksum of each one that is used. */
+/** Classifies the members of an archive, and verifies the checksum of each member that is used. */
 async function unzipFolder(file: SeekableFile, prefix: string, budget: UnpackBudget): Promise<SortedFolder> {
   const members = await listZip(file, budget);
   if (members.length > 0 && !members.some(({ isSupported }) => isSupported))
@@ -93,7 +95,7 @@ async function unpackNested(
   };
 }
 
-/** Undefined for a file that is not compressed. */
+/** Unpacks a compressed file. Returns undefined if the file is not compressed. */
 async function unpack(
   file: FolderFile,
   budget: UnpackBudget,

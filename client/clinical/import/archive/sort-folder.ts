@@ -24,7 +24,7 @@ const DISC_FILES_MAX = 65_535;
 /** Hidden files, and system files of macOS and Windows. */
 const SYSTEM_FILE =
   /(?:^|\/)(?:\.(?!\.?\/)|~\$|__MACOSX\/|\$RECYCLE\.BIN\/|System Volume Information\/|(?:desktop\.ini|Thumbs\.db|Icon\r)$)|\.lnk$/i;
-/** Styles and scripts that show a package in a browser, and the list of the files of a FHIR bulk export. */
+/** Styles and scripts for viewing a package in a browser, and the manifest of a FHIR bulk export. */
 const PACKAGE_FILE = /\.(?:css|js|xslt?)$|(?:^|\/)manifest\.json$/i;
 /** The table of contents of an IHE XDM package, beside its folder IHE_XDM (ITI TF-2, 3.32.4.1.2). */
 const XDM_FILE = /^(?:index\.html?|readme\.txt|html\/.*(?<!\.pdf)|ihe_xdm\/.*metadata\.xml)$/;
@@ -51,7 +51,8 @@ type Kind = 'data' | 'pdf' | 'other' | DicomStudy;
 const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
 
 /**
- * Sorts the files, reading the start of any file whose name does not reveal its kind.
+ * Classifies the files, reading the start of any file whose name does not reveal its kind.
+ *
  * @param chosen the folder that prefixes every name; it does not count as hidden
  */
 export async function sortFolder<File extends FolderFile>(
@@ -83,7 +84,7 @@ export async function sortFolder<File extends FolderFile>(
     else if (study === undefined && (kind === 'pdf' || disc === undefined))
       documents.push(fileDocument(file, described.get(name.toLowerCase())));
     else {
-      // A disc stays whole, with its viewer. Loose images are grouped by their study.
+      // A DICOM disc is kept as one document, including its viewer. Loose images are grouped by study.
       const key = disc === undefined ? `study:${study?.uid || folderOf(name)}` : `disc:${disc}`;
       const group = groups.get(key) ?? { files: [file], studies: [] };
       if (groups.has(key)) group.files.push(file);
@@ -121,10 +122,10 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
   if (isDicom(head)) return readDicomStudy(head);
   try {
     const format = detectFormat(head, isWhole, file.name);
-    // A clinical document that is too large for a record is still worth keeping.
+    // A CDA document that is too large for a record is kept as an attached file instead.
     if (format === 'cda') return file.size > CDA_BYTES_MAX ? 'other' : 'data';
     if (format === 'csv') return isPdf(head) ? 'pdf' : (await isTable(head)) ? 'data' : 'other';
-    // Other Office files begin like a workbook.
+    // Check the extension, because other Office files have the same signature as a workbook.
     if (format === 'xlsx') return /\.xlsm$/i.test(file.name) || DATA_FILE.test(file.name) ? 'data' : 'other';
     const isJson = format === 'bundle' || format === 'ndjson' || format === 'json';
     if (isJson && !new TextDecoder().decode(head).includes('resourceType')) return 'other';

@@ -15,7 +15,7 @@ import type { SeekableFile } from '../streams/seekable-file.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 
 const ARCHIVE_FILES_MAX = 100_000;
-/** The directory is read in one piece; this leaves 640 bytes for each file. */
+/** Maximum size of the central directory, which is read in one piece. This allows 640 bytes per file. */
 const DIRECTORY_BYTES_MAX = 64 * 1024 * 1024;
 /** Maximum bytes decompressed at a time, since a chunk can grow a thousandfold. */
 const CHUNK_BYTES = 64 * 1024;
@@ -25,7 +25,7 @@ const HEADER_MISMATCHES = [
   WARNING_MISMATCHED_LOCAL_FILE_HEADER_COMPRESSION_METHOD,
 ];
 
-/** Lets zip.js read a file, and tells a failure of the file system or an abort from damage in the archive. */
+/** Adapts a file for zip.js, and distinguishes I/O errors and aborts from damage in the archive. */
 class ArchiveReader extends Reader<SeekableFile> {
   readonly #file: SeekableFile;
   #failure: unknown;
@@ -107,7 +107,10 @@ export async function listZip(
     .filter(({ name, size }) => size > 0 || !name.endsWith('/'));
 }
 
-/** A damaged count must not hide files: no further header may follow the last one that was counted. */
+/**
+ * Whether another directory header follows the last counted entry, which means that a damaged count is hiding
+ * files.
+ */
 async function hasUncountedEntry(
   reader: ArchiveReader,
   directory: number,
@@ -122,8 +125,8 @@ async function hasUncountedEntry(
 }
 
 /**
- * No checksum covers a member's name and method, so they are compared with their copies in its local header. Rejects
- * when members share their data, as those of a zip bomb do.
+ * Compares a member's name and method with the copies in its local header, since no checksum covers them.
+ * Rejects if members overlap, as in a zip bomb.
  */
 async function checkHeader(entry: FileEntry): Promise<boolean> {
   await entry.getData(new WritableStream(), { passThrough: true, checkOverlappingEntryOnly: true });
@@ -155,7 +158,8 @@ async function* unzip(entry: FileEntry, archive: ArchiveReader): AsyncGenerator<
     let size = 0;
     for (let chunk = await next(); !chunk.done; chunk = await next()) {
       size += chunk.value.length;
-      // The budget trusts the directory, so a member may not be larger than the directory says.
+      // The unpack budget relies on the sizes in the directory, so a member must not exceed its declared
+      // size.
       if (size > entry.uncompressedSize) throw archive.failure();
       yield chunk.value;
     }

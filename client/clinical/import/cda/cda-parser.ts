@@ -79,8 +79,8 @@ export async function* parseCda(
     contentType: 'application/xml',
     data: original.data,
   };
-  // The text is stored inline, because a Binary has no month and would be searched for in the document's
-  // month.
+  // Store the text inline. A separate Binary would have no month, but readers would look for it in the
+  // document's month.
   const reference: Authored<'DocumentReference'> = {
     resourceType: 'DocumentReference',
     id: `d-${id}`,

@@ -29,9 +29,12 @@ export interface CdaNarrative {
   readonly file?: { readonly contentType: string; readonly data: string };
 }
 
-/** Real documents nest about 40 levels deep. */
+/** Maximum nesting depth. Real documents nest about 40 levels deep. */
 const DEPTH_MAX = 256;
-/** Real documents have about 30 sections. Each is stored with the text of its subsections. */
+/**
+ * Maximum number of sections, each of which is stored with the text of its subsections. Real documents have
+ * about 30.
+ */
 const SECTIONS_MAX = 500;
 const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
@@ -187,7 +190,10 @@ class NarrativeReader {
       });
   }
 
-  /** A heading such as "Medicines" with nothing below it would be read as "none". */
+  /**
+   * Adds a placeholder to a section without text, because a heading such as "Medicines" with nothing below it
+   * would be read as "none".
+   */
   #finish(section: Section | undefined): void {
     if (section === undefined || section.hasText || section.entries === 0) return;
     section.hasText = true;
@@ -213,8 +219,9 @@ export function parseHl7Date(value: string): string | undefined {
 }
 
 /**
- * Extracts the human-readable part of a CDA document. Entries only repeat their section's text for machines,
- * so their own texts are left out: a reference range could otherwise appear after the wrong result.
+ * Extracts the human-readable part of a CDA document. Coded entries only repeat their section's text in
+ * machine-readable form, so their texts are omitted. Otherwise a reference range could appear after the wrong
+ * result.
  *
  * @throws RecordsError `breaks-off`, `too-large`
  */

@@ -62,13 +62,13 @@ function parseHeader(head: Uint8Array): DataSet | undefined {
   try {
     return dicomParser.parseDicom(head, {
       untilTag: 'x00200010',
-      // A deflated data set could be of any size, so it is left unread.
+      // Do not inflate a deflated data set, because it could expand to any size.
       inflater: () => {
         throw new RangeError('deflated');
       },
     });
   } catch (error) {
-    // When the bytes end early, the library throws what it has read so far.
+    // On truncated input, the library attaches the partly parsed data set to its error.
     return (error as { dataSet?: DataSet }).dataSet;
   }
 }

@@ -1,4 +1,7 @@
-/** Files that an import keeps as they are, such as PDFs, pictures and DICOM discs, each with a title and a date. */
+/**
+ * Files that an import stores unchanged as documents, such as PDFs, pictures and DICOM discs, each with a
+ * title and a date.
+ */
 import { Zip, ZipPassThrough } from 'fflate';
 import type { DocumentIndex, TextCoverage } from '../../fhir/document-index.ts';
 import type { ByteSource } from '../import-item.ts';
@@ -35,7 +38,7 @@ export interface ImportDocument {
   readonly name: string;
   /** The total size of its files, in bytes. */
   readonly size: number;
-  /** More than one for DICOM images, which are stored as one zip archive. */
+  /** The document's files. DICOM images have several, which are stored as one zip archive. */
   readonly files: readonly FolderFile[];
   open(): Promise<SeekableFile>;
   describe(): Promise<DocumentDetails>;
@@ -91,8 +94,9 @@ export function fileDocument(file: FolderFile, stated?: XdmEntry): ImportDocumen
 }
 
 /**
- * DICOM images as one document.
- * @param root the folder that holds them all, empty or with its final slash
+ * Builds one document from DICOM images.
+ *
+ * @param root the folder that contains them all: empty, or ending in a slash
  */
 export function dicomDocument(
   root: string,
@@ -105,7 +109,7 @@ export function dicomDocument(
     [...new Set(texts)].filter(Boolean).toSorted().join(', ');
   const details: DocumentDetails = {
     title: fileTitle(distinct(studies.map(({ title }) => title))) ?? 'DICOM images',
-    // A disc often has earlier studies for comparison.
+    // Use the latest study date, because a disc often includes earlier studies for comparison.
     ...dateOf(
       studies
         .flatMap(({ day }) => day ?? [])

@@ -6,18 +6,21 @@ import type { SeekableFile } from '../streams/seekable-file.ts';
 import { calendarDay } from './file-names.ts';
 import type * as Library from './pdf-library.ts';
 
-/** A PDF is held in memory while it is read. */
+/** Maximum PDF size, since the whole file is held in memory while it is read. */
 const PDF_BYTES_MAX = 64 * 1024 * 1024;
 const PAGES_MAX = 200;
 const WORDS_MAX = 5000;
 const PAGE_LENGTH_MAX = 200_000;
-/** PDF.js runs on this thread, so the time is checked only where it pauses. */
+/** Time limit for reading a PDF. PDF.js runs on this thread, so the limit is checked only when it yields. */
 const READING_MS_MAX = 20_000;
 /** Matches auto-generated titles: a file name or a placeholder. */
 const GENERATED_TITLE =
   /^(?:untitled|unknown|about:blank)$|^Microsoft \w+ - |\.(?:docx?|rtf|odt|pdf|xlsx?|html?|tmp|txt)$/i;
 
-/** The share of a page that pictures may cover before they count as content. A logo or a signature stays below it. */
+/**
+ * The fraction of a page that pictures may cover before they count as content. A logo or a signature stays
+ * below it.
+ */
 const PICTURE_SHARE_MAX = 0.1;
 
 type Drawing = { readonly AnnotationMode: typeof Library.AnnotationMode; readonly OPS: typeof Library.OPS };
@@ -31,7 +34,10 @@ export interface PdfContents {
   readonly text: DocumentText;
 }
 
-/** Undefined for a file that is not a PDF. A PDF that cannot be read is not an error: its coverage is `unread`. */
+/**
+ * Reads a PDF, or returns undefined if the file is not one. An unreadable PDF is not an error: its coverage
+ * is `unread`.
+ */
 export async function readPdf(file: SeekableFile): Promise<PdfContents | undefined> {
   if (!isPdf(await file.read(0, Math.min(file.size, 1024)))) return undefined;
   if (file.size > PDF_BYTES_MAX) return { text: { coverage: 'unread', words: [] } };
@@ -63,7 +69,7 @@ export async function readPdf(file: SeekableFile): Promise<PdfContents | undefin
   return { title: found.title, day: found.day, text: { coverage, words } };
 }
 
-/** Readers accept a header anywhere in the first kilobyte. */
+/** Whether a file is a PDF. PDF readers accept a header anywhere in the first kilobyte. */
 export const isPdf = (head: Uint8Array): boolean =>
   /%PDF-\d/.test(String.fromCodePoint(...head.subarray(0, 1024)));
 
@@ -96,7 +102,7 @@ async function readDocument(pdf: Pdf, found: Findings, endMs: number, library: D
     }
     for (const annotation of await page.getAnnotations()) text += `\n${annotationText(annotation)}`;
     page.cleanup();
-    // A word that is hyphenated at the end of a line is also found whole.
+    // Also index the joined form of words that are hyphenated at the end of a line.
     const words = wordsOf(`${text}\n${text.replaceAll(/[-\u00AD]\n/g, '')}`);
     found.hasUnreadContent ||= words.length === 0;
     for (const word of words) found.words.add(word);
@@ -104,7 +110,7 @@ async function readDocument(pdf: Pdf, found: Findings, endMs: number, library: D
   }
   if (pdf.numPages > PAGES_MAX) return false;
   found.hasUnreadContent ||= entries['IsXFAPresent'] === true || (await pdf.getAttachments()) !== null;
-  // This is slower than reading the text, so it comes last and stops at the first finding.
+  // Looking for unread content is slower than reading the text, so do it last and stop at the first hit.
   for (let number = 1; number <= pdf.numPages && !found.hasUnreadContent; number += 1) {
     if (performance.now() > endMs) return false;
     found.hasUnreadContent = await hasUnreadContent(await pdf.getPage(number), library);
@@ -124,7 +130,7 @@ function annotationText(annotation: unknown): string {
   return [
     ...values,
     ...chosen.map((one) => at(one, 'displayValue')),
-    // A ticked box has only the value "Yes", so its name is included.
+    // A ticked checkbox has only the value "Yes", so include its field name.
     fieldType === 'Btn' && values.some(Boolean) ? fieldName : '',
     at(annotation, 'contentsObj', 'str'),
   ]
@@ -163,7 +169,7 @@ async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: Drawing): P
   return area > PICTURE_SHARE_MAX * (right - left) * (top - bottom);
 }
 
-/** PDF.js keeps the error's text in place of such a font. */
+/** Whether a font failed to load. PDF.js then stores the error message in place of the font. */
 const isBrokenFont = ({ commonObjs }: Page, name: string): boolean =>
   commonObjs.has(name) && typeof commonObjs.get(name) === 'string';
 

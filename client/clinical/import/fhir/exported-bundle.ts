@@ -10,7 +10,7 @@ const HEAD =
 const HEAD_BYTES_MAX = 256;
 /** Room for the largest attached file in base64. */
 const ENTRY_BYTES_MAX = INLINE_BYTES_MAX * 1.5;
-/** Inside the bundle and its list of entries. */
+/** The JSON nesting depth inside the bundle's `entry` array. */
 const LIST_DEPTH = 2;
 const [NEWLINE, SPACE, QUOTE, COMMA, BACKSLASH] = [0x0a, 0x20, 0x22, 0x2c, 0x5c];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
@@ -19,8 +19,9 @@ export const isExportedBundle = (head: Uint8Array): boolean =>
   HEAD.test(new TextDecoder().decode(head.subarray(0, HEAD_BYTES_MAX)));
 
 /**
- * Each entry with the line on which it starts. The caller checks that an entry is JSON.
- * @throws RecordsError `too-large`, `not-json`; `breaks-off` after the entries before the break
+ * Yields each entry with the line on which it starts. The caller checks that an entry is JSON.
+ *
+ * @throws RecordsError `too-large`, `not-json`; `breaks-off` after yielding the entries before the truncation
  */
 export async function* exportedEntries(
   source: ByteSource,

@@ -13,13 +13,14 @@ const MEMBERS_MAX = 100_000;
 const fieldOf = (header: Uint8Array, start: number, length: number): string =>
   new TextDecoder().decode(header.subarray(start, start + length)).split('\0')[0] ?? '';
 
-/** Whether a file begins like what `phr export --format archive` writes. */
+/** Whether a file starts like the output of `phr export --format archive`. */
 export const isExportArchive = (head: Uint8Array): boolean =>
   fieldOf(head, 257, 5) === 'ustar' && fieldOf(head, 0, 100) === BUNDLE_NAME;
 
 /**
- * The bundle of such an archive, and its files by their URLs. A file that is cut off is left out, and so reported as
- * missing; a damaged one fails the check against its id when it is stored.
+ * Opens an export archive, and returns its bundle and its files by URL. A truncated file is omitted, so it is
+ * reported as missing. A damaged file fails the check against its id when it is stored.
+ *
  * @throws RecordsError `file-damaged`
  */
 export async function openExportArchive(

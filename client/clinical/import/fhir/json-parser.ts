@@ -121,7 +121,11 @@ interface JsonOutline {
   readonly hasNextPage: boolean;
 }
 
-/** Undefined if the text is not JSON. @throws RecordsError `not-a-bundle` */
+/**
+ * Summarises a JSON text, or returns undefined if the text is not JSON.
+ *
+ * @throws RecordsError `not-a-bundle`
+ */
 function outlineJson(bytes: Uint8Array): JsonOutline | undefined {
   const value = tryParseJson(bytes);
   if (value === undefined) return undefined;
@@ -179,7 +183,7 @@ function* parseBundleEntry(
   }
   if (note.role === 'ledger') return yield { kind: 'reject', line, code: 'ledger-entry' };
   for (const one of parseResourceAt(bytes, span, lineAt, depth + 1)) {
-    // The entries of a Bundle inside this entry have origins of their own.
+    // Entries of a nested Bundle already have their own origins, so pass them through.
     if (one.kind !== 'record' || one.bytes.length !== span.end - span.start) {
       yield one;
       continue;
@@ -258,7 +262,11 @@ async function* parseExportedBundle(source: ByteSource, counter: ByteCounter): A
   }
 }
 
-/** One JSON text. @throws RecordsError as `importBundle` */
+/**
+ * Parses a file that holds one JSON text.
+ *
+ * @throws RecordsError as `importBundle`
+ */
 export async function* parseFhirJson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
   const file = await peek(source);
   if (isExportedBundle(file.head)) return yield* parseExportedBundle(file.source, counter);

@@ -151,7 +151,7 @@ export async function convertFhirXml(
     parser.close();
   } catch (error) {
     if (error instanceof RecordsError) throw error;
-    // The parser's messages quote the text, which is a patient's data.
+    // Replace the parser's error, because its message could quote patient data.
     throw new RecordsError('breaks-off', { line: parser.line });
   }
   return new TextEncoder().encode(root);

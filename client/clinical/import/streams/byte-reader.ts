@@ -6,7 +6,11 @@ export interface ByteCounter {
   bytesRead: number;
 }
 
-/** A whole source in memory. The counter must start at zero. @throws RecordsError `too-large` */
+/**
+ * Reads a whole source into memory. The counter must start at zero.
+ *
+ * @throws RecordsError `too-large`
+ */
 export async function readAllBytes(
   source: ByteSource,
   counter: ByteCounter,

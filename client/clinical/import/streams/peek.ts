@@ -41,7 +41,7 @@ export async function peek(source: ByteSource): Promise<Peeked> {
 /** Returns the start of a source and closes it. */
 export async function peekOnly(source: ByteSource): Promise<Omit<Peeked, 'source'>> {
   const { source: all, ...beginning } = await peek(source);
-  // A generator that has not started would skip its `finally`.
+  // Start the generator before closing it, or its `finally` block would not run.
   await all.next();
   await all.return(undefined);
   return beginning;

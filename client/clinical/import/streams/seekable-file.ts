@@ -26,8 +26,9 @@ export const bytesFile = (bytes: Uint8Array): SeekableFile => ({
 });
 
 /**
- * Random access to a stream that can be reopened, in bounded memory. Reading forward is cheap; a long step back reads
- * the stream again from its beginning.
+ * Provides random access to a stream that can be reopened, in bounded memory. Reading forward is cheap;
+ * seeking far back rereads the stream from the start.
+ *
  * @param knownSize saves one pass over the stream
  */
 export async function seekable(open: () => ByteSource, knownSize?: number): Promise<SeekableFile> {

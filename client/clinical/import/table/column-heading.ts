@@ -69,7 +69,7 @@ export const normalizeHeading = (text: string): string =>
 
 export function parseHeading(heading: string): ColumnHeading {
   const text = heading.trim();
-  // Samsung puts the name of the table before that of the column.
+  // Samsung prefixes each column name with the table name.
   const written = text
     .slice(0, HEADING_LENGTH_MAX)
     .normalize('NFKC')
@@ -107,12 +107,12 @@ export function parseHeading(heading: string): ColumnHeading {
     return vital.qualifier === '' ? { ...parsed, role: vital.role } : { ...parsed, qualified: vital };
   if (plain === undefined && outside.includes('/') && isUnit(outside))
     return { ...parsed, role: 'value', writtenUnit: outside };
-  // The unit of a value may be one that we do not know, and is kept as written.
+  // A value column may have an unknown unit, which is kept as written.
   const isValue = plain === 'value' && !normalizeHeading(name).split(' ').some(isPlannedWord);
   return isValue ? { ...parsed, role: 'value' } : parsed;
 }
 
-/** A unit that we know, or anything in the form `mg/24h` or `°R`. */
+/** Whether a text is a known unit, or has the form of one, such as `mg/24h` or `°R`. */
 function isUnit(text: string): boolean {
   if (text === '') return false;
   if (knownUnit(text) !== undefined || (!/^(?:inr|1)$/i.test(text) && parseLabUnit(text) !== undefined))
@@ -178,7 +178,10 @@ const ORDERS: readonly (readonly [DateOrder, RegExp])[] = [
   ['ymd', /^yy[./-]mm[./-]dd/i],
 ];
 
-/** `Time (UTC)`, `Date (DD/MM/YYYY)`, `Evening time`, `Time 2`; undefined for any other heading. */
+/**
+ * Parses a time heading such as `Time (UTC)`, `Date (DD/MM/YYYY)`, `Evening time` or `Time 2`. Returns
+ * undefined for any other heading.
+ */
 function timeHeading(
   outside: string,
   brackets: readonly string[],
@@ -198,7 +201,9 @@ function timeHeading(
   };
 }
 
-/** Undefined if the text names both halves of the day, or neither. */
+/**
+ * Finds AM, PM or evening in a text. Returns undefined if the text names both halves of the day, or neither.
+ */
 export function parseMeridiem(text: string): Meridiem | undefined {
   const words = normalizeHeading(text.replaceAll(/\b([ap])\.\s?m\b/gi, '$1m')).split(' ');
   const isAm = words.some((word) => /^(?:am|上午|午前|오전)$/.test(word));

@@ -13,7 +13,9 @@ import {
   type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
 
-/** `pressure` is both values of a blood pressure in one cell: `121/79`. */
+/**
+ * The vital sign in a column. `pressure` means both values of a blood pressure in one cell, such as `121/79`.
+ */
 export type VitalRole = VitalSign | 'pressure';
 
 /** Columns with details of a laboratory result in the same row. */

@@ -1,7 +1,9 @@
 import Papa from 'papaparse';
 import type { SourceRow } from './table-row.ts';
 
-/** Longer than any row of measurements. A longer row indicates an unterminated quote. */
+/**
+ * Maximum row length. No row of measurements is this long, so a longer row indicates an unterminated quote.
+ */
 const ROW_LENGTH_MAX = 64 * 1024;
 
 const linesIn = (fields: readonly string[]): number =>
@@ -22,7 +24,10 @@ export class CsvRowReader {
   #endsInReturn = false;
   /** Set while skipping an overlong line. */
   #isSkipping = false;
-  /** The number of heading columns. A multi-line row with a different number has a stray quote. */
+  /**
+   * The number of heading columns. A multi-line row with a different number of cells is assumed to have a
+   * stray quote.
+   */
   width: number | undefined;
 
   constructor(separator: string, firstLine = 1) {

@@ -9,12 +9,12 @@ import {
 /** The meaning of a number that a device writes in place of a reading. */
 export type DeviceCode = 'below-range' | 'above-range' | 'error';
 
-/** Describes a device's or app's table, where the headings alone are not enough. */
+/** Describes the table format of a device or app whose headings alone are ambiguous. */
 export interface DeviceTableFormat {
   readonly name: string;
   /** Headings that must be present. */
   readonly headings: readonly string[];
-  /** A pattern for the file name, where the headings could also belong to another measure. */
+  /** A pattern for the file name, needed if the headings could also belong to another measure. */
   readonly file?: RegExp;
   /** The vital sign in its value column, if no other column names it. */
   readonly value?: VitalSign;
@@ -48,7 +48,7 @@ const NIGHTSCOUT = {
   },
 };
 
-/** Glooko gathers sensors with different ranges, so its codes have no known bound. */
+/** Glooko aggregates sensors with different ranges, so the bound behind its out-of-range codes is unknown. */
 const GLOOKO = {
   name: 'Glooko',
   codeOf(value: number, unit: string): DeviceCode | undefined {
@@ -62,7 +62,10 @@ const FITBIT_OXYGEN = {
   codeOf: (value: number): DeviceCode | undefined => (value === 50 ? 'error' : undefined),
 };
 
-/** The first matching entry is used. To support a device with ambiguous headings, add an entry. */
+/**
+ * The known device formats. The first match is used. To support a device with ambiguous headings, add an
+ * entry.
+ */
 export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   {
     name: 'Samsung Health',

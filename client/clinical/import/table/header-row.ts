@@ -20,9 +20,9 @@ import {
 
 export interface ImportColumn extends ColumnHeading {
   readonly index: number;
-  /** The person whose values it holds, in a table with a column for each person. */
+  /** The person that this column belongs to, in a table with one column per person. */
   readonly person?: string;
-  /** When its values were measured, in a table with a column for each date. */
+  /** The date of this column's values, in a table with one column per date. */
   readonly date?: TimeCell;
 }
 
@@ -115,7 +115,7 @@ function withPeople(columns: readonly ImportColumn[]): readonly ImportColumn[] {
   );
 }
 
-/** A cumulative report: a row for each test, and a column for each date. */
+/** Detects a cumulative report, which has a row for each test and a column for each date. */
 function withDateColumns(columns: readonly ImportColumn[]): readonly ImportColumn[] {
   const isUnnamed = columns[0]?.text === '' || columns[0]?.words === 'name';
   const isNamed = has(columns, 'test', 'kind');
@@ -163,7 +163,10 @@ function withLaboratoryColumns(
   );
 }
 
-/** An answer names a column by its whole heading, or by the part outside brackets if no column has exactly that heading. */
+/**
+ * Applies the user's answers about columns. An answer matches a column by its whole heading or, if no column
+ * has that exact heading, by the part outside brackets.
+ */
 function withAnswers(columns: readonly ImportColumn[], hints: TableHints): readonly ImportColumn[] {
   const meanings = new Map<ImportColumn, ColumnRole | undefined>();
   for (const [heading, meaning] of Object.entries(hints.columns ?? {})) {
@@ -181,7 +184,10 @@ function withAnswers(columns: readonly ImportColumn[], hints: TableHints): reado
   });
 }
 
-/** Garmin leaves its date column unnamed. Title and unit rows have gaps elsewhere, or no names at all. */
+/**
+ * Treats an unnamed first column as the date, as in Garmin's exports. All other columns must be named, which
+ * rules out title and unit rows.
+ */
 function withUnnamedTime(columns: readonly ImportColumn[]): ImportColumn[] {
   const [first, ...others] = columns;
   const isNamed =
@@ -201,7 +207,7 @@ export const hasNamedRows = (columns: readonly ImportColumn[]): boolean =>
 export const hasMeasure = (columns: readonly ImportColumn[]): boolean =>
   columns.some(({ role }) => isVitalRole(role) || role === 'laboratory') || hasNamedRows(columns);
 
-/** A heading row names a time and a measure, which data rows do not. */
+/** Whether a row names both a time and a measure, which distinguishes a heading row from data rows. */
 export const isHeaderRow = (columns: readonly ImportColumn[]): boolean =>
   hasTime(columns) && hasMeasure(columns);
 
@@ -246,7 +252,7 @@ export function joinHeaderRows(upper: readonly string[], lower: readonly string[
     const { role } = parseHeading(text);
     const isShared = role !== undefined && !isVitalRole(role) && role !== 'value';
     if (isShared) return role === 'time' && isDayPart(normalizeHeading(group)) ? `${group} ${text}` : text;
-    // "Blood pressure" is often written above the pulse as well.
+    // A "Blood pressure" group heading often spans the pulse column too, and must not be joined to it.
     const isOther =
       isVitalRole(role) &&
       isVitalRole(parseHeading(group).role) &&

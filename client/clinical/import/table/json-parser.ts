@@ -16,7 +16,7 @@ import type { SourceRow } from './table-row.ts';
 const DEPTH_MAX = 4;
 const LISTS_MAX = 10_000;
 
-/** The cells of a row by their paths, so that `goals.steps` never replaces `steps`. */
+/** Yields the cells of a row with their full paths, so that `goals.steps` never overwrites `steps`. */
 function* cellsOf(
   row: JsonObject,
   parents: readonly string[] = [],
@@ -25,7 +25,8 @@ function* cellsOf(
     const path = [...parents, name];
     if (isObject(value) && path.length < DEPTH_MAX) yield* cellsOf(value, path);
     else if (typeof value === 'string') yield [path, value];
-    // A JSON number has no thousands separator; adding a fourth decimal makes that unambiguous.
+    // A JSON number has no thousands separator. Add a fourth decimal so that `1.250` cannot be misread as
+    // having one.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
     else if (typeof value === 'boolean') yield [path, String(value)];
     else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : '[list]'];
@@ -37,7 +38,7 @@ const saysNothing = (name: string): boolean =>
     .split(' ')
     .every((word) => isNeutralWord(word) || isFillerWord(word));
 
-/** A member's heading includes the objects around it as qualifiers, except those that only group values. */
+/** Builds a field's heading, with its parent keys as qualifiers, except for keys that only group values. */
 function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   const name = path.at(-1) ?? '';
   const parents = path.slice(0, -1).filter((parent) => !saysNothing(parent));
@@ -67,7 +68,7 @@ function* rowsOf(list: readonly JsonObject[]): Generator<SourceRow> {
   }
 }
 
-/** Lists of objects: the file itself, or the lists in it, named by their paths. */
+/** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
 function* listsIn(value: unknown, path: readonly string[] = []): Generator<TablePart> {
   const rows = Array.isArray(value) ? objectsOf(value) : [];
   if (rows.length > 0) {

@@ -90,14 +90,16 @@ function parseNumber(text: string, mark: DecimalMark | undefined): number | unde
     : parseNumberCell(text, false, text.startsWith('0') ? undefined : mark);
 }
 
-/** Undefined for a text result, such as `negative`, `1:160`, `2+` or `3-5`. */
+/**
+ * Parses a numeric result. Returns undefined for a text result, such as `negative`, `1:160`, `2+` or `3-5`.
+ */
 function numericResult({ value: cell, unit }: LaboratoryCells, mark: DecimalMark | undefined) {
   const [comparator, bound] = splitComparator(cell);
   const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound) ?? [];
   const value = parseNumber(digits, mark);
   const [flagged = '', flag] = TRAILING_FLAG.exec(rest) ?? [];
   const ownUnit = rest.slice(0, rest.length - flagged.length).trim();
-  // Without another unit, "3.2 L" may be litres.
+  // Without another unit, the L in "3.2 L" may mean litres rather than low.
   const isLitres = flag === 'L' && ownUnit === '' && (unit === '' || unit === 'L');
   const isUnit = ownUnit === '' || ownUnit === unit || parseLabUnit(ownUnit) !== undefined;
   if (value === undefined || isLitres || !isUnit) return undefined;

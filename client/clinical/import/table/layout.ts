@@ -32,7 +32,7 @@ export interface ValueColumn extends ImportColumn {
    * The unit for cells that have none: from a user's answer, from the device, or inferred from the values.
    */
   readonly assumedUnit?: string | undefined;
-  /** The column that holds the remainder in the smaller unit, such as pounds beside stones. */
+  /** The column that holds the remainder in the smaller unit, such as pounds next to stones. */
   readonly rest?: ImportColumn;
 }
 
@@ -48,7 +48,7 @@ export interface TableLayout {
    * type.
    */
   readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
-  /** Every named row is a laboratory result, whether or not we know its test. */
+  /** Whether every named row is a laboratory result, even if its test is unknown. */
   readonly isLaboratory: boolean;
   /** The people whom the rows or columns are about, if the table names them. */
   readonly people: readonly string[];

@@ -31,7 +31,10 @@ export interface TimeCell {
 
 export type TimeCellError = 'bad-time' | 'zone-missing' | 'date-order-missing';
 
-/** No measurement is older than this, and a time more than a year ahead comes from a wrong clock. */
+/**
+ * The earliest accepted year. A time more than a year in the future is also rejected, as it indicates a wrong
+ * clock.
+ */
 const YEAR_MIN = 1900;
 const AHEAD_MS_MAX = 366 * DAY_MS;
 /** Unix timestamps from 2001 to 2286 have 10 digits in seconds and 13 in milliseconds. */
@@ -142,9 +145,9 @@ function dateWithoutWeekday(text: string): WrittenDate | undefined {
   return { date: [yearOf(Number(second)), month, Number(first)] };
 }
 
-/** `10:48:26PM Mar 13, 2026`. */
+/** Matches a time that precedes the date, as in `10:48:26PM Mar 13, 2026`. */
 const CLOCK_FIRST = /^(\d{1,2}:\d{2}(?::\d{2})?(?: ?[ap]\.? ?m\b\.?)?),? (?!\D*$|[+-]|UTC|GMT)(.+)$/i;
-/** `PM 8:15`, as in Chinese, Japanese and Korean. */
+/** Matches AM or PM before the time, as in `PM 8:15`, which Chinese, Japanese and Korean use. */
 const MERIDIEM_FIRST = /(?:(\bAM|上午|午前|오전)|\bPM|下午|午後|오후) ?(\d{1,2}:\d{2}(?::\d{2})?)$/i;
 const HOUR_ALONE = /(?<=^| )(\d{1,2})(?= ?[ap]\.? ?m\.?$)/i;
 
@@ -156,7 +159,7 @@ const inUsualOrder = (text: string): string =>
     .replace(HOUR_ALONE, '$1:00')
     .trim();
 
-/** Longer than any time format. */
+/** Maximum length of a time cell, which exceeds every known format. */
 const TIME_LENGTH_MAX = 100;
 
 const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
@@ -187,7 +190,7 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
 }
 
-/** The order that a numeric date reveals by having a day above 12. */
+/** Infers the order of day and month from a numeric date with a day above 12. */
 export function inferDateOrder({ date, isOpen }: TimeCell): DateOrder | undefined {
   if (date === undefined || isOpen !== true) return undefined;
   const [first, second, year] = date;
@@ -206,7 +209,7 @@ function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, no
   if (order === 'ymd') return [yearOf(a), b, c] as const;
   const thisYear = new Date(nowMs).getUTCFullYear();
   const isRecent = (year: number): boolean => year <= thisYear + 1 && year > thisYear - 5;
-  // 26-03-13 is in 2013, unless the year comes first.
+  // 26-03-13 could be in 2013 or, if the year comes first, in 2026.
   if (order === undefined && c < 32 && isRecent(2000 + a) && !isRecent(yearOf(c))) return null;
   const sure = inferDateOrder({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
   if (sure === undefined) return null;

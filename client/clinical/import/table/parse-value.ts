@@ -12,11 +12,11 @@ export const isBlankCell = (cell: string): boolean => cell === '' || NONE.test(c
 
 const QUANTITY = /^([+-]?\d[\d.,'’\s\u00A0\u202F]*(?:e[+-]?\d{1,2}\b)?)(.*)$/isu;
 const EXPONENT = /^[+-]?\d+(?:[.,]\d+)?e[+-]?\d{1,2}$/i;
-/** `5'9"`, `11 st 3.5 lb`, `7lb 8oz`. */
+/** Matches a value written in two units, such as `5'9"`, `11 st 3.5 lb` or `7lb 8oz`. */
 const IN_PARTS = /^(\d{1,3})\s?([^\d\s.,]+)\.?\s?(\d{1,2}(?:[.,]\d+)?)\s?([^\d\s]*)$/;
 const GROUPED = /^[+-]?\d{1,3}(?:([.,])\d{3})(?:\1\d{3})*$/;
 
-/** The decimal separator that a number reveals; undefined if it could be a thousands separator. */
+/** Infers the decimal separator from a number. Returns undefined if it could be a thousands separator. */
 export function inferDecimalMark(cell: string): DecimalMark | undefined {
   const digits = (QUANTITY.exec(splitComparator(cell)[1])?.[1] ?? '').trim();
   const marks = digits.replaceAll(/[^.,]/g, '');
@@ -65,7 +65,7 @@ const COMPARATORS: Readonly<Record<string, Comparator>> = {
   '≥': '>=',
 };
 
-/** `< 40` as its comparator and the rest. */
+/** Splits a value such as `< 40` into its comparator and the rest. */
 export function splitComparator(cell: string): readonly [Comparator | undefined, string] {
   const [written = '', sign = ''] = /^([<>]=?|[≤≥])\s*/.exec(cell) ?? [];
   return [lookupOwn(COMPARATORS, sign), cell.slice(written.length)];
@@ -116,7 +116,7 @@ function exactQuantity(cell: string, sign: VitalSign, mark?: DecimalMark): CellQ
   if (parts) return parts;
   const match = QUANTITY.exec(cell);
   const value = match && parseNumberCell(match[1] ?? '', sign === STEPS, mark);
-  // `7:0` is a typing error; no unit starts with such a character.
+  // Reject typos such as `7:0`, since no unit starts with one of these characters.
   if (!match || value === undefined || value === null || /^[:;=]/.test(match[2] ?? '')) return undefined;
   // A bare degree sign does not say which scale is meant.
   const unit = (match[2] ?? '').trim().replace(/^°$/, '');
@@ -131,8 +131,8 @@ const IN_USE: Readonly<Record<string, readonly string[]>> = {
   Cel: ['Cel', '[degF]'],
 };
 /**
- * Regions that use a decimal comma weigh in kilograms, except Quebec, where an adult's weight in pounds is at
- * least this.
+ * The lowest weight that may be in pounds when written with a decimal comma. Regions that use a decimal comma
+ * weigh in kilograms, except Quebec, where adults are weighed in pounds.
  */
 const POUNDS_MIN_WITH_COMMA = 100;
 

@@ -25,7 +25,10 @@ const NEUTRAL = new Set([
     data vitals vital signs metrics health summary activity stats fields properties attributes payload result details`),
 ]);
 
-/** Neutral only beside a blood pressure or a pulse: "steps left" are not steps taken. */
+/**
+ * Words that are neutral only for a blood pressure or a pulse. For example, "left" is an arm there, but
+ * changes the meaning of "steps left".
+ */
 const CUFF =
   wordSet(`left right arm upper wrist sitting seated standing lying supine cuff nibp links rechts sitzend stehend
   liegend pression presion pressao arterial arterielle arteriosa sanguinea druck`);

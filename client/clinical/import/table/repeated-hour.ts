@@ -23,7 +23,7 @@ export class RepeatedHour<Row extends TimedRow> {
   #held: Row[] = [];
   #beforeMs: number | undefined;
 
-  /** The rows that are ready, in their order. */
+  /** Adds a row, and returns the rows that are ready, in order. */
   push(row: Row): Row[] {
     const [time] = row.times;
     const localMs = localMsOf(row);

@@ -29,8 +29,8 @@ const KEPT_ROLES: ReadonlySet<ColumnRole | undefined> = new Set([
 ] as const);
 
 /**
- * The columns that may describe a value. If several share a heading, as for morning and evening, the next one
- * is used.
+ * Returns the columns that may describe a value. If several have the same heading, as for morning and
+ * evening, the next one after the value is used.
  */
 export function contextColumns(
   value: ValueColumn,

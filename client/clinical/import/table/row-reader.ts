@@ -36,7 +36,7 @@ export interface TableHeader {
   readonly caption?: string | undefined;
 }
 
-/** The reason why an unread column is left out. */
+/** Returns the reason why an unparsed column is skipped. */
 export function unreadColumn(
   column: ImportColumn | undefined,
   index: number,
@@ -70,9 +70,12 @@ export class RowReader {
   readonly #values: ValueReader;
   readonly #isShifted: (cells: readonly string[]) => boolean;
   readonly #repeatedHour = new RepeatedHour<PreparedRow>();
-  /** For tables with several totals per day, the row with the highest count. */
+  /** The row with the highest count for each day, for tables with several totals per day. */
   readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
-  /** Problems that affect a whole column or that one answer resolves. They are reported once, at the end. */
+  /**
+   * Problems that affect a whole column, or that a single answer from the user would resolve. Each is
+   * reported once, at the end.
+   */
   readonly #warnings = new WarningCounter();
   #caption: string;
   #lastKind: { readonly text: string; readonly isOther: boolean } | undefined;
@@ -153,7 +156,7 @@ export class RowReader {
       if (columns[index]?.role === undefined) this.#warnings.add(code, this.#line, about);
       else yield { kind: 'reject', line, code: 'formula-without-result', about };
     }
-    // Unread columns are reported first, whatever happens to the row.
+    // Report unparsed columns first, whether or not the row is stored.
     const isNamed = this.#reportLeftOver(row, ({ role }) => role === undefined) || uncalculated.length > 0;
     if (!values.some((column) => hasValue(row, column, this.#layout)))
       return this.#reportEmptyRow(row, times, isNamed);
@@ -164,7 +167,8 @@ export class RowReader {
     for (const group of this.#groups)
       if (group.columns.some((column) => hasValue(row, column, this.#layout)))
         isWhole = (yield* this.#readGroup(row, group, times)) && isWhole;
-    // A rejection because of the time or the person also covers the cells that describe the values.
+    // If the row was rejected because of its time or person, do not also report the cells that describe its
+    // values.
     this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));
   }
 
@@ -193,7 +197,9 @@ export class RowReader {
     return true;
   }
 
-  /** The column that says that a row is a target, an alarm, a test of the meter or a cancelled result. */
+  /**
+   * Returns the column that marks a row as a target, an alarm, a meter control test or a cancelled result.
+   */
   #notReadingColumn(row: TableRow): ImportColumn | undefined {
     const { at, format, columns } = this.#layout;
     const [event, control] = [row.take(at.event), row.take(at.control)];
@@ -205,7 +211,10 @@ export class RowReader {
     });
   }
 
-  /** Whether the type of a row overrules the headings of its values: "Goal", or "Ketone" from a glucose meter. */
+  /**
+   * Whether a row's type overrides its value headings, as "Goal" does, or "Ketone" in a glucose meter's
+   * table.
+   */
   #isOtherKind(text: string): boolean {
     if (text !== this.#lastKind?.text) {
       const isTest = isUsualResult(text, 'mmol/L') && parseHeading(text).role === undefined;
@@ -240,8 +249,8 @@ export class RowReader {
   }
 
   /**
-   * In a row without values, the time belongs to the row's remarks or is a heading for the rows below.
-   * Otherwise the row is reported.
+   * Reports a row without values, unless its time belongs to a remark or is a date heading for the rows
+   * below.
    */
   #reportEmptyRow(row: TableRow, [time]: readonly RowTime[], isNamed: boolean): void {
     const { groups, namesDaysOnce } = this.#layout;

@@ -45,7 +45,7 @@ export class RowTimeReader {
     if (day !== undefined && group.date === undefined) this.#current = { day, isHeading: true };
   }
 
-  /** Must see every row in order, whether or not it has values. */
+  /** Reads a row's time. It must be called for every row in order, including rows without values. */
   read(row: TableRow, hasValue: boolean): RowTime {
     const written = this.group.heading ?? this.#written(row, hasValue);
     if (written === undefined) return BAD_TIME;
@@ -118,7 +118,7 @@ export class RowTimeReader {
   }
 }
 
-/** Undefined if the time contradicts the half of the day. */
+/** Applies AM, PM or evening to a time. Returns undefined if the time contradicts it. */
 function inHalf(clock: Clock, half: Meridiem): Clock | undefined {
   const { hour } = clock;
   // 00:30 and 1:30 "in the evening" are after midnight.

@@ -35,7 +35,7 @@ export class TableSection {
     );
   }
 
-  /** Whether data rows may be all text, like headings, as in a laboratory report. */
+  /** Whether data rows may consist only of text, and so look like headings, as in a laboratory report. */
   get hasRowsOfWords(): boolean {
     return hasNamedRows(this.header.columns);
   }

@@ -3,7 +3,7 @@ import { at, codingsOf, numberOf, textOf } from '../../resource.ts';
 import { STEPS } from '../../vitals/vital-sign-codes.ts';
 import type { ImportItem, ParsedItem } from '../import-item.ts';
 
-/** The slot of a day's total, after those of its hours. */
+/** The slot index for a daily total, which follows the 24 hourly slots. */
 const WHOLE_DAY = 24;
 /** The step survey skips the rest of a file after this many items without steps. */
 const ITEMS_WITHOUT_STEPS_MAX = 500;
@@ -12,7 +12,10 @@ const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
 
 const slotOf = (time: string): number => (time.length > 10 ? Number(time.slice(11, 13)) : WHOLE_DAY);
 
-/** One table may be split into files that are named by day. */
+/**
+ * Identifies the table that a file belongs to. Digits are ignored for interval data, which may be split into
+ * one file per day.
+ */
 const tableOf = (file: string, time: string): string =>
   slotOf(time) === WHOLE_DAY ? file : file.replaceAll(/\d+/g, '');
 

@@ -14,7 +14,7 @@ export interface TablePart {
   readonly rows: () => AsyncIterable<SourceRow> | Iterable<SourceRow>;
 }
 
-/** Rows of each part that are read ahead to see whether parts are about different people. */
+/** The number of rows sampled from each part to detect whether the parts are about different people. */
 const SURVEY_ROWS = 500;
 
 async function* readPart(
@@ -120,8 +120,9 @@ function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | '
 }
 
 /**
- * The names of parts that may be about different people: they share a measure with a part whose name we do not understand, or
- * they have generic names and give different values for one measure and time.
+ * Returns the names of parts that may be about different people. A part qualifies if it shares a measure with
+ * a part that has an unrecognised name, or if generically named parts give different values for the same
+ * measure and time.
  */
 async function peopleAmong(parts: readonly TablePart[], options: TableImportOptions): Promise<string[]> {
   const hasMonths =

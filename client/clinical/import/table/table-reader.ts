@@ -50,10 +50,10 @@ const filledCells = ({ fields }: SourceRow): string[] =>
 export class TableReader {
   readonly #options: TableImportOptions;
   readonly #warnings = new WarningCounter();
-  /** The rows before the first heading row; undefined once it was found. */
+  /** The rows before the first heading row; undefined once that row has been found. */
   #titles: SourceRow[] | undefined = [];
   #previous: SourceRow | undefined;
-  /** A row with one text, which is the title of the next table if a heading follows. */
+  /** A pending single-cell row, which becomes the next table's title if a heading follows. */
   #caption: SourceRow | undefined;
   #section: TableSection | undefined;
   /** The heading of an unrelated table whose rows are being skipped. */
@@ -134,13 +134,13 @@ export class TableReader {
     const both = parseHeaderRow(joined ?? [], this.#options);
     const day = parseTimeCell(DAY_AS_NAME.exec(this.#options.name ?? '')?.[1] ?? '');
     if (isHeaderRow(both)) {
-      // The row above may have looked like a whole heading.
+      // The row above may have been mistaken for a complete heading, so discard its empty section.
       if (this.#section?.isEmpty === true) this.#section = undefined;
       return { line, columns: both, day };
     }
     if (isHeaderRow(own)) return { line, columns: own, day };
     if (!hasNamedRows(own)) return undefined;
-    // A laboratory report names its date once, above the results.
+    // A laboratory report gives its date once, above the results.
     const reported = dateInTitles(this.#titles ?? (above ? [above] : [])) ?? (this.#titles ? day : undefined);
     return reported && { line, columns: own, day: reported };
   }

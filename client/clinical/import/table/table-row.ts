@@ -4,7 +4,7 @@ import { isBlankCell } from './parse-value.ts';
 export interface SourceRow {
   /** The line on which it begins, from 1. */
   readonly line: number;
-  /** Null when a quote in the row does not end. */
+  /** The row's cells, or null if the row has an unterminated quote. */
   readonly fields: readonly string[] | null;
   /** Workbooks: the text of merged cells that begin in a row above, by column. */
   readonly covered?: ReadonlyMap<number, string>;
@@ -26,7 +26,7 @@ export function plainText(field: string): string {
         /[\u0660-\u066C\u06F0-\u06F9]/g,
         (mark) => ARABIC_MARKS[mark] ?? String(mark.charCodeAt(0) % 16),
       )
-      // Superscripts stay: 10⁹ is not 109.
+      // Keep superscripts, so that 10⁹ does not become 109.
       .replaceAll(/[^⁰¹²³⁴-⁹µ]+/g, (run) => run.normalize('NFKC'))
       .trim()
   );

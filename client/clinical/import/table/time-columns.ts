@@ -26,7 +26,10 @@ export const sampleCells = (rows: SampleRows, index: number): string[] =>
 const isMidnight = ({ clock }: TimeCell): boolean =>
   clock !== undefined && clock.hour + clock.minute + clock.second === 0;
 
-/** Spreadsheets and databases put the first day of their calendar before a time of day. */
+/**
+ * Whether a time has a placeholder date. Spreadsheets and databases add their epoch date to a bare time of
+ * day.
+ */
 const hasDummyDate = ({ date }: TimeCell): boolean => [1899, 1900, 1904, 1970].includes(date?.[0] ?? 0);
 
 /** The contents of a time column, as inferred from its cells. */
@@ -34,7 +37,10 @@ interface TimeColumn {
   readonly column: ImportColumn;
   readonly times: readonly TimeCell[];
   readonly hasDate: boolean;
-  /** False if every time is midnight, which programs add when they write a date. */
+  /**
+   * Whether the column has a time of day. False if every time is midnight, which programs append to plain
+   * dates.
+   */
   readonly hasClock: boolean;
 }
 
@@ -92,7 +98,8 @@ export function timeGroups(
 }
 
 /**
- * A run ends at a time column that follows values and repeats a part of the time that the run already has.
+ * Splits the columns into runs that share a time. A new run starts at a time column that follows values and
+ * repeats a part (date or time of day) that the current run already has.
  */
 function splitIntoRuns(
   columns: readonly ImportColumn[],

@@ -68,7 +68,7 @@ interface ValueCell {
 }
 
 interface HalfPressure extends ValueCell {
-  /** Undefined if the cell was reported. */
+  /** The parsed value, or undefined if the cell was rejected. */
   readonly quantity: CellQuantity | undefined;
 }
 
@@ -150,7 +150,10 @@ export class ValueReader {
     this.#halves.clear();
   }
 
-  /** The column of this role that belongs to a value: the only one, or else the next one before another value. */
+  /**
+   * Finds the column with this role that belongs to a value: the only such column, or else the first one
+   * between this value and the next.
+   */
   #companion(column: ValueColumn, role: ColumnRole): ImportColumn | undefined {
     const key = `${column.index} ${typeof role === 'object' ? role.code : role}`;
     if (!this.#companions.has(key)) {
@@ -230,8 +233,9 @@ export class ValueReader {
   }
 
   /**
-   * Glucose in a laboratory table is stored as a meter's reading wherever earlier releases did so, since a second import must
-   * give the same bytes: under "Parameter" or "Type", or under a heading with its unit.
+   * Whether glucose in a laboratory table is stored as a meter reading. Earlier releases did so for rows
+   * under "Parameter" or "Type", and for headings with a glucose unit, and a repeated import must produce the
+   * same bytes.
    */
   #isMeterGlucose({ row, column }: ValueCell): boolean {
     const quantity = parseQuantityCell(row.peek(column), GLUCOSE, this.#layout.mark);
@@ -263,7 +267,7 @@ export class ValueReader {
     const cells = { ...details, specimen, name, value: row.take(column), unit };
     const { mark } = this.#layout;
     const mayGuess = specimen !== '' || !context.hasUnreadWords;
-    // Earlier releases knew a specimen only by its heading.
+    // Earlier releases recognised a specimen column only by its heading.
     const headed = columnRoleFor(placed?.words ?? '') === 'specimen' ? said('specimen') : '';
     const earlier = earlierResults({ ...cells, specimen: headed }, mark);
     return this.#result(cell, laboratoryResult(cells, mark, mayGuess ? name : ''), context.notes, earlier);
@@ -322,7 +326,7 @@ export class ValueReader {
     );
   }
 
-  /** "Skin" or "room" in a column that says where a temperature was taken. */
+  /** Finds a measurement site such as "Skin" or "room" in a row with a temperature. */
   #placeIn(row: TableRow): string | undefined {
     const isSite = ({ role, words }: ImportColumn): boolean =>
       role === 'kind' || /\b(?:site|location|place|position|sensor|ort|messort)\b/.test(words);
@@ -361,7 +365,10 @@ export class ValueReader {
     return undefined;
   }
 
-  /** The unit of the row or of the heading, else the assumed one. Null if row and heading contradict each other. */
+  /**
+   * Returns the unit from the row or the heading, falling back to the assumed unit. Returns null if the row
+   * and the heading disagree.
+   */
   #unitOf({ row, column }: ValueCell, sign: VitalSign): string | undefined | null {
     const unitColumn = this.#companion(column, 'unit');
     const written = row.peek(unitColumn);

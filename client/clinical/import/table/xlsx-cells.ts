@@ -64,8 +64,8 @@ export function workbookCellText(
   const number = Number(value);
   if (format?.hasDate === true || format?.hasClock === true)
     return formatSerialDate(number, since, format.hasClock || number % 1 !== 0);
-  // Spreadsheets write 64.3 as 64.299999999999997.
+  // Round away floating-point noise: spreadsheets store 64.3 as 64.299999999999997.
   const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));
-  // Three digits after a point could be read as a thousands group.
+  // Append a zero to three decimals, which could otherwise be read as a thousands group.
   return `${shown}${/\.\d{3}$/.test(shown) ? '0' : ''}${format?.isPercent === true ? '%' : ''}`;
 }

@@ -6,8 +6,11 @@ import type { SourceRow } from './table-row.ts';
 import { openWorkbook, WORKBOOK_BYTES_MAX, type Worksheet } from './xlsx-workbook.ts';
 
 /**
- * The readings on every visible sheet of an Excel workbook. Hidden rows and columns are read: filters hide real readings.
- * @throws RecordsError `file-damaged` before the first reading; as `readParts` does, when no sheet is a table of readings
+ * Parses the readings on every visible sheet of an Excel workbook. Hidden rows and columns are included,
+ * because filters can hide real readings.
+ *
+ * @throws RecordsError `file-damaged` before the first reading; as `readParts` does, when no sheet is a table
+ * of readings
  */
 export async function* parseXlsx(
   source: ByteSource,

@@ -28,13 +28,13 @@ export interface Worksheet {
 
 /** Columns count from 0. */
 export interface SheetRow {
-  /** As the spreadsheet numbers it, from 1. */
+  /** The row number as shown in the spreadsheet, counting from 1. */
   readonly line: number;
   /** The text of each cell, on one line. A merged cell has its text in its first row and column only. */
   readonly fields: readonly string[];
-  /** Hidden by hand, by a filter, or in a collapsed group. */
+  /** Whether the row is hidden manually, by a filter, or in a collapsed group. */
   readonly isHidden: boolean;
-  /** The same for every row of a sheet. */
+  /** The sheet's hidden columns, which are the same for every row. */
   readonly hiddenColumns: ReadonlySet<number>;
   /** The merged cells that cover part of this row. */
   readonly merged: readonly MergedCell[];
@@ -128,7 +128,7 @@ async function readSharedTexts(parts: OfficePackage, path: string | undefined): 
   return texts;
 }
 
-/** The column of `AB12`, from 0. */
+/** Returns the zero-based column index of an address such as `AB12`. */
 function columnOf(address: string): number {
   let column = 0;
   for (const letter of address.toUpperCase().match(/[A-Z]/g) ?? [])
@@ -152,7 +152,10 @@ class CellCursor {
   }
 }
 
-/** A first pass over a sheet, which lists its merged cells after its rows. It also checks the limits. */
+/**
+ * Makes a first pass over a sheet to find its merged cells, which are listed after the rows, and to check the
+ * limits.
+ */
 async function readLayout(parts: OfficePackage, path: string | undefined): Promise<SheetLayout> {
   const hiddenColumns = new Set<number>();
   const ranges: SheetLayout['ranges'] = [];
@@ -205,7 +208,7 @@ async function* readRows(
 
   const endCell = (): void => {
     const { type, style, value, hasValue, hasFormula } = cell;
-    // A formula whose result is the empty text has been calculated.
+    // A formula that evaluates to an empty string still counts as calculated.
     const isUncalculated = hasFormula && value === '' && !(hasValue && type === 'str');
     if (value === '' && !isUncalculated) return;
     while (row.fields.length <= cursor.column) row.fields.push('');
