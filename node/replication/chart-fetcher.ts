@@ -57,7 +57,7 @@ export interface ChartFetcherInit {
   isReady(): boolean;
   /** See `ReplicaRepair.absent`. */
   absent(from: number, limit: number): { ids: Uint8Array[]; next: number };
-  /** Returns a page of the ids that own blocks for a patient, including the ids of the patient's records. */
+  /** Returns one page of block-owner ids for a patient, including the patient's record ids. */
   ownersBy(patient: Uint8Array, after: Uint8Array | undefined): Uint8Array[];
   has(cid: CID): Promise<boolean>;
   read(cid: CID): Promise<Uint8Array | undefined>;

@@ -68,7 +68,7 @@ async function promptForPatient(
   if (person === undefined || taken.length === people.length) return taken;
   if (others.length === 0) {
     const reply = await ask(
-      `${file.name} is ${formatFilePerson(person)}, who is not the patient of this record. Store it here anyway? [y/N] `,
+      `${file.name} is about ${formatFilePerson(person)}, who is not the patient of this record. Store it here anyway? [y/N] `,
     );
     return /^y/i.test(reply) ? people : [];
   }

@@ -355,7 +355,7 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
     },
     {
       name: 'new-key',
-      summary: 'create the next key of a node; needs no running node',
+      summary: 'create a replacement key for a node (it need not be running)',
       description:
         'Writes node.key.next beside the current key, and a public request for "phr member replace-key". The current key stays in use.',
       options: {

@@ -43,7 +43,7 @@ export const hasDocumentTag = (resource: unknown, tag: DocumentTag): boolean =>
     objectsOf(meta['tag']).some(({ system, code }) => system === TAG_SYSTEM && code === tag),
   );
 
-/** The text that holds the words of a document's file; empty for any other resource. */
+/** Returns the searchable text extracted from a document's attachment, or an empty string for other resources. */
 export function documentWordsText(resource: unknown): string {
   const extensions = objectsOf(resource).flatMap(({ extension }) => objectsOf(extension));
   return textOf(extensions.find(({ url }) => url === WORDS_EXTENSION)?.['valueString']) ?? '';

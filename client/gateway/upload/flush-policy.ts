@@ -33,7 +33,7 @@ export class FlushPolicy {
   #alertMs = Number.NEGATIVE_INFINITY;
   #isAlert = false;
   #isUrgent = false;
-  /** The most extreme value reported, by vital sign and side. */
+  /** The most extreme value reported so far, keyed by vital sign and direction (high or low). */
   readonly #told = new Map<string, { readonly value: number; readonly atMs: number }>();
 
   constructor(init: FlushPolicyInit) {

@@ -63,7 +63,7 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
   );
   const otherMonth = requireResult(
     marias.findLast((one) => one.category === GRANTED_CATEGORY && !granted.includes(one)),
-    'a reading of another month',
+    'a reading from another month',
   );
   const otherPatient = requireResult(
     toms.find(({ category }) => category === GRANTED_CATEGORY),

@@ -102,7 +102,7 @@ export const teamsStep: DemoStep = {
       evidence: [
         'A practice enrolled Erna and referred her to a ward, where a nurse read her records.',
         'The ward lost access at her discharge, and her doctor lost it on retiring.',
-        'With one node down, an emergency opened her summary, and her card admitted her to the ward.',
+        'With one node down, a doctor opened her emergency summary, and the ward admitted her with her card.',
         'With the clocks set a year ahead, she claimed her account.',
         `She saw all three records and the ${holders.size - 1} other people who had her keys.`,
       ],

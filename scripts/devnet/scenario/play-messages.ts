@@ -47,7 +47,7 @@ export async function playMessages({ cast, plan, report, signal }: ScenarioConte
       ]);
     }
   }
-  report(`${plan.messages.length} patient and doctor write to each other, and have appointments`);
+  report(`conversations between a patient and a doctor, with appointments: ${plan.messages.length}`);
 }
 
 const displayOf = (account: string): string => {

@@ -34,7 +34,7 @@ export interface DocumentDetails extends DocumentIndex {
 }
 
 export interface ImportDocument {
-  /** The path of its file, or of the folder of a disc. */
+  /** Path of the document's file, or of its folder if it comes from an imaging disc. */
   readonly name: string;
   /** The total size of its files, in bytes. */
   readonly size: number;
