@@ -29,6 +29,7 @@ import { IS_LONG, WAIT_MS } from '../../tier.ts';
 const DATA = new RegExp(
   [
     String.raw`\b[0-9a-f]{8,}\b`,
+    String.raw`\b[0-9a-f]{4} [0-9a-f]{4}\b`,
     String.raw`\b(?:LIC|MRN|PHR)-[\d-]+`,
     String.raw`\b\d{2}-(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)-\d{4}(?: \d{2}:\d{2}(?::\d{2})?(?: UTC)?)?`,
     String.raw`\b(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]* \d{4}`,

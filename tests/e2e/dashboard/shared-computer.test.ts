@@ -97,6 +97,7 @@ describe('at a shared computer', () => {
 
   it('“Switch user” clears every tab, ends the session and asks the next user to sign in', async () => {
     await first.getByRole('button', { name: uiText('shell.signed-in-as') }).press('ArrowDown');
+    await first.getByRole('menuitem', { name: uiText('profile.switch') }).press('ArrowDown');
     await first
       .getByRole('menuitem', { name: uiText('shell.switch-user') })
       .and(first.locator(':focus'))
