@@ -108,7 +108,7 @@ describe('an export with attached files', () => {
   it('produces the same bundle from the dashboard', async () => {
     const { maria } = clinic;
     const context = {
-      signedIn: () => ({ client: maria }),
+      signedIn: () => ({ client: maria, person: { role: 'patient' } }),
       signal: new AbortController().signal,
       progress: () => undefined,
     } as unknown as WorkerContext;

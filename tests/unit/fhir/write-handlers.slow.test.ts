@@ -313,7 +313,8 @@ describe('writing through the FHIR server', () => {
     expect((await catchFhirError(post('', without(`Patient/${fixture.patient}`)))).status).toBe(403);
     expect((await fixture.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
     const done = responseEntries(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
-    expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '200']);
+    // The patient's change to a clinician's entry is created beside it, as a correction.
+    expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '201']);
     expect(done[1]?.resource.status).toBe('amended');
     expect(await maria('DELETE', `Observation/${body.id}`)).toMatchObject({ status: 204 });
     expect((await catchFhirError(maria('GET', `Observation/${body.id}`))).status).toBe(410);

@@ -114,7 +114,7 @@ it.each(['choice', 'card'])(
     const [context, patient, team] = [fakeWorkerContext(client), toHex(client.keys.id), toHex(ward)];
     if (way === 'choice') await call(context, 'refer', { patient, team });
     else await call(consultant, 'admit', { team, card: (await call(context, 'issueOwnCard')).card });
-    const { rows } = await call(consultant, 'getWardList', { team, page: 1 });
-    expect(rows.find(({ id }) => id === patient).banner.name).toBe(`BERG, ${way}`);
+    const [row] = await call(consultant, 'getWardList', { patients: [patient] });
+    expect(row.person.name).toBe(`BERG, ${way}`);
   },
 );

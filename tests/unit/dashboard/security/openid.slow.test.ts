@@ -324,7 +324,7 @@ describe('the configuration', () => {
     expect(await diagnose(CLIENT.clientSecret)).toMatch(/^failed: .* refuses to begin a sign-in/);
     provider.addClient({ ...CLIENT, redirectUris: ['http://north.localhost:7401/sign-in/callback'] });
     expect(await diagnose(`\uFEFF${CLIENT.clientSecret}\r\n`)).toMatch(/^ok: .*\/sign-in\/callback;/);
-    expect(await diagnose(undefined, 3)).toMatch(/failed: .* before version 4/);
+    expect(await diagnose(undefined, 3)).toMatch(/failed: .* until version 4/);
     cutProvider();
     expect(await diagnose()).toMatch(/^failed: .* discovery/);
   });

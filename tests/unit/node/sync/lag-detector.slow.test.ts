@@ -160,6 +160,7 @@ describe('a member after a long outage', () => {
       store,
       backfill,
       relay,
+      oracle: {},
       quorumInReach: () => true,
       setTimeout: () => () => undefined,
     };

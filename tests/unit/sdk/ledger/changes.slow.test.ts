@@ -27,6 +27,9 @@ describe('the change list', () => {
     expect(await hasChanged()).toBe(false);
     await world.refer('gp', 'ward');
     expect([await hasChanged(), await hasChanged()]).toEqual([true, false]);
+    // The team's first read adds the patient to its roster, which is a change.
+    await world.read('nurse');
+    expect(await hasChanged()).toBe(true);
     await world.read('nurse');
     expect(await hasChanged()).toBe(false);
     await world.write('gp', 'allergy', 'zqnuts');

@@ -238,9 +238,10 @@ describe('a whole bundle', () => {
         { keyword: 'two', n: 1 },
       ],
     ]);
-    // Each record adds two state entries (the record and its listing tag), and the first write adds three
-    // more (lane, writers, `wordsSince`). A record's three keywords are padded to eight tags.
-    expect([...network.state.entries()].length - before).toBe(2 * 2 + 3);
+    // Each record adds two state entries (the record and its listing tag), and the first write adds five
+    // more (lane, writers, `wordsSince`, chart head, `changesStart`). A record's three keywords are padded to
+    // eight tags.
+    expect([...network.state.entries()].length - before).toBe(2 * 2 + 5);
     const [first] = anchoredSince(network, height);
     const lengths = first!.record.tags.map(({ length }) => length).toSorted((a, b) => b - a);
     expect(lengths.join()).toBe('16,8,8,8,8,8,8,8');
