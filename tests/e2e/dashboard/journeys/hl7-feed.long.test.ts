@@ -37,16 +37,22 @@ const SYSTEM = 'urn:phr-mesh:office-number';
  * All patients have the same family name and date of birth. The ward admits the last one only after the feed.
  */
 const NAMES = ['Ann', 'Ben', 'Cai', 'Dov', 'Eve'];
-const NOW = hl7Time(Date.now());
+const NOW_MS = Date.now();
+const NOW = hl7Time(NOW_MS);
 
-/** Each sodium value is unique, and the first result is a critical potassium. */
+/** Each sodium result has its own value and time, and the first result is a critical potassium. */
 const RESULTS = Array.from({ length: MESSAGES }, (_, i) => {
   const [name = '', value] = [NAMES[i % NAMES.length], i === 0 ? 7.1 : (136_000 + i) / 1_000];
   const result = obx({ 5: String(value), ...(i === 0 ? { 8: 'HH' } : { 3: '2951-2^Sodium^LN' }) });
   return {
     name,
     value,
-    text: message(msh({ 7: NOW, 10: `M${i}` }), pid(name), obr({ 3: `L${i}`, 7: NOW }), result),
+    text: message(
+      msh({ 7: NOW, 10: `M${i}` }),
+      pid(name),
+      obr({ 3: `L${i}`, 7: hl7Time(NOW_MS - i * 1_000) }),
+      result,
+    ),
   };
 });
 

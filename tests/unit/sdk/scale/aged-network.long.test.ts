@@ -278,12 +278,13 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
 
 test('every page call and command has a cost limit, or a stated reason for having none', async () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
+  const exempt = Object.values(UNMEASURED).flatMap((names) => names.trim().split(/\s+/));
   const named = new Set([
     ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS, ...TEAM_BUDGETS].map(([, call]) => call),
     ...[...COMMAND_BUDGETS, ...FULL_COMMAND_BUDGETS, ...WRITING_COMMAND_BUDGETS].map(
       ([, words]) => words.split(' ')[0],
     ),
-    ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
+    ...exempt,
   ]);
   const all = [
     ...COMMON_HANDLERS.keys(),
@@ -291,4 +292,5 @@ test('every page call and command has a cost limit, or a stated reason for havin
     ...commands.map(({ name }) => name),
   ];
   expect(all.filter((name) => !named.has(name) && !named.has(name.replace(/\..*/, '.*')))).toEqual([]);
+  expect(exempt.filter((name) => !name.endsWith('.*') && !all.includes(name))).toEqual([]);
 });

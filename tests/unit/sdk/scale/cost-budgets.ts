@@ -247,32 +247,43 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
  * this file's lists.
  */
 export const UNMEASURED: Readonly<Record<string, string>> = {
-  'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
-    administrator.settings auditor.refusals auditor.emergency-searches administrator.untagged
-    record.pending-lines doctor.shared-opened contact.advice patient.last-import
-    restart.* lost desk.arrivals desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
-  'reads one entry or file by its id': `patient.request entry.read record.list-author-names entry.appointment record.save-file
-    administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
-    desk.duplicates desk.compare administrator.finish-check`,
+  'about the own account or device, or the word of one node': `
+    account.* draft.* mail.* outbox.* administrator.getBackups administrator.getSettings
+    auditor.listRefusals auditor.listEmergencySearches administrator.listUntagged
+    record.countPendingAuditEntries doctor.watchOpenings contact.getConsult patient.lastImport restart.*
+    lost desk.listArrivals desk.listKeptEnrolments desk.forgetEnrolment desk.markHomeNoticesSeen
+    team.acknowledgeCardUses`,
+  'reads one entry or file by its id': `
+    patient.getPatientRequest entry.readEntry record.listAuthorNames entry.readAppointment
+    record.saveStoredFile administrator.readRecoveryFile administrator.disputedRecovery
+    administrator.findIdentityMatches doctor.findPatient doctor.openEmergencyAsDoctor
+    patient.previewImport desk.findDuplicates desk.compareRecords administrator.finishCheck`,
   'reads the whole chain, which is what it is for': 'auditor.replayAndReport',
-  'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
-    outbox phone.set login.link login.unlink entry.add entry.change-entry entry.answer-correction entry.confirm-medication entry.cancel-appointment contact.mark-read
-    contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
-    patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
-    patient.stay patient.start-anew patient.emergency-in patient.emergency-review
-    patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.give-keys patient.renew-keys doctor.refuse-request
-    doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
-    administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
-    administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
-  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.write-referral team.accept-referral team.end-cover
-    team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
-    desk.admit-arrival desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
+  'writes as one of WRITES does, or one entry by its id': `
+    alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
+    entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication
+    entry.cancelAppointment contact.markRead contact.sendConsultNote patient.uploadDocument
+    patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
+    patient.refuseRequest patient.acceptDoctor
+    patient.resignAsGuardian patient.requestMove patient.cancelMove patient.startNewRecord
+    patient.enableEmergencyAccess patient.reviewEmergency patient.endEmergencyAsPatient
+    patient.createDeviceInvitation patient.completeDeviceEnrolment patient.revokeDevice doctor.giveKeys
+    patient.renewKeys doctor.refuseRequest doctor.revokeShare doctor.requestEmergency
+    doctor.endEmergencyAsDoctor researcher.sendStudyRequest administrator.voteOnAccount
+    administrator.endAssignment administrator.applyEmergencyAction administrator.actOnRecovery
+    administrator.actOnGuardian administrator.actOnProposal administrator.getMove administrator.acceptMove
+    administrator.endSessions auditor.applyEmergencyAction replace-keys recover`,
+  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `
+    team.addMember team.removeMember team.refer team.writeReferral team.acceptReferral team.endCover
+    team.proposeTeam team.approveAct team.barTeam team.blockCard desk.enrol desk.issueCard desk.blockCard
+    desk.barTeam desk.setEmergency desk.admitArrival desk.wakeDormantTeam desk.endEmergency
+    desk.setChartName desk.closeRecord desk.requestClaim desk.consent desk.claimKeys`,
   'plans a share as patient.share does, and writes nothing': 'share.previewShare',
   'writes once or twice for each of the doctor’s patients, which is what it is for':
-    'team.arrange-cover team.end-all-cover',
+    'team.arrangeCover team.endAllCover',
   'copies a whole record, which is what it is for': 'desk.copyDuplicate',
   'opens the details of every patient who is missing from a roster': 'team.fillRoster',
-  'makes the calls of team.mine, team.add-member and team.roster': 'team',
+  'makes the calls of team.listOwnTeams, team.addMember and team.countMissingNames': 'team',
   'opens every record that may be a copy of one entry': 'patient.eraseEntry',
   'reads no ledger': 'setup keys init genesis config codes explain completion doctor dashboard clock',
   'works through a FHIR server, which the aged network does not have': 'hl7 pull',
