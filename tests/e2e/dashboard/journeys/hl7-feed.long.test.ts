@@ -349,6 +349,10 @@ it('shows a culture and a corrected report as one entry each, with access to the
   const openTimeline = async (): Promise<void> => {
     await navigateAndWait(page, `/doctor/patients/${dov}`);
     await page.getByRole('tab', { name: 'Timeline' }).click();
+    // The full feed fills the timeline's first page with today's results.
+    await page.locator('#panel-timeline .proof-line').waitFor();
+    const earlier = page.getByRole('button', { name: 'Show earlier records' });
+    while (await earlier.isVisible()) await earlier.click();
     await expect.poll(shown).toMatch(/Embolus in the right pulmonary artery\.; Addendum/);
   };
   await openTimeline();
