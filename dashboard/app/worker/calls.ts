@@ -1,8 +1,8 @@
-import { ClientError } from '#client/sdk';
 import { accountCalls } from './account/calls.ts';
 import { alertCalls } from './alerts/calls.ts';
 import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
+import { fetchedScript } from './rpc/lazy-call.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
 import { loginCalls } from './logins.ts';
@@ -39,8 +39,6 @@ export const COMMON_HANDLERS: Handlers = new Map(Object.entries(commonCalls));
 
 /** @throws ClientError `unreachable` if the script cannot be fetched */
 export async function loadStaffHandlers(): Promise<Handlers> {
-  const loaded = await import('./staff-calls.ts').catch(() => {
-    throw new ClientError('unreachable');
-  });
+  const loaded = await fetchedScript(import('./staff-calls.ts'));
   return new Map(Object.entries(loaded.staffCalls));
 }

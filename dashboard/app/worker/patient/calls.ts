@@ -3,24 +3,26 @@ import { addObservations } from '../record/measurements/add-observations.ts';
 import { eraseEntry } from './erase.ts';
 import * as uploads from './uploads.ts';
 import * as imports from './import.ts';
-import * as download from './download.ts';
-import * as auditLog from './audit-log.ts';
 import * as sharing from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import * as emergency from './emergency.ts';
 import * as access from './access.ts';
 import * as guardians from './guardians.ts';
-import * as institution from './institution.ts';
 import * as unseal from './unseal.ts';
-import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { giveShare, previewShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 import { getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 import { listAllTeams } from '../team/teams.ts';
+
+const download = () => import('./download.ts');
+const auditLog = () => import('./audit-log.ts');
+const institution = () => import('./institution.ts');
+const devices = () => import('./devices.ts');
 
 /** The worker calls for a patient's own record, teams and card. */
 export const patientCalls = {
@@ -36,10 +38,10 @@ export const patientCalls = {
   'patient.undoBrowserImport': imports.undoBrowserImport,
   'patient.lastImport': imports.lastImport,
   'patient.importFile': imports.importFile,
-  'patient.downloadAll': download.downloadAll,
-  'patient.getAuditLog': auditLog.getAuditLog,
-  'patient.exportAuditLog': auditLog.exportAuditLog,
-  'patient.getAuditEntryProof': auditLog.getAuditEntryProof,
+  'patient.downloadAll': lazyCall(download, (module) => module.downloadAll),
+  'patient.getAuditLog': lazyCall(auditLog, (module) => module.getAuditLog),
+  'patient.exportAuditLog': lazyCall(auditLog, (module) => module.exportAuditLog),
+  'patient.getAuditEntryProof': lazyCall(auditLog, (module) => module.getAuditEntryProof),
   'patient.listGrants': sharing.listGrants,
   'share.previewShare': previewShare,
   'patient.listShareRecipients': listShareRecipients,
@@ -58,9 +60,9 @@ export const patientCalls = {
   'patient.listGuardians': guardians.listGuardians,
   'patient.renewKeys': guardians.renewKeys,
   'patient.resignAsGuardian': guardians.resignAsGuardian,
-  'patient.getInstitution': institution.getInstitution,
-  'patient.requestMove': institution.requestMove,
-  'patient.cancelMove': institution.cancelMove,
+  'patient.getInstitution': lazyCall(institution, (module) => module.getInstitution),
+  'patient.requestMove': lazyCall(institution, (module) => module.requestMove),
+  'patient.cancelMove': lazyCall(institution, (module) => module.cancelMove),
   /** Whether the patient's record is still encrypted to the account's previous keys, and who can help. */
   'patient.getSealedStatus': unseal.getSealedStatus,
   'patient.startNewRecord': unseal.startNewRecord,
@@ -70,10 +72,10 @@ export const patientCalls = {
   'patient.disableEmergencyAccess': emergency.disableEmergencyAccess,
   'patient.reviewEmergency': emergency.reviewEmergency,
   'patient.endEmergencyAsPatient': emergency.endEmergencyAsPatient,
-  'patient.listDevices': devices.listDevices,
-  'patient.createDeviceInvitation': devices.createDeviceInvitation,
-  'patient.completeDeviceEnrolment': devices.completeDeviceEnrolment,
-  'patient.revokeDevice': devices.revokeDevice,
+  'patient.listDevices': lazyCall(devices, (module) => module.listDevices),
+  'patient.createDeviceInvitation': lazyCall(devices, (module) => module.createDeviceInvitation),
+  'patient.completeDeviceEnrolment': lazyCall(devices, (module) => module.completeDeviceEnrolment),
+  'patient.revokeDevice': lazyCall(devices, (module) => module.revokeDevice),
   'team.listAllTeams': listAllTeams,
   'team.getCardStatus': getCardStatus,
   'team.barTeam': barTeam,
