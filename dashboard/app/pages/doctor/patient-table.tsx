@@ -1,5 +1,5 @@
 import './patient-table.css';
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import {
   Button,
   ErrorMessage,
@@ -36,10 +36,13 @@ interface PatientTableProps {
   /** False during a search, which must not open any records, and while the rows may still change. */
   mayOpenRecords: boolean;
   isSearching: boolean;
+  /** Called when a record has supplied a name that the list lacked, so that a search can find it. */
+  onNamesRead: () => void;
 }
 
 /** One page of the list. Urgent patients come first, then those whose care ends soon. A team's rows are read from their records. */
-export function PatientTable({ rows, teams, filter, mayOpenRecords, isSearching }: PatientTableProps) {
+export function PatientTable(props: PatientTableProps) {
+  const { rows, teams, filter, mayOpenRecords, isSearching, onNamesRead } = props;
   const [wanted, setWanted] = useState(1);
   const referrals = valueOf(useReferrals()) ?? [];
   const unread = useUnreadConsults();
@@ -60,6 +63,11 @@ export function PatientTable({ rows, teams, filter, mayOpenRecords, isSearching 
   const needsRecord = (row: ListedPatient): boolean =>
     isWard || (row.person.name === '' && row.teams.some(({ team }) => clinical.has(team)));
   const { read, observed, failure } = useWardRows(mayOpenRecords ? shown.filter(needsRecord) : [], isWard);
+  const isLoading = shown.some(({ id }) => read.get(id)?.banner.gap === 'coming');
+  const newNames = shown.filter(({ id, person }) => person.name === '' && read.get(id)?.person.name).length;
+  useEffect(() => {
+    if (newNames > 0 && !isLoading) onNamesRead();
+  }, [newNames, isLoading]);
   const ending = isSearching ? 0 : rows.filter(isEnding).length;
   const wardColumns: DataTableColumn<ListedPatient>[] = [
     {

@@ -41,7 +41,9 @@ const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 export function Page() {
   const patients = usePatients();
   const { rows, sources, isWhole } = patients;
-  const teams = valueOf(useCall('team.listOwnTeams', undefined)) ?? [];
+  const ownTeams = useCall('team.listOwnTeams', undefined);
+  const teams = valueOf(ownTeams) ?? [];
+  const isLoading = [...sources, ownTeams].some(({ kind }) => kind === 'loading');
   const { height, onDone } = useCommit(patients.reload);
   useRefresh(patients.reload);
   const [query, setQuery] = useState('');
@@ -93,12 +95,14 @@ export function Page() {
               filter={filter}
               mayOpenRecords={!isSearching && isWhole}
               isSearching={isSearching}
+              onNamesRead={patients.reload}
             />
           )}
           <div role="status" class="stack">
             {shown.length === 0 ? (
               <Nobody patients={patients} filter={filter} isSearching={isSearching} />
             ) : null}
+            {shown.length > 0 && isLoading ? <Loading /> : null}
             <MissingNames rows={rows} teams={teams} />
           </div>
           {isSearching ? (
