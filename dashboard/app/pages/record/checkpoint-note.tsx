@@ -22,15 +22,13 @@ export function CheckpointNote({ checkpoint, isWhole, onCheck }: CheckpointNoteP
       </p>
     ) : null;
   return (
-    <div class="soft small">
-      <p>
-        {t('record.checkpoint.used')}{' '}
-        <span class="line-facts">
-          <PersonName name={checkpoint.authorName} id={checkpoint.author} />
-          <Time atMs={checkpoint.timeMs} />
-        </span>
+    <div class="actions">
+      <p class="soft small">
+        {t('record.checkpoint.used')} <PersonName name={checkpoint.authorName} id={checkpoint.author} />
+        {' · '}
+        <Time atMs={checkpoint.timeMs} />
       </p>
-      <Button kind="quiet" onClick={onCheck}>
+      <Button kind="secondary" onClick={onCheck}>
         {t('record.checkpoint.check')}
       </Button>
     </div>
