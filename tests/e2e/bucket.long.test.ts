@@ -109,6 +109,11 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
       });
       await restart();
       await until('erased in the bucket', async () => !(await s3.holds(needle)));
+      // A stop before the bucket has confirmed the deletion would leave the old pack listed.
+      await until('compacted', async () => {
+        await using store = await openBlockstore(blocks, { mode: 'read' });
+        return store.compactionPendingSinceMs === undefined;
+      });
       await restart();
       await until('offloaded again', () => bucket()?.packs === 1);
 

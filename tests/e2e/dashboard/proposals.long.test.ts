@@ -49,7 +49,7 @@ it('the command line and the dashboard list outdated clients before a vote on ne
   const [proposal] = await proposer.consortium.openProposals();
   for (const name of ['east-admin-2', 'north-admin-1', 'north-admin-2', 'west-admin-1', 'west-admin-2'])
     await (await site.client(name)).consortium.vote(proposal!.id);
-  await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(4);
+  await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(5);
 });
 
 it('an administrator can vote only with the right fingerprint, and can stop a proposal about her own institution', async () => {
