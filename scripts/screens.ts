@@ -94,6 +94,8 @@ async function chooseLanguage(page: Page, language: string): Promise<void> {
 
 /** @throws Error if a page failed, or a picture is too large for the repository */
 async function take(page: Page, shot: Screenshot, idOf: (account: string) => string): Promise<string[]> {
+  // After a sign-in, wait for the home page: its worklist supplies the banner and the menu's counts.
+  await waitUntilLoaded(page);
   await settle(
     page,
     shot.path.replaceAll(/\{(.+?)\}/g, (_, account: string) => idOf(account)),

@@ -12,6 +12,7 @@ export async function followTutorial({ signIn, capture }: TutorialDriver): Promi
   const alice = await signIn('alice-berg');
   await select(alice, 'Patients');
   await openPatient(alice);
+  await alice.getByRole('link', { name: 'Open your worklist' }).waitFor();
   await select(alice, 'Add', 'Laboratory result');
   await alice.getByLabel('Test', { exact: true }).selectOption('Ferritin');
   await alice.getByLabel('Result', { exact: true }).fill('18');
