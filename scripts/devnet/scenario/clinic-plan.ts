@@ -23,7 +23,7 @@ export interface PlannedGrant {
   delegate: string;
   categories: string[];
   months: string[];
-  /** What the grant covers besides `months`; see `ShareInit`. */
+  /** The entries that the grant covers besides `months`; see `ShareInit`. */
   include?: { includeEarlier?: boolean; includeCurrent?: boolean; includeNew?: boolean };
   purpose: string;
   days: number;

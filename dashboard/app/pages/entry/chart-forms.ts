@@ -21,7 +21,7 @@ export interface ChartForm {
   load: () => Promise<ComponentType<ChartFormProps>>;
   /** The form's entry in the Add menu. Entries appear in registry order. */
   menu?: { label: TranslationKey; icon: IconName };
-  /** Who may use the form. Defaults to everybody who can write to the chart. */
+  /** The users who may use the form. Defaults to everybody who can write to the chart. */
   isFor?: (chart: ChartLocation) => boolean;
   /** Whether the confirmation offers "Add another". */
   isRepeatable?: true;

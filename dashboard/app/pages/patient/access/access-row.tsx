@@ -21,7 +21,7 @@ export interface SectionProps {
 interface AccessRowProps {
   name: string;
   facts: ComponentChildren;
-  /** Who can end this access. For any value but `caller`, an explanation replaces the buttons. */
+  /** The party that can end this access. For any value but `caller`, an explanation replaces the buttons. */
   whoCanEnd: WhoCanEnd;
   /** The buttons that end the access. */
   end: ComponentChildren;
