@@ -5,7 +5,7 @@ import { at, type EntryOf, type Get } from './entry.ts';
 import { heightShape, idOrNull, linkOrNull, signatureShape, SMALL, timeShape, type Id } from './field.ts';
 import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { PERSON_ROLES, readPerson } from './person.ts';
-import { RULES } from './rule-versions.ts';
+import { readRuleChange, RULES, RULES_STATE } from './rule-versions.ts';
 
 export const RECOVERY_STATUSES = ['open', 'vetoed', 'finished'] as const;
 
@@ -119,19 +119,31 @@ export const readFormerKeys = (get: Get, person: Id): FormerKeys[] =>
  * 0 if they never did. Trust that the person was given up to that block does not carry over to the account's present
  * holder.
  *
- * Rules before version 4 did not record this height. For a person who had a recovery then, the last key change is used
- * instead. Needs `recoveredKeys`.
+ * Rules before version 4 did not record this height. For a person who had a recovery then, version 4 takes the last key
+ * change instead. Until that version is voted in, no rule depends on the result, and key changes that follow the newest
+ * recovery are recognised as the person's own. Needs `recoveredKeys`.
  */
 export function readRecoveredHeight(get: Get, person: Id): number {
   const recorded = ACCOUNT_STATE.recovered.read(get, person);
   if (recorded !== undefined) return recorded.height;
-  if (readRecovery(get, person) === undefined) return 0;
-  return readFormerKeys(get, person).at(-1)?.untilHeight ?? 0;
+  const recovery = readRecovery(get, person);
+  if (recovery === undefined) return 0;
+  const changes = readFormerKeys(get, person).map(({ untilHeight }) => untilHeight);
+  if (readRuleChange(get).version >= RULES.readers) return changes.at(-1) ?? 0;
+  // A person's own key change vetoes an open recovery, so a finished one is the first change after its start.
+  const finished = changes.find(
+    (height) => recovery.status === 'finished' && height > recovery.startedHeight,
+  );
+  return finished ?? changes.findLast((height) => height <= recovery.startedHeight) ?? 0;
 }
 
 /** The state keys that `readRecoveredHeight` reads. */
-export const recoveredKeys = (person: Id): Uint8Array[] =>
-  [ACCOUNT_STATE.recovered, ACCOUNT_STATE.recovery, ACCOUNT_STATE.keyHistory].map(({ key }) => key(person));
+export const recoveredKeys = (person: Id): Uint8Array[] => [
+  ...[ACCOUNT_STATE.recovered, ACCOUNT_STATE.recovery, ACCOUNT_STATE.keyHistory].map(({ key }) =>
+    key(person),
+  ),
+  RULES_STATE.rules.key(),
+];
 
 /**
  * The person's signing keys (32 bytes each) that were valid in block `height`: one, or two if that block changed them.

@@ -180,6 +180,31 @@ describe('a guardianship', () => {
   });
 });
 
+describe('two clients that start the same generation under rules 3', () => {
+  it('a recovered patient who gets no box of the first is told of the gap, and later entries reach both', async () => {
+    using world = await World.open(3);
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.appoint('mum');
+    const [root] = world.person('pat').roots!;
+    const pat = await world.recover('pat');
+    world.wire.intercept = async (path, send) => {
+      if (path !== '/transactions') return await send();
+      world.wire.intercept = undefined;
+      await (await world.as('mum')).care.startGeneration(world.patient);
+      await world.write('mum', 'allergy', 'zqegg');
+      return await send();
+    };
+    await pat.recoveries.regainWith(root!);
+    await world.write('pat', 'allergy', 'zqnuts');
+    await world.write('mum', 'allergy', 'zqsoy');
+    const all = ['zqegg', 'zqlatex', 'zqnuts', 'zqsoy'];
+    expect(await world.read('mum')).toMatchObject(everything(...all));
+    expect(await world.read('pat')).toMatchObject({ tokens: all.slice(1), complete: false });
+    await (await world.as('mum')).care.giveKeys(world.patient, world.patient);
+    expect(await world.read('pat')).toMatchObject(everything(...all));
+  });
+});
+
 describe('an erased diagnosis', () => {
   it('a page that stayed open does not write an erased diagnosis back into the summary', async () => {
     using world = await World.open();

@@ -29,7 +29,7 @@ import type { GenerationSeed } from '../contents.ts';
 import type { KeyringStatus } from '../key-store.ts';
 import { isIdentityUnconfirmed } from '../recipients.ts';
 import { FOREIGN_GENERATIONS_MAX } from '../seeds.ts';
-import { findFirstKeyringBox } from './first-box.ts';
+import { findFirstUpdate } from './first-update.ts';
 import { assertSeedCapacity, hasNewestSeeds, mergeSeeds } from './merge-seeds.ts';
 
 interface BoxSource extends ProvenValues {
@@ -187,7 +187,7 @@ export class SeedListLoader {
     const accepted: AcceptedBox[] = [];
     const last = Math.min(range.through, range.after + FOREIGN_GENERATIONS_MAX);
     for (let serial = range.after + 1; serial <= last; serial += 1) {
-      const first = await findFirstKeyringBox(this.#connection, keyring.patient, serial, options);
+      const first = (await findFirstUpdate(this.#connection, keyring.patient, serial, options))?.entry;
       if (first === undefined || first.height < range.fromHeight || linkOf(first) === linkOf(present))
         continue;
       const taken = await this.take(keyring, first, range.seal, options);

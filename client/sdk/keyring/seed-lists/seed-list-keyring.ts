@@ -20,7 +20,7 @@ import {
 } from '../key-store.ts';
 import { sealKeyring } from '../seal-keyring.ts';
 import { newestSeed } from '../seeds.ts';
-import { findFirstKeyringBox } from './first-box.ts';
+import { findFirstUpdate } from './first-update.ts';
 import type { SeedListLoader } from './loader.ts';
 
 export class SeedListKeyring implements KeyStore {
@@ -68,10 +68,11 @@ export class SeedListKeyring implements KeyStore {
 
   async renew(categories: readonly string[], options: CallOptions): Promise<Submitted | undefined> {
     if (this.#nextStore()) return await this.publish({ renewed: true, categories }, options);
-    const { connection, keyring, status } = this.#context;
+    const { connection, keyring, status, setStatus } = this.#context;
+    const { serial, ledgerSerial } = status();
     const all = new Set([...keyring.seeds.map(({ category }) => category), ...categories]);
     // Skip the numbers of the generations that this client was not given.
-    const step = 1 + status().ledgerSerial - status().serial;
+    const step = 1 + ledgerSerial - serial;
     const seeds = [...all].map((category) => ({
       category,
       generation: (newestSeed(keyring.seeds, category)?.generation ?? -step) + step,
@@ -82,14 +83,20 @@ export class SeedListKeyring implements KeyStore {
       { renewed: true },
       options,
     );
-    const first = await findFirstKeyringBox(connection, keyring.patient, status().serial, options);
-    if (first === undefined || keyring.boxes.includes(first.box.toString())) {
+    const first = await findFirstUpdate(connection, keyring.patient, status().serial, options);
+    if (first && first.entry === undefined && !equalBytes(first.by, connection.keys.id)) {
+      // Another client began this generation first, and gave this person no box. Its seeds have the same names
+      // as the ones just sealed, so replace those with the next generation.
+      setStatus({ ...status(), serial });
+      return await this.renew(categories, options);
+    }
+    if (first?.entry === undefined || keyring.boxes.includes(first.entry.box.toString())) {
       keyring.seeds = [...keyring.seeds, ...seeds];
       return submitted;
     }
     // Another client began this generation first, and its boxes were just overwritten. Adopt its seeds and
     // seal them again.
-    const taken = await this.#loader.take(keyring, first, connection.keys.seal, options);
+    const taken = await this.#loader.take(keyring, first.entry, connection.keys.seal, options);
     return taken instanceof ClientError ? undefined : await this.#seal(keyring, { renewed: false }, options);
   }
 

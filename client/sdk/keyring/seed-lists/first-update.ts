@@ -11,16 +11,16 @@ import { fetchInclusionProof } from '../../ledger/inclusion-proof.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 
 /**
- * Finds the box that was sealed to this person when the generation with this serial began. The ledger accepts
+ * Finds who began the generation with this serial, and the box that this person was given then. The ledger accepts
  * a second update under the same serial, so if two clients start a generation concurrently, the block order
  * decides which one counts.
  */
-export async function findFirstKeyringBox(
+export async function findFirstUpdate(
   connection: Connection,
   patient: Uint8Array,
   kitSerial: number,
   options: CallOptions,
-): Promise<KeyringEntry | undefined> {
+): Promise<{ by: Uint8Array; entry: KeyringEntry | undefined } | undefined> {
   const { state, keys } = connection;
   const { get } = await state.read([stateKeys.kitSince(patient, kitSerial)], options);
   const height = readKitSince(get, patient, kitSerial);
@@ -31,5 +31,5 @@ export async function findFirstKeyringBox(
   const { sender: by, kind, body } = decodeTransaction(transaction).transaction;
   const entries = kind === 'keyring.update' ? body.entries : [];
   const ownEntry = entries.find(({ recipient }) => equalBytes(recipient, keys.id));
-  return ownEntry && { box: ownEntry.box, by, kitSerial, height };
+  return { by, entry: ownEntry && { box: ownEntry.box, by, kitSerial, height } };
 }
