@@ -154,6 +154,7 @@ export class Connection {
       history,
       vault,
       afterRestart: async (term, options) => (await this.repeater?.attempt(term, options)) ?? false,
+      whenReachable: (options) => this.repeater?.confirmUnanswered(options),
     });
     this.blocks = new BlockClient(this.api, init.backend);
     this.submission = new TransactionSubmitter(this);

@@ -75,6 +75,8 @@ interface ProvenStateParts {
   readonly vault: Vault;
   /** Awaited before an answer from a restarted network is used. Resolves to true when the answer may be outdated. */
   readonly afterRestart: (term: number, options: CallOptions) => Promise<boolean>;
+  /** Awaited before each answer is used, because the answer shows that the node is reachable. */
+  readonly whenReachable: (options: CallOptions) => Promise<void> | undefined;
 }
 
 const getter =
@@ -347,6 +349,7 @@ export class ProvenState {
     const header = await this.acceptHead(evidence.header, evidence.certificate, options, askedAtHeight);
     if (this.#term > 0 && (await this.#parts.afterRestart(this.#term, options)))
       return await this.readWithEvidence(keys, options);
+    await this.#parts.whenReachable(options);
     const values = checkProof(header, evidence.proof, keys);
     for (const snapshot of this.#snapshots) snapshot.closeIfContradicted(values);
     return { header, values, evidence };

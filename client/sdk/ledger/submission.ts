@@ -22,7 +22,12 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { QueuedRecord } from '../records/seal-and-upload.ts';
-import { journalBody, journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
+import {
+  journalBody,
+  journalRecords,
+  type JournalEntry,
+  type JournalRecord,
+} from '../restart/journal-entry.ts';
 import { isTransientError, withRetry } from '../transport/retry.ts';
 import { submitBatch, type BatchSender } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
@@ -106,12 +111,27 @@ export class TransactionSubmitter {
     submitted: Submitted,
     records?: readonly JournalRecord[],
   ): Promise<Submitted> {
-    const { clock, journal, keys, state } = this.#connection;
-    const body = journalBody(kind, sent, keys.id);
-    if (body === undefined || records?.length === 0) return submitted;
-    const place = { term: state.term, height: submitted.height, timeMs: Math.floor(clock.now()) };
-    await journal.add({ id: submitted.hash, kind, ...place, body, ...(records && { records }) });
+    const entry = this.#journalEntry(kind, sent, submitted.height);
+    if (entry === undefined || records?.length === 0) return submitted;
+    await this.#connection.journal.add({ ...entry, id: submitted.hash, ...(records && { records }) });
     return submitted;
+  }
+
+  /** See `WriteJournal.whileSending`. */
+  async #whileSending(
+    kind: TransactionKind,
+    sent: object,
+    commit: () => Promise<Submitted>,
+  ): Promise<Submitted> {
+    const { journal, state } = this.#connection;
+    const entry = this.#journalEntry(kind, sent, state.newestHeight);
+    return await (entry ? journal.whileSending(entry, commit) : commit());
+  }
+
+  #journalEntry(kind: TransactionKind, sent: object, height: number): Omit<JournalEntry, 'id'> | undefined {
+    const { clock, keys, state } = this.#connection;
+    const body = journalBody(kind, sent, keys.id);
+    return body && { kind, term: state.term, height, timeMs: Math.floor(clock.now()), body };
   }
 
   /**
@@ -168,15 +188,17 @@ export class TransactionSubmitter {
       const nonce = readNonce(before.get, keys.id);
       const wire = this.#sign(kind, body, nonce, before.height);
       try {
-        const submitted = await this.#sendUnder(nonce, wire, options, isPriority(kind));
-        const after = await state.read([nonceKey], options);
-        if (after.height < submitted.height || readNonce(after.get, keys.id) <= nonce) {
-          throw new ClientError('proof-invalid', {
-            what: 'the transaction is not in the state',
-            height: after.height,
-          });
-        }
-        return submitted;
+        return await this.#whileSending(kind, body, async () => {
+          const submitted = await this.#sendUnder(nonce, wire, options, isPriority(kind));
+          const after = await state.read([nonceKey], options);
+          if (after.height < submitted.height || readNonce(after.get, keys.id) <= nonce) {
+            throw new ClientError('proof-invalid', {
+              what: 'the transaction is not in the state',
+              height: after.height,
+            });
+          }
+          return submitted;
+        });
       } catch (error) {
         // Another process of the same person used the nonce first. Read the new nonce and sign again.
         if (!isLedgerRefusal(error, 'nonce-used', 'nonce-ahead')) throw error;
@@ -236,7 +258,8 @@ export class TransactionSubmitter {
     await this.#queue.drained();
     const { get, height } = await state.read([stateKeys.nonce(keys.id)], options);
     const wire = this.#sign(kind, body, readNonce(get, keys.id), height);
-    return await this.#acknowledge(kind, body, await this.send(wire, options));
+    const submitted = await this.#whileSending(kind, body, () => this.send(wire, options));
+    return await this.#acknowledge(kind, body, submitted);
   }
 
   /**

@@ -50,7 +50,8 @@ export interface RestartReport {
   /** Revocations and erasures that are in force again. */
   readonly repeated: readonly UndoneChange[];
   /**
-   * Changes that must be made again if they are still wanted, including revocations that were not repeated.
+   * Changes that must be made again if they are still wanted. They include revocations that were not repeated, and
+   * those that this device sent before the restart without learning the outcome.
    */
   readonly toRedo: readonly UndoneChange[];
   /**
@@ -127,6 +128,8 @@ export class Restarts {
     await journal.setMark('pruned', { term: 0, height: 0 });
     for (const row of await allRows(journal))
       if (row.term < term && isAbandoned(row, restarts)) await journal.delete(row);
+    for (const entry of await journal.unconfirmed())
+      if (entry.term < term) await journal.dropUnconfirmed(entry);
   }
 
   /** Returns why each record is lost, or undefined if it exists or was erased. For programs that track their own writes. */
@@ -206,6 +209,7 @@ export class Restarts {
       !revocations.some((one) => isLater(one, change) && isOpposite(one, change));
     const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);
     const unrepeated = revocations.filter((one) => !one.isRepeated && (!isJobChange(one) || stands(one)));
+    const unanswered = (await journal.unconfirmed()).filter(({ term }) => term < state.term);
     const describe = (entries: readonly JournalEntry[]): Promise<UndoneChange[]> =>
       mapConcurrently(
         entries.toSorted((a, b) => a.timeMs - b.timeMs),
@@ -219,7 +223,7 @@ export class Restarts {
     return {
       erased: new Set(revocations.flatMap(({ body }) => (body['records'] ?? []) as Uint8Array[]).map(toHex)),
       repeated: await describe(revocations.filter(({ isRepeated }) => isRepeated)),
-      toRedo: await describe([...changes, ...unrepeated]),
+      toRedo: await describe([...changes, ...unrepeated, ...unanswered]),
       isTruncated: isUnreadable || isUndone(await journal.mark('pruned')),
     };
   }

@@ -7,12 +7,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { isAbandoned, isLater } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { inspectRevocation, isJobChange, isOpposite } from './revocations.ts';
-import type { WriteJournal } from './write-journal.ts';
+import { JOURNAL_AGE_MS_MAX, type WriteJournal } from './write-journal.ts';
 
 /** Backoff after a failed attempt, so that a network that cannot commit does not delay every read. */
 const RETRY_MS = 30_000;
 
-/** Resubmits the revocations and erasures that a restart has undone. */
+/** Resubmits the revocations and erasures that a restart has undone, including those whose answers were lost. */
 export class RevocationRepeater {
   readonly #journal: WriteJournal;
   readonly #createCore: () => ClientCore;
@@ -46,6 +46,31 @@ export class RevocationRepeater {
         return false;
       }
     });
+  }
+
+  /**
+   * Looks on the ledger for the revocations whose answers were lost, and journals those that are in force. The others
+   * are never repeated, because the person was not told that they had succeeded. It never throws.
+   */
+  async confirmUnanswered({ signal }: CallOptions): Promise<void> {
+    if (!this.#journal.isConfirmationDue) return;
+    this.#journal.isConfirmationDue = false;
+    // After a failure the entries remain, for the client's next start.
+    await this.#confirmAll(signal ? { signal } : {}).catch(() => undefined);
+  }
+
+  async #confirmAll(options: CallOptions): Promise<void> {
+    const entries = await this.#journal.unconfirmed();
+    if (entries.length === 0) return;
+    const { connection } = this.#createCore();
+    const { clock, state } = connection;
+    for (const entry of entries) {
+      const verdict = await inspectRevocation(entry, { connection, keptHeight: entry.height, options });
+      const isExpired = entry.term === state.term && clock.now() - entry.timeMs > JOURNAL_AGE_MS_MAX;
+      if (verdict === 'in-force')
+        await this.#journal.add({ ...entry, term: state.term, height: state.newestHeight });
+      else if (verdict === 'superseded' || isExpired) await this.#journal.dropUnconfirmed(entry);
+    }
   }
 
   async #runOnce(term: number, options: CallOptions): Promise<boolean> {

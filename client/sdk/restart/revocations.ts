@@ -263,9 +263,9 @@ function inspectJobChange(
 }
 
 /** Whether the entry can give rights to some people while it takes them from others. */
-export const isJobChange = ({ kind }: JournalEntry): boolean => kind === 'team.assign';
+export const isJobChange = ({ kind }: Pick<JournalEntry, 'kind'>): boolean => kind === 'team.assign';
 
-export const isRevocation = (entry: JournalEntry): boolean =>
+export const isRevocation = (entry: Pick<JournalEntry, 'kind' | 'body'>): boolean =>
   isJobChange(entry)
     ? entry.body['job'] === 'receptionist' || entry.body['job'] === 'program'
     : entry.kind in REVOCATIONS && entry.body['isOn'] !== true;

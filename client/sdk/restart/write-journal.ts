@@ -1,6 +1,10 @@
-/** The writes that the network acknowledged to this device, kept so that a restart by agreement cannot drop them unnoticed. */
+/**
+ * The writes that the network acknowledged to this device, kept so that a restart by agreement cannot drop them
+ * unnoticed. Revocations are also kept while they are unconfirmed, because one whose answer was lost may be in force.
+ */
 import { DAY_MS } from '#base';
-import { toHex, type PersonKeys } from '#crypto';
+import { DOMAIN, encode, hash, toHex, utf8, type PersonKeys } from '#crypto';
+import { ClientError, isLedgerRefusal, ledgerRefusalOf } from '#node/api';
 import type { Vault } from '../account/vault.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
 import { isLater, type Position } from '../ledger/position.ts';
@@ -36,18 +40,56 @@ export interface JournalRow extends Position {
 export class WriteJournal {
   readonly #entries: SealedTable<JournalEntry>;
   readonly #marks: SealedTable<Position>;
+  readonly #unconfirmed: SealedTable<JournalEntry>;
   #added = 0;
+  /** Whether to look for unconfirmed revocations: at a client's start, and after one has failed. */
+  isConfirmationDue = true;
 
   constructor(durable: OfflineStore, chainId: Uint8Array, keys: PersonKeys) {
     const store = withMemoryFallback(durable);
     this.#entries = new SealedTable({ chainId, keys }, { store, kind: 'acknowledged write' });
     this.#marks = new SealedTable({ chainId, keys }, { store, kind: 'journal mark' });
+    this.#unconfirmed = new SealedTable({ chainId, keys }, { store, kind: 'unconfirmed revocation' });
+  }
+
+  /**
+   * Runs `commit`. If the transaction is a revocation, it is stored as unconfirmed first, and stays so until `add` is
+   * called for it or it is certain to have been refused.
+   */
+  async whileSending<T>(transaction: Omit<JournalEntry, 'id'>, commit: () => Promise<T>): Promise<T> {
+    if (!isRevocation(transaction)) return await commit();
+    const entry = { ...transaction, id: revocationId(transaction) };
+    // The refusal of a retry says nothing about the first attempt.
+    const isFirstAttempt = await this.#addUnconfirmed(entry).catch(() => false);
+    try {
+      return await commit();
+    } catch (error) {
+      if (isFirstAttempt && isFinalRefusal(error)) await this.dropUnconfirmed(entry);
+      else this.isConfirmationDue = true;
+      throw error;
+    }
+  }
+
+  async #addUnconfirmed(entry: JournalEntry): Promise<boolean> {
+    const isNew = (await this.#unconfirmed.sealed(toHex(entry.id))).length === 0;
+    await this.#unconfirmed.put(toHex(entry.id), entry);
+    return isNew;
+  }
+
+  /** The revocations that were sent without a known outcome. Each has the position at which it was sent. */
+  async unconfirmed(): Promise<JournalEntry[]> {
+    return [...(await this.#unconfirmed.list()).values()].flatMap((entry) => entry ?? []);
+  }
+
+  async dropUnconfirmed(revocation: JournalEntry): Promise<void> {
+    await this.#unconfirmed.delete(toHex(revocationId(revocation)));
   }
 
   /** Resolves when the entry is durable, and never rejects. */
   async add(entry: JournalEntry): Promise<void> {
     try {
       await this.put(entry);
+      if (isRevocation(entry)) await this.dropUnconfirmed(entry);
       if (this.#added++ % PRUNE_EVERY === 0) await this.#prune(entry);
     } catch {
       // The keys are locked or the store is unreadable. The write is still committed, and must be reported as
@@ -103,6 +145,16 @@ export class WriteJournal {
     }
   }
 }
+
+/** The same for every attempt at one revocation. */
+const revocationId = ({ kind, body }: Pick<JournalEntry, 'kind' | 'body'>): Uint8Array =>
+  hash(DOMAIN.draft, utf8(kind), encode(body));
+
+/** A used nonce is not final, because the transaction itself may have used it. */
+const isFinalRefusal = (error: unknown): boolean =>
+  ledgerRefusalOf(error) === undefined
+    ? error instanceof ClientError && error.api?.code === 'forbidden'
+    : !isLedgerRefusal(error, 'nonce-used');
 
 /** Keeps entries in memory, for the client's lifetime, if the store is full or missing. */
 function withMemoryFallback(store: OfflineStore): OfflineStore {

@@ -17,6 +17,11 @@ const SCRIPTS = {
     'register; assign pat gp; suspend gp; write pat file; reinstate gp',
   'a reinstated doctor gets the seed list that he missed':
     'rules 3; register; assign pat erik; suspend erik; write pat lab; reinstate erik; sign-in pat',
+  'a recovered guardian who replaces his keys under version 3 remains a reader':
+    'rules 3; register; guardian pat dad; end-guardian dad; recover dad; guardian pat dad; replace-keys dad; ' +
+    'write pat lab',
+  'a recovered patient gets the seeds that her guardian starts while she replaces her keys':
+    'rules 3; register; write pat allergy; regain sheet; guardian pat mum; replace-keys pat ! race 2 mum',
   'a doctor writes after revoking the wearable that a colleague enrolled':
     'found practice; enrol; wearable partner; revoke-wearable gp; write gp condition',
   'a share by a doctor who lacks keys does not say "complete"':
@@ -24,6 +29,8 @@ const SCRIPTS = {
   "a patient's corrections stand beside her doctor's entry until he answers or she erases it":
     'register; assign pat gp; write gp allergy; correct pat allergy; checkpoint gp; check gp new; correct pat allergy; ' +
     'check gp warm; correct gp allergy; check pat new; correct pat allergy; erase allergy',
+  'a revocation whose answer was lost is repeated after a restart':
+    'register; cover pat bob; backup; end-cover bob bob ! lose-answer 1; restart',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

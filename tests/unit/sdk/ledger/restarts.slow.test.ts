@@ -253,6 +253,60 @@ describe('a client after an agreed network restart', () => {
     },
   );
 
+  describe('a revocation without an answer', () => {
+    /** Maria revokes a share, and her connection breaks before or after the node receives the transaction. */
+    async function revokeUnanswered(moment: 'before' | 'after') {
+      const clinic = await openClinic();
+      const { network, maria } = clinic;
+      await write(maria, 'shared');
+      const grant = await share(clinic);
+      const restore = network.backUp();
+      const device = network.clientOver(maria.keys, async (url, init) => {
+        if (!(url as string).endsWith('/transactions')) return await network.fetchOf()(url, init);
+        if (moment === 'after') await network.fetchOf()(url, init);
+        throw new TypeError('connection lost');
+      });
+      expect(await failureCode(device.sharing.revoke(grant))).toBe('unreachable');
+      const isRevoked = () =>
+        STATE.grant.read((key) => network.state.get(key), grant)!.revokedHeight !== null;
+      return { restore, isRevoked, reopen: () => network.client(maria.keys, { vault: device.vault }) };
+    }
+
+    it('is repeated if the device has seen it in force since', async () => {
+      const { restore, isRevoked, reopen } = await revokeUnanswered('after');
+      await reopen().people.myself();
+      restore();
+      const report = await reopen().restarts.check();
+      expect([kindsOf(report?.repeated), kindsOf(report?.toRedo)]).toEqual([['grant.revoke'], []]);
+      expect(isRevoked()).toBe(true);
+    });
+
+    it.each(['before', 'after'] as const)(
+      'is reported and not repeated if the connection broke %s it was sent, and the device never saw it in force',
+      async (moment) => {
+        const { restore, isRevoked, reopen } = await revokeUnanswered(moment);
+        if (moment === 'before') await reopen().people.myself();
+        restore();
+        const report = await reopen().restarts.check();
+        expect([kindsOf(report?.repeated), kindsOf(report?.toRedo)]).toEqual([[], ['grant.revoke']]);
+        expect(isRevoked()).toBe(false);
+        await reopen().restarts.dismiss(report!);
+        expect((await reopen().restarts.check({ all: true }))?.toRedo).toEqual([]);
+      },
+    );
+  });
+
+  it('does not report a revocation that the ledger refused', async () => {
+    const clinic = await openClinic();
+    const { network } = clinic;
+    const grant = await share(clinic);
+    const stranger = await registerAndApprove(network, 'stranger', 'patient');
+    const restore = network.backUp();
+    expect(await failureCode(stranger.submit('grant.revoke', { grant }))).toBe('not-permitted');
+    restore();
+    expect(await stranger.restarts.check()).toMatchObject({ repeated: [], toRedo: [] });
+  });
+
   it('notifies a user whose registration was rolled back', async () => {
     const { network } = await openClinic();
     const restore = network.backUp();
