@@ -10,6 +10,9 @@ interface Seen {
   readonly from: Uint8Array;
 }
 
+/** A greeting that a node missed is offered again at later heartbeats, so it may arrive during any test. */
+const isGreeting = (value: string): boolean => value.startsWith('hello');
+
 const quiet = async (): Promise<void> => {
   for (let wait = 0; wait < 60; wait += 1) await nextTimerTurn();
 };
@@ -41,14 +44,16 @@ async function subscriptionsSpread(mesh: Mesh, seen: () => Seen[]): Promise<void
 describe('gossip in a fully connected network', () => {
   let mesh: Mesh;
   let seen: Seen[] = [];
+  const greetings: Seen[] = [];
   beforeAll(async () => {
     mesh = await Mesh.start(4, undefined, (network, index) => {
       network.gossip.subscribe(TOPIC, (from, bytes) => {
-        seen.push({ at: index, value: textOf(bytes.subarray(0, 40)), from });
+        const value = textOf(bytes.subarray(0, 40));
+        (isGreeting(value) ? greetings : seen).push({ at: index, value, from });
         return 'accept';
       });
     });
-    await subscriptionsSpread(mesh, () => seen);
+    await subscriptionsSpread(mesh, () => greetings);
   });
   beforeEach(() => {
     seen = [];
@@ -102,6 +107,7 @@ describe('gossip in a fully connected network', () => {
 describe('gossip along a line of three', () => {
   let mesh: Mesh;
   let seen: Seen[] = [];
+  const greetings: Seen[] = [];
   const judge = (value: string): GossipVerdict => {
     if (value.startsWith('junk')) return 'reject';
     if (value.startsWith('later')) return 'ignore';
@@ -112,13 +118,13 @@ describe('gossip along a line of three', () => {
     mesh = await Mesh.line(3, (network, index) => {
       network.gossip.subscribe(TOPIC, async (from, bytes) => {
         const value = textOf(bytes.subarray(0, 40));
-        seen.push({ at: index, value, from });
+        (isGreeting(value) ? greetings : seen).push({ at: index, value, from });
         await nextTimerTurn();
         // Only the middle node validates, so the last node would receive any junk that was forwarded.
         return index === 1 ? judge(value) : 'accept';
       });
     });
-    await subscriptionsSpread(mesh, () => seen);
+    await subscriptionsSpread(mesh, () => greetings);
   });
   beforeEach(() => {
     seen = [];
