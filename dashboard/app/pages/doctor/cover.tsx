@@ -27,7 +27,7 @@ import { useDraft } from '../../state/use-draft.ts';
 import { CallError } from '../../worker/rpc/call-error.ts';
 import type { Arrangement, LeftOut } from '../../worker/team/cover.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { patientNameText, personNameText } from '../common/name-text.ts';
+import { patientNameText, personNameText, personOptions } from '../common/name-text.ts';
 import { shortId } from '../common/person-name.tsx';
 import { dayAfter } from '../sharing/share-values.ts';
 
@@ -148,13 +148,10 @@ function CoverForm(props: {
               onChange={(next) => form.set({ doctor: next })}
               options={[
                 { value: '', label: t('team.cover.choose') },
-                ...all
-                  .filter(({ role }) => role === 'doctor')
-                  .map(({ id, name, home }) => ({
-                    value: id,
-                    label: listText([personNameText(name, id), home]),
-                    isLiteral: true,
-                  })),
+                ...personOptions(
+                  all.filter(({ role }) => role === 'doctor'),
+                  ({ id, name, home }) => listText([personNameText(name, id), home]),
+                ),
               ]}
             />
             <DateField

@@ -118,7 +118,7 @@ function DelegationItem(props: {
         {one.isMine ? null : (
           <span>
             {one.issuerName === ''
-              ? t('doctor.shares.by-patient')
+              ? t('access.shares.by-patient')
               : t('patient.sharing.by', { name: one.issuerName })}
           </span>
         )}

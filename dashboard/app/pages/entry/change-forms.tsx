@@ -26,6 +26,10 @@ export const DoseForm = formOf('dose');
 export const ResolveForm = formOf('resolve');
 export const RefuteForm = formOf('refute');
 
+/** Whether this reader's change is a correction beside a clinician's entry, and not a replacement. */
+export const standsBeside = (chart: ChartFormProps['chart'], entry: RecordView | undefined): boolean =>
+  chart.reader !== 'doctor' && isClinicianKind(entry?.writerRole);
+
 function EntryChange(props: Props) {
   const state = useCall('record.recordView', { ...props.chart.chartRef, record: props.record });
   return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
@@ -42,7 +46,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
   });
   const { name, dose, reason, when } = form.values;
   const isMedicine = action === 'stop' || action === 'dose';
-  const standsBeside = chart.reader !== 'doctor' && isClinicianKind(entry?.writerRole);
+  const isBeside = standsBeside(chart, entry);
   if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
   if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
   return (
@@ -62,10 +66,10 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         return { patient, record, action, name, dose, reason, date };
       }}
       onSent={(written) => {
-        const title = t(standsBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
+        const title = t(isBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
         onSaved(<SavedNotice written={written} title={title} summaryOf={patient} />);
       }}
-      action={t(standsBeside ? 'entry.save' : `entry.change.${action}.action`)}
+      action={t(isBeside ? 'entry.save' : `entry.change.${action}.action`)}
       working={t('design.commit.waiting')}
     >
       {entry?.read ? (
@@ -82,7 +86,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
           lengthMax={200}
         />
       )}
-      {standsBeside ? <Notice tone="wait" text={t('entry.change.beside')} /> : null}
+      {isBeside ? <Notice tone="wait" text={t('entry.change.beside')} /> : null}
       {action === 'dose' ? (
         <TextField
           {...form.bind('dose')}
@@ -103,7 +107,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         value={when}
         onChange={(next) => form.set({ when: next })}
       />
-      {isMedicine && !standsBeside ? <p class="hint">{t('entry.change.all-sources')}</p> : null}
+      {isMedicine && !isBeside ? <p class="hint">{t('entry.change.all-sources')}</p> : null}
     </DraftForm>
   );
 }

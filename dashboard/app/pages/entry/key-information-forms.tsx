@@ -16,6 +16,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { localNow } from '../common/parse-input.ts';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
+import { standsBeside } from './change-forms.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 import { SavedNotice } from './saved-notice.tsx';
 
@@ -111,13 +112,21 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
-      <p class="hint">{t(record === '' ? 'entry.lead' : 'entry.correct.lead')}</p>
-      {record === '' || props.chart.reader === 'doctor' ? null : (
-        <p class="hint">{t('entry.correct.beside')}</p>
-      )}
+      {record === '' ? <p class="hint">{t('entry.lead')}</p> : <CorrectionLead {...props} />}
       {isNone ? null : <Fields form={form} allergyCheck={allergyCheck} />}
       {record === '' && name + detail + note === '' ? <NoneKnown patient={patient} form={form} /> : null}
     </DraftForm>
+  );
+}
+
+/** Says whether the new version will replace the entry or stand beside it. */
+function CorrectionLead({ chart, record }: ChartFormProps) {
+  const state = useCall('record.recordView', { ...chart.chartRef, record });
+  if (state.kind !== 'ready') return null;
+  return standsBeside(chart, state.value) ? (
+    <Notice tone="wait" text={t('entry.change.beside')} />
+  ) : (
+    <p class="hint">{t('entry.correct.lead')}</p>
   );
 }
 

@@ -21,7 +21,7 @@ import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { personNameText } from '../common/name-text.ts';
+import { personNameText, personOptions } from '../common/name-text.ts';
 import { RequestMessage } from './request-details.tsx';
 import { ShareScopeFields, ShareSummary } from './share-scope.tsx';
 import {
@@ -109,7 +109,7 @@ export function ShareForm(props: ShareFormProps) {
               onChange={(delegate) => set(withRecipient(values, recipients, delegate, nowMs))}
               options={[
                 { value: '', label: t('sharing.new.who.choose') },
-                ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),
+                ...personOptions(recipients, recipientText),
               ]}
             />
           )}

@@ -30,7 +30,8 @@ export function ReferralDetails({ referral }: { referral: Referral }) {
   return (
     <>
       <p>
-        {isUrgent && !accepted ? <LevelTag level="urgent" /> : null} <ReferralStatus referral={referral} />
+        {isUrgent && !accepted ? <LevelTag level="urgent" /> : null}{' '}
+        <ReferralStatus referral={{ ...referral, isUrgent: isUrgent && accepted !== null }} />
       </p>
       {letter === '' ? null : (
         <p class="referral-letter">

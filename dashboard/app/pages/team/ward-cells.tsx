@@ -45,7 +45,7 @@ export function Allergies({ banner }: { banner: WardBanner | undefined }) {
   const { allergies, allergyNotes, noAllergies, omittedAllergies, gap } = banner;
   const absence = gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`);
   return (
-    <div>
+    <div class="ward-allergies">
       {allergies.length === 0 ? (
         absence
       ) : (

@@ -17,7 +17,13 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
   const { client, patient, options } = chart;
   const list = await chartOf(chart).accessList(options);
   const { doctors, covers, guardians, teams, emergencies, dormantTeam, barredTeams } = list;
-  const people = [...doctors, ...covers, ...emergencies, ...teams.flatMap(({ members }) => members)];
+  const people = [
+    ...doctors,
+    ...guardians,
+    ...covers,
+    ...emergencies,
+    ...teams.flatMap(({ members }) => members),
+  ];
   const ids = [...people.map(({ person }) => person), ...covers.flatMap(({ namedBy }) => namedBy)];
   const teamIds = [...teams, ...(dormantTeam ? [dormantTeam] : [])].map(({ team }) => team);
   const [who, teamOf, shares, hasTeams, head, erasures] = await Promise.all([

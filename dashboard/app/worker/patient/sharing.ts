@@ -14,6 +14,7 @@ import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
 export interface GrantRow extends ShareRow {
   delegateRole: string;
   issuerName: string;
+  issuerRole: string;
   isOwn: boolean;
   study: Study | null;
 }
@@ -58,6 +59,7 @@ export async function grantRows(
     study: await studyOf(share),
     delegateRole: who(share.delegate).role,
     issuerName: who(share.issuer).name,
+    issuerRole: who(share.issuer).role,
     isOwn: equalBytes(share.issuer, client.keys.id),
   }));
 }

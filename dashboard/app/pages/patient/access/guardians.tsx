@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Notice, Panel } from '../../../design/index.ts';
+import { Button, Literal, Notice, Panel } from '../../../design/index.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { navigate } from '../../../router/location.ts';
@@ -74,12 +74,14 @@ function Guardian({ row, ...section }: SectionProps & { row: AccessView['guardia
   const facts = (
     <>
       {state === 'active' ? <ReadsTag {...row} /> : <GuardianshipTag state={state} fromMs={row.fromMs} />}
+      <Literal>{row.home}</Literal>
       <span>{guardianshipEndText(row.untilMs)}</span>
       <RenewalTag {...row} />
     </>
   );
   return (
     <AccessRow name={name} facts={facts} whoCanEnd={row.whoCanEnd} actions={actions} end={end}>
+      {row.name === '' ? <p class="soft">{t('access.guardians.unnamed')}</p> : null}
       {lacksKeys && ward === '' ? <p>{t('ties.guardian.keys.none')}</p> : null}
       {proposal === undefined ? null : (
         <DecisionQuestion proposal={proposal} onClose={() => setProposal(undefined)} onDone={onDone} />

@@ -70,7 +70,9 @@ function Facts({ row }: { row: GrantRow }) {
       <span>
         {row.isOwn
           ? t('access.shares.by-you')
-          : t('patient.sharing.by', { name: personNameText(row.issuerName, row.issuer) })}
+          : row.issuerRole === 'patient'
+            ? t('access.shares.by-patient')
+            : t('patient.sharing.by', { name: personNameText(row.issuerName, row.issuer) })}
       </span>
     </>
   );
