@@ -245,7 +245,11 @@ export class Recoveries {
       return { categories, height };
     }
     await this.#storeFormerRoots(linked, options);
-    if (categories.length === 0) return NOTHING_RESEALED;
+    if (categories.length === 0) {
+      // Before version 4 the ledger accepts no proof, so only a box shows later that she was a reader.
+      await this.#keyrings.restartIfEmpty(id, options);
+      return NOTHING_RESEALED;
+    }
     await this.#keyrings.load(id, options);
     return { categories, height: (await this.#keyrings.startGeneration(id, [], options)).height };
   }

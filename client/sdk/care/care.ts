@@ -308,6 +308,7 @@ export class Care {
     options: CallOptions = {},
   ): Promise<{ device: Uint8Array; height: number }> {
     const { patient = this.#connection.keys.id } = init;
+    await this.#keyrings.restartIfEmpty(patient, options);
     const device = await registerDevice(this.#connection, patient, init, options);
     const { height } = await this.giveKits(patient, { ...init, device }, options);
     await this.#limits.sendToDevices(patient, options);

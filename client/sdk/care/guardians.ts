@@ -109,6 +109,7 @@ export class Guardians {
     );
     if (guardianKey === undefined || (found?.status !== 'waiting' && found?.status !== 'active'))
       throw new ClientError('not-found', { what: 'guardianship' });
+    await this.#keyrings.restartIfEmpty(patient, options);
     const isOpen = found.agreedBy === null && rules >= RULES.objections;
     const confirmedHeight = found.renewal?.confirmedHeight ?? (isOpen ? found.changedHeight : null);
     if (confirmedHeight !== null)

@@ -14,6 +14,7 @@ import {
 import {
   hasNeverHadKeys,
   lockedReaderOf,
+  needsGift,
   readCare,
   readGenerations,
   readKitSerial,
@@ -521,6 +522,21 @@ export class Keyrings {
     this.#statuses.set(toHex(patient), { ...UNLOADED, ledgerSerial: readKitSerial(get, patient) });
     if (!this.#canCommit) this.ensureSeeds(patient, CATEGORIES);
     return await this.publish(patient, { renewed: true, isRestart: true }, options);
+  }
+
+  /**
+   * Makes the caller a reader of her own record, if her account was recovered before that record had any keys. Call it
+   * before she gives access, which the ledger allows only to readers.
+   */
+  async restartIfEmpty(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const { keys, state } = this.#connection;
+    if (!equalBytes(patient, keys.id)) return;
+    const isDue = await followState(
+      state,
+      (get, { timeMs }) => hasNeverHadKeys(get, patient) && needsGift(get, patient, patient, timeMs),
+      options,
+    );
+    if (isDue) await this.restart(patient, options);
   }
 
   /** Makes these people readers, see `Care.giveKeys`. */

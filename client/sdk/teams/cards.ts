@@ -217,6 +217,7 @@ export class Cards {
    * never needs to see it. A doctor approves only a card that the patient holds, and this also seals her keys to it.
    */
   async approve(body: Bodies['card.set'], options: CallOptions = {}): Promise<Submitted> {
+    await this.#keyrings.restartIfEmpty(body.patient, options);
     await this.#keyrings.load(body.patient, options);
     // The current card's boxes may be the only way to a missing generation. To give them up deliberately,
     // block the card first.

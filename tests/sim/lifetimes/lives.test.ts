@@ -180,6 +180,36 @@ describe('a guardianship', () => {
   });
 });
 
+describe('a patient whose account is recovered before her record has any keys', () => {
+  async function recovered(): Promise<World> {
+    const world = await World.open();
+    await world.as('pat');
+    await world.recover('pat');
+    return world;
+  }
+
+  it('can get a card that admits her to a ward', async () => {
+    using world = await recovered();
+    world.card = (await (await world.as('pat')).cards.issue(world.patient)).card;
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.admit('nurse', 'ward');
+    expect(await world.read('nurse')).toMatchObject(everything('zqlatex'));
+  });
+
+  it('can accept a guardian', async () => {
+    using world = await recovered();
+    await world.appoint('mum');
+    await world.write('pat', 'allergy', 'zqlatex');
+    expect(await world.read('mum')).toMatchObject(everything('zqlatex'));
+  });
+
+  it('can connect a wearable', async () => {
+    using world = await recovered();
+    await world.write(await world.device(), 'pulse', 'zqpulse');
+    expect(await world.read('pat')).toMatchObject(everything('zqpulse'));
+  });
+});
+
 describe('two clients that start the same generation under rules 3', () => {
   it('a recovered patient who gets no box of the first is told of the gap, and later entries reach both', async () => {
     using world = await World.open(3);

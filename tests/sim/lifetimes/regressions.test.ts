@@ -22,6 +22,8 @@ const SCRIPTS = {
     'write pat lab',
   'a recovered patient gets the seeds that her guardian starts while she replaces her keys':
     'rules 3; register; write pat allergy; regain sheet; guardian pat mum; replace-keys pat ! race 2 mum',
+  'a patient who regained an empty record under version 3 keeps her card through a later recovery':
+    'rules 3; register; regain sheet; vote; card pat; regain sheets',
   'a doctor writes after revoking the wearable that a colleague enrolled':
     'found practice; enrol; wearable partner; revoke-wearable gp; write gp condition',
   'a share by a doctor who lacks keys does not say "complete"':
