@@ -21,6 +21,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { shortId } from '../common/person-name.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
 import { actorLabel, ActorName } from './actor-name.tsx';
 import { matchesName } from '../../i18n/name-match.ts';
@@ -124,9 +125,11 @@ function DoctorFields(props: {
 }) {
   const { free, doctor } = props;
   const [text, setText] = useState('');
-  const about = ({ profile, home }: Doctor): string =>
+  const about = ({ id, profile, home }: Doctor): string =>
     listText(
-      [currentLocale().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
+      [currentLocale().speciality(profile?.speciality ?? ''), home, profile?.number || shortId(id)].filter(
+        Boolean,
+      ),
       ' · ',
     );
   // Keep the selected doctor visible, so that nobody proposes a doctor who is not shown.

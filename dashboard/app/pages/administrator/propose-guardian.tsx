@@ -15,6 +15,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { personOptions } from '../common/name-text.ts';
 import { actorLabel } from './actor-name.tsx';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
 
@@ -71,9 +72,9 @@ export function ProposeGuardian({ patients, onDone }: { patients: Patients; onDo
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const set = (part: Partial<Proposal>): void => setValues({ ...values, ...part });
   const bind = bindFields(values, set);
-  const options = patients
-    .map((one) => ({ value: one.id, label: actorLabel({ ...one, role: 'patient' }) }))
-    .toSorted((a, b) => a.label.localeCompare(b.label));
+  const options = personOptions(patients, (one) => actorLabel({ ...one, role: 'patient' })).toSorted((a, b) =>
+    a.label.localeCompare(b.label),
+  );
   const none = { value: '', label: t('ties.guardian.office.choose') };
   const sign = async (): Promise<void> => {
     const untilMs = Date.parse(values.until);

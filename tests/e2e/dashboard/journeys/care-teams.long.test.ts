@@ -8,6 +8,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { HEART_RATE, measure, measureBloodPressure } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
+import {
+  OXYGEN_SATURATION,
+  RESPIRATION,
+  TEMPERATURE,
+} from '../../../../client/clinical/vitals/vital-sign-codes.ts';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
@@ -25,6 +30,7 @@ import {
   shownCard,
   startClaim,
 } from '../support/desk-steps.ts';
+import { findWrappedLabels } from '../support/page-checks.ts';
 import { uiText } from '../support/ui-text.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -145,6 +151,8 @@ it('shows the night nurse the allergy and the letter, but nothing that is for do
   await see(nursePage, 'Penicillin');
   await nursePage.locator('tbody [data-level=urgent]').waitFor();
   await inspect(nursePage, 'ward');
+  await nursePage.getByRole('searchbox').fill('vog');
+  await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).waitFor();
   await nursePage.getByRole('searchbox').fill('sandvik');
   await see(nursePage, uiText('doctor.patients.unfound'));
   await inspect(nursePage, 'stranger');
@@ -171,10 +179,17 @@ it('lets the nurse accept the referral, shows the acceptance to the referrer, an
     performer: 'Practitioner/1',
   };
   await consultant.createResource(measure(HEART_RATE, { value: 112 }, taken), { patient });
+  for (const [sign, value] of [
+    [RESPIRATION, 22],
+    [OXYGEN_SATURATION, 93],
+    [TEMPERATURE, 38.4],
+  ] as const)
+    await consultant.createResource(measure(sign, { value }, taken), { patient });
   await consultant.createResource(measureBloodPressure({ value: 128 }, { value: 82 }, taken), { patient });
   await navigateAndWait(nursePage, '/doctor/patients');
   await see(nursePage, '128/82');
   expect(await nursePage.locator('tbody [data-level=urgent]').count()).toBe(0);
+  expect(await findWrappedLabels(nursePage)).toEqual([]);
   await inspect(nursePage, 'ward-observations');
 });
 

@@ -74,10 +74,10 @@ export async function findOverflow(page: Page, width: number): Promise<string[]>
     );
 }
 
-/** The button labels in tables that wrap onto two lines. */
+/** The words of a table's buttons and allergies that are broken across two lines. */
 export const findWrappedLabels = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
-    [...document.querySelectorAll('.table .button')].flatMap(({ firstChild: text }) =>
+    [...document.querySelectorAll('.table :is(.button, .ward-allergies *)')].flatMap(({ firstChild: text }) =>
       text instanceof Text
         ? [...text.data.matchAll(/\p{L}+/gu)].flatMap(({ 0: word, index }) => {
             const range = new Range();

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../../client/clinical/display/line.ts';
+import { personOptions } from '../../../../dashboard/app/pages/common/name-text.ts';
 import { resourceTitleText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
 import {
   exactMonthsText,
@@ -9,6 +10,19 @@ import {
 import { referenceRangeText } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
 import type { ResourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
+
+it('adds account numbers to a list of people only where the names are alike', () => {
+  const people = [
+    { id: 'aaaaaaaa01', name: 'Alice Meier' },
+    { id: 'bbbbbbbb01', name: 'Alice Meier' },
+    { id: 'cccccccc01', name: 'Bob Adeyemi' },
+  ];
+  expect(personOptions(people, ({ name }) => name).map(({ label }) => label)).toEqual([
+    'Alice Meier (Account aaaaaaaa)',
+    'Alice Meier (Account bbbbbbbb)',
+    'Bob Adeyemi',
+  ]);
+});
 
 describe("the description of a share's scope", () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
