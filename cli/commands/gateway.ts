@@ -286,7 +286,7 @@ A running gateway picks up new and withdrawn enrolments within seconds.`,
         '--answer <file>': required('the answer from "enrol"'),
         '--months <n>': `how many months ahead the gateway may write (default: ${MONTHS_DEFAULT})`,
         '--categories <names>':
-          'what it may write, separated by commas, such as laboratory (default: vital-signs)',
+          'categories that the gateway may write, separated by commas, such as laboratory (default: vital-signs)',
         ...PERSON_OPTIONS,
       },
       run: admitGateway,

@@ -58,7 +58,8 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
     '--term <number>':
       'the lowest term number to use for the restart; needed only when the same backups are restored twice on one day, from other machines',
     '--config <file>': {
-      description: "the node's configuration, in place of --node when you only look at the restart point",
+      description:
+        "the node's configuration; use it instead of --node to show the restart point without approving it",
       env: 'PHR_CONFIG',
     },
     ...JSON_OPTION,

@@ -82,7 +82,7 @@ function keyBackupDiagnostic({ nodeKeyFile }: Config): Diagnostic {
   return {
     part: 'backup',
     state: 'warning',
-    text: 'is the node key backed up? No copy of it is recorded',
+    text: 'no backup of the node key is recorded',
     safe: 'Other backups do not include the node key.',
     mend: 'Run "phr backup key --backup <directory>", or "phr backup key --confirm" if you have a copy.',
   };

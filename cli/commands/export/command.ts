@@ -114,7 +114,7 @@ function reportText(report: ExportReport): string {
     rows.push(`files        ${files}${files === 0 ? '' : ` (${(fileBytes / 1e6).toFixed(1)} MB)`}`);
     if (filesMissing > 0)
       rows.push(
-        `not there    ${filesMissing} files that a record refers to, but that were erased or never fully uploaded`,
+        `missing      ${filesMissing} files that a record refers to, but that were erased or never fully uploaded`,
       );
   }
   if (filesLeftOut !== undefined)

@@ -246,7 +246,7 @@ export function formatPersonOutcome(person: FilePerson): string {
   if (!isTaken)
     return `${formatFilePerson(person)}, who ${explanation}: ${records} left out; if they belong here, use --about "${id}"`;
   return isOther === true
-    ? `${formatFilePerson(person)}, who ${explanation}: ${records}; if they do not belong here, the same command with --undo removes them`
+    ? `${formatFilePerson(person)}, who ${explanation}: ${records}; if they are not this patient’s, repeat the command with --undo to remove them`
     : `${formatFilePerson(person)}: ${records}`;
 }
 

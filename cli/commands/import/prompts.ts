@@ -68,7 +68,7 @@ async function promptForPatient(
   if (person === undefined || taken.length === people.length) return taken;
   if (others.length === 0) {
     const reply = await ask(
-      `${file.name} is about ${formatFilePerson(person)}, who is not the patient of this record. Store it here anyway? [y/N] `,
+      `${file.name} is about ${formatFilePerson(person)}, who is not the patient of this record. Import it anyway? [y/N] `,
     );
     return /^y/i.test(reply) ? people : [];
   }
@@ -77,7 +77,7 @@ async function promptForPatient(
   );
   const own = taken.length === 0 ? 'none' : taken.map((one) => people.indexOf(one) + 1).join(' ');
   const reply = await ask(
-    `${file.name} is about several people:\n${list.join('\n')}\nWhose records belong here? Numbers, or Enter for ${own}: `,
+    `${file.name} is about several people:\n${list.join('\n')}\nWhose records do you want to import? Numbers, or Enter for ${own}: `,
   );
   const chosen = reply.split(/\D+/).flatMap((number) => people[Number(number) - 1] ?? []);
   return reply.trim() === '' ? taken : chosen;

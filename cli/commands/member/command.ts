@@ -286,7 +286,7 @@ function rulesProposalJson(proposal: RulesProposal) {
 
 const COMMON_OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
 const PROPOSAL_OPTIONS = {
-  '--from-height <n>': `first height of the change, postponed if the vote ends later (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
+  '--from-height <n>': `block height at which the change takes effect; delayed if voting ends later (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
   ...COMMON_OPTIONS,
 };
 const INSTITUTION_OPTION = { '--institution <name>': required('name or node id of the member') };

@@ -53,7 +53,7 @@ export class ActorProcess {
     child.on('message', (answer: ActorResponse) => this.#settle(answer));
     this.#exited = new Promise((done) => {
       child.once('exit', (code, signal) => {
-        const error = new DevnetError('actor-failed', [`the process of ${name} ended (${signal ?? code})`]);
+        const error = new DevnetError('actor-failed', [`the process for ${name} ended (${signal ?? code})`]);
         for (const waiting of this.#waiting.values()) waiting.reject(error);
         this.#waiting.clear();
         done();
@@ -93,7 +93,7 @@ export class ActorProcess {
     command: K,
     ...[args, options = {}]: CallArguments<ActorArgs<K>>
   ): Promise<ActorResult<K>> {
-    if (!this.running) throw new DevnetError('actor-failed', [`the process of ${this.name} is not running`]);
+    if (!this.running) throw new DevnetError('actor-failed', [`the process for ${this.name} is not running`]);
     const id = this.#next;
     this.#next += 1;
     const { timeoutMs = COMMAND_TIMEOUT_MS, onProgress } = options;

@@ -29,7 +29,7 @@ export const addNodeCommand: Command = {
 Creates the keys and configuration of the next node (n5, n6 and so on), has the administrators vote to admit it, starts
 it, and waits until it takes part in consensus.`,
   options: {
-    '--from-height <n>': `first height at which it votes (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
+    '--from-height <n>': `block height from which it votes (default: ${ACTIVATION_DELAY_BLOCKS} blocks ahead)`,
     ...DATA_OPTION,
   },
   async run({ options, io }) {

@@ -22,7 +22,8 @@ type Service = keyof typeof PORTS;
 
 export function homeNode(plan: DevnetPlan): NodePlan {
   const home = plan.nodes.find(({ name }) => name === HOME);
-  if (home === undefined) throw new DevnetError('wrong-plan', [`the clinic needs the node ${HOME}`]);
+  if (home === undefined)
+    throw new DevnetError('wrong-plan', [`the clinic scenario needs a node named ${HOME}`]);
   return home;
 }
 

@@ -185,7 +185,7 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
     delegate: 'henrik-solberg',
     categories: ['demographics', 'vital-signs'],
     months: [...months, 'all'],
-    message: studyMessage(STUDIES.heart, 'vital signs of a month'),
+    message: studyMessage(STUDIES.heart, 'vital signs for one month'),
   });
   return [
     {
@@ -196,7 +196,7 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       delegate: 'bob-whitfield',
       categories: ['vital-signs'],
       months: [...months],
-      message: 'Second opinion on the heart rate: please share the vital signs of the last month.',
+      message: 'Second opinion on the heart rate: please share last month’s vital signs.',
       opens: 6,
     },
     {
@@ -239,14 +239,14 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
 }
 
 const studyMessage = (study: Study, what: string): string =>
-  `${studyPurpose(study)}: we ask for the ${what}, without name or address.`;
+  `${studyPurpose(study)}: we would like your ${what}, without name or address.`;
 
 const REQUESTS: readonly PlannedRequest[] = [
   {
     patient: 'amal-haddad',
     from: 'sana-iqbal',
     to: 'amal-haddad',
-    message: studyMessage(STUDIES.medication, 'medication and laboratory values of all months'),
+    message: studyMessage(STUDIES.medication, 'complete medication history and laboratory results'),
     refusal: null,
   },
   {
@@ -260,7 +260,7 @@ const REQUESTS: readonly PlannedRequest[] = [
     patient: 'mei-tanaka',
     from: 'bob-whitfield',
     to: 'noor-jansen',
-    message: 'She moves to our city: may I see the conditions and the medication?',
+    message: 'She is moving to our city. May I see her conditions and medication?',
     refusal: null,
   },
   {
@@ -281,8 +281,8 @@ const REQUESTS: readonly PlannedRequest[] = [
     patient: 'grace-okafor',
     from: 'sana-iqbal',
     to: 'grace-okafor',
-    message: studyMessage(STUDIES.medication, 'medication and laboratory values of all months'),
-    refusal: 'I take part in one study already, and that is enough for now.',
+    message: studyMessage(STUDIES.medication, 'complete medication history and laboratory results'),
+    refusal: 'I am already taking part in a study, and that is enough for now.',
   },
 ];
 
@@ -299,7 +299,7 @@ const EMERGENCIES: readonly PlannedEmergency[] = [
     patient: 'carlos-ferreira',
     doctor: 'alice-berg',
     reason: 'BTG',
-    text: 'Chest pain while visiting; not able to answer.',
+    text: 'Chest pain during a visit; unresponsive.',
     state: 'ended',
     countersignedBy: 'north-admin-1',
   },

@@ -233,7 +233,7 @@ async function playMoves({ cast, plan, report, signal }: ScenarioContext): Promi
   for (const { patient, to } of plan.moves) {
     const person = plan.people.find(({ account }) => account === patient);
     if (person === undefined) continue;
-    const profile = { ...clinicProfile(person), number: '', message: 'I live nearer to you now.' };
+    const profile = { ...clinicProfile(person), number: '', message: 'I now live closer to your hospital.' };
     await cast.client(patient).people.move({ home: cast.nodeId(to), profile }, { signal });
   }
   report(`${plan.moves.length} patients have asked to move to another institution`);

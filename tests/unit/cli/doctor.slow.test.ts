@@ -284,7 +284,7 @@ describe('phr doctor', () => {
     await answering(soundStatus());
     expect((await doctor()).of('backup')).toMatchObject([
       { state: 'warning' },
-      { state: 'warning', text: expect.stringContaining('is the node key backed up?') },
+      { state: 'warning', text: expect.stringContaining('no backup of the node key is recorded') },
     ]);
     await phr(['backup', 'key', '--confirm', '--config', config]);
     noteBackup(Date.now());
