@@ -210,9 +210,10 @@ export class Recoveries {
   ): Promise<Resealed> {
     const { keys, state } = this.#connection;
     const { id } = keys;
-    const { isRestart, isAbandoned, ownSerial } = await followState(
+    const { canProve, isRestart, isAbandoned, ownSerial } = await followState(
       state,
       (get, { timeMs, height }) => ({
+        canProve: rulesAt(get, height + 1) >= RULES.readers,
         isRestart:
           rulesAt(get, height + 1) >= RULES.readers &&
           needsGift(get, id, id, timeMs) &&
@@ -247,7 +248,7 @@ export class Recoveries {
     await this.#storeFormerRoots(linked, options);
     if (categories.length === 0) {
       // Before version 4 the ledger accepts no proof, so only a box shows later that she was a reader.
-      await this.#keyrings.restartIfEmpty(id, options);
+      if (!canProve) await this.#keyrings.restartIfEmpty(id, options);
       return NOTHING_RESEALED;
     }
     await this.#keyrings.load(id, options);

@@ -24,6 +24,10 @@ const SCRIPTS = {
     'rules 3; register; write pat allergy; regain sheet; guardian pat mum; replace-keys pat ! race 2 mum',
   'a patient who regained an empty record under version 3 keeps her card through a later recovery':
     'rules 3; register; regain sheet; vote; card pat; regain sheets',
+  'trying an older recovery code first does not restart the keys of an empty record':
+    'register; replace-keys pat; regain sheets; card pat',
+  'trying an older recovery code first loses nothing in an empty record under version 3':
+    'rules 3; register; replace-keys pat; regain sheets; write pat lab; vote; card pat',
   'a doctor writes after revoking the wearable that a colleague enrolled':
     'found practice; enrol; wearable partner; revoke-wearable gp; write gp condition',
   'a share by a doctor who lacks keys does not say "complete"':
