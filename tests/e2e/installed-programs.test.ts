@@ -1,34 +1,44 @@
 /**
- * The stored network of release 0.3.0 runs on the current nodes and votes for the current rules. The SDK,
+ * The stored network of each installed release runs on the current nodes and votes for the newest rules. The SDK,
  * `phr` and gateway built by that release must keep working. tests/unit/sdk/released-sdk.slow.test.ts tests
- * that SDK against each newer action.
+ * the oldest of those SDKs against each newer action.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { seededPassphrase, seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
-import { unpackReleasedPrograms, type ReleasedPrograms } from '../support/released-programs.ts';
+import {
+  INSTALLED_RELEASES,
+  releasedSdk,
+  unpackReleasedPhr,
+  type InstalledRelease,
+  type ReleasedSdk,
+} from '../support/released-programs.ts';
 import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
 
 const PATIENT = 'mei-tanaka';
 /** The stored card of a patient who has no account. */
-const CARD =
-  'PHR10ZCGE9ZJ70S2NM4E2D84Z4N4FYW4ZBVRMQESSAEWMBRSZP0C2PXCYRWAS7XJ08H9Z3F72ABBCRE9RWRJSG475F7HK1GAA3D2W9D8VRWJ83GXJR5G';
+const CARDS: Record<InstalledRelease, string> = {
+  '0.3.0':
+    'PHR10ZCGE9ZJ70S2NM4E2D84Z4N4FYW4ZBVRMQESSAEWMBRSZP0C2PXCYRWAS7XJ08H9Z3F72ABBCRE9RWRJSG475F7HK1GAA3D2W9D8VRWJ83GXJR5G',
+  '0.4.0':
+    'PHR1DSX1D4N6YG60H0VR12V7CR1XE9AB4M5HME8MJA0X9C9748G5D9WQW81AQ47W1MMF5XP3ZMSY9MR5CZRMDGK1F0M0TWSVMVK6CQX3B9S57S60KB81',
+};
 const NODE = { north: 0, east: 1, south: 2, west: 3 };
 
-const network = new ReleasedNetwork('0.3.0');
-const genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
+let network: ReleasedNetwork;
+let genesis: Uint8Array;
 const file = (name: string): string => join(network.scratch, name);
 const urlOf = (node: number): string => network.plan.nodes[node]!.apiUrl;
-let old: ReleasedPrograms;
+let old: ReleasedSdk & { phr: string };
 let patient: PhrClient;
 let stay: Uint8Array;
 
@@ -50,7 +60,7 @@ const reaches = (client: PhrClient, height: number) =>
   until(async () => expect((await client.head()).height).toBeGreaterThanOrEqual(height));
 
 /**
- * Uses features that the old programs do not know: the current client enrols a patient for one stay, and a
+ * Uses features that release 0.3.0 does not know: the current client enrols a patient for one stay, and a
  * wearable for the patient that the old programs will work with.
  */
 async function useNewKinds(): Promise<void> {
@@ -70,113 +80,122 @@ async function useNewKinds(): Promise<void> {
   });
 }
 
-beforeAll(async () => {
-  old = await unpackReleasedPrograms(file('installed'));
-  await network.start();
-  await network.adoptRules(RULES_KNOWN);
-  await useNewKinds();
-  patient = await signIn(PATIENT, NODE.south);
-});
-afterAll(() => network.stop());
-
-it('lets the SDK write, search, share, open and prove who has read a record', async () => {
-  const { id } = patient.keys;
-  const delegate = await signIn('elena-petrova', NODE.west);
-  await patient.createResource(allergy('Penicillin'), { patient: id });
-  const own = await patient.searchResources({ patient: id });
-  expect(own.complete).toBe(true);
-  expect(own.resources.length).toBeGreaterThan(5);
-
-  const { grant, height } = await patient.sharing.grant({
-    patient: id,
-    delegate: delegate.keys.id,
-    categories: ['allergy'],
-    includeNew: true,
-    expiresAtMs: Date.now() + 3_600_000,
-  });
-  await reaches(delegate, height);
-  const { hits, complete } = await delegate.sharing.search({ grant, keywords: '*' });
-  const { records, receipts } = await delegate.sharing.openShared({ grant, hits });
-  expect(complete).toBe(true);
-  expect(records.map(({ resource }) => Buffer.from(resource).toString()).join()).toContain('Penicillin');
-  expect(receipts).not.toEqual([]);
-  for (const receipt of receipts) old.sdk.verifyReceipt(old.backend, genesis, receipt);
-
-  await reaches(patient, (await delegate.head()).height);
-  const { lines } = old.sdk.verifyAudit(old.backend, genesis, await patient.audit.export(id));
-  expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
-});
-
-it("lets a team member admit a patient, and write and read the patient's records", async () => {
-  const consultant = await signIn('noor-jansen', NODE.south);
-  const [team] = await consultant.teams.mine();
-  const admitted = await consultant.carePeriods.admit({ card: CARD, team: team!.id });
-  await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
-
-  const doctor = await signIn('elena-petrova', NODE.west);
-  await reaches(doctor, (await consultant.head()).height);
-  const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
-  expect(found.complete).toBe(true);
-  expect(JSON.stringify(found.resources)).toContain('Latex');
-});
-
-it("lists a patient who was enrolled for one stay, and lets a team member write to that patient's record", async () => {
-  const consultant = await signIn('noor-jansen', NODE.south);
-  const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
-  expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
-  await consultant.createResource(allergy('Iodine'), { patient: stay });
-  expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
-    resources: [allergy('Iodine')],
-    complete: true,
-  });
-});
-
-it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
-  expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
-  expect(await phr('member', 'list', ...signedInAs('north-admin-1', NODE.north))).toContain('No proposal');
-
-  const account = signedInAs(PATIENT, NODE.south);
-  await phr('export', '--format', 'everything', '--out', file('export.json'), ...account);
-  expect(readFileSync(file('export.json'), 'utf8')).toContain('AuditEvent');
-  await phr('audit', 'save', '--out', file('audit'), ...account);
-  const verified = await phr('audit', 'verify', '--genesis', genesisFile(network.dataDir), file('audit'));
-  expect(verified).toContain(toHex(patient.keys.id));
-});
-
-it('lets a gateway enrol and store a reading', async () => {
-  const account = signedInAs(PATIENT, NODE.south);
-  const [code, answer] = [
-    ['--code', file('code')],
-    ['--answer', file('answer')],
-  ];
-  const home = ['--data', file('gateway'), '--passphrase-file', file(PATIENT)];
-  await phr('gateway', 'invite', ...account, ...code);
-  await phr('gateway', 'enrol', ...home, ...code, ...answer);
-  await phr('gateway', 'admit', ...account, ...code, ...answer, '--months', '2');
-  const { secret } = JSON.parse(await phr('gateway', 'source', ...home, '--name', 'watch')) as {
-    secret: string;
-  };
-
-  const port = await findFreeBasePort(1, 27_000);
-  const options = ['--port', String(port), '--segment-seconds', '1', '--quiet-minutes', '1'];
-  const gateway = spawn(process.execPath, [old.phr, 'gateway', 'run', ...home, ...options], {
-    stdio: 'ignore',
-  });
-  const exited = once(gateway, 'exit');
-  onTestFinished(async () => {
-    gateway.kill();
-    await exited;
-  });
-  const readings = [{ n: 1, timeMs: Date.now(), code: '8867-4', value: 192 }];
-  await until(async () => {
-    const response = await fetch(`http://127.0.0.1:${port}/v1/readings`, {
-      method: 'POST',
-      headers: { 'phr-source': 'watch', authorization: `Bearer ${secret}` },
-      body: JSON.stringify({ readings }),
+describe.each(INSTALLED_RELEASES)(
+  'a network with the newest rules and the programs of release %s',
+  (release) => {
+    beforeAll(async () => {
+      network = new ReleasedNetwork(release);
+      genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
+      old = { ...(await releasedSdk(release)), phr: unpackReleasedPhr(release, file('installed')) };
+      await network.start();
+      await network.adoptRules(RULES_KNOWN);
+      await useNewKinds();
+      patient = await signIn(PATIENT, NODE.south);
     });
-    expect(await response.json()).toMatchObject({ next: 2 });
-  }, 500);
+    afterAll(() => network.stop());
 
-  const query = { patient: patient.keys.id, categories: ['vital-signs'], keywords: 'source:watch' };
-  await until(async () => expect((await patient.records.search(query)).hits).not.toEqual([]), 1000);
-});
+    it('lets the SDK write, search, share, open and prove who has read a record', async () => {
+      const { id } = patient.keys;
+      const delegate = await signIn('elena-petrova', NODE.west);
+      await patient.createResource(allergy('Penicillin'), { patient: id });
+      const own = await patient.searchResources({ patient: id });
+      expect(own.complete).toBe(true);
+      expect(own.resources.length).toBeGreaterThan(5);
+
+      const { grant, height } = await patient.sharing.grant({
+        patient: id,
+        delegate: delegate.keys.id,
+        categories: ['allergy'],
+        includeNew: true,
+        expiresAtMs: Date.now() + 3_600_000,
+      });
+      await reaches(delegate, height);
+      const { hits, complete } = await delegate.sharing.search({ grant, keywords: '*' });
+      const { records, receipts } = await delegate.sharing.openShared({ grant, hits });
+      expect(complete).toBe(true);
+      expect(records.map(({ resource }) => Buffer.from(resource).toString()).join()).toContain('Penicillin');
+      expect(receipts).not.toEqual([]);
+      for (const receipt of receipts) old.sdk.verifyReceipt(old.backend, genesis, receipt);
+
+      await reaches(patient, (await delegate.head()).height);
+      const { lines } = old.sdk.verifyAudit(old.backend, genesis, await patient.audit.export(id));
+      expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
+    });
+
+    it("lets a team member admit a patient, and write and read the patient's records", async () => {
+      const consultant = await signIn('noor-jansen', NODE.south);
+      const [team] = await consultant.teams.mine();
+      const admitted = await consultant.carePeriods.admit({ card: CARDS[release], team: team!.id });
+      await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
+
+      const doctor = await signIn('elena-petrova', NODE.west);
+      await reaches(doctor, (await consultant.head()).height);
+      const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
+      expect(found.complete).toBe(true);
+      expect(JSON.stringify(found.resources)).toContain('Latex');
+    });
+
+    it("lists a patient who was enrolled for one stay, and lets a team member write to that patient's record", async () => {
+      const consultant = await signIn('noor-jansen', NODE.south);
+      const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
+      expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
+      await consultant.createResource(allergy('Iodine'), { patient: stay });
+      expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
+        resources: [allergy('Iodine')],
+        complete: true,
+      });
+    });
+
+    it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
+      expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
+      expect(await phr('member', 'list', ...signedInAs('north-admin-1', NODE.north))).toContain(
+        'No proposal',
+      );
+
+      const account = signedInAs(PATIENT, NODE.south);
+      await phr('export', '--format', 'everything', '--out', file('export.json'), ...account);
+      expect(readFileSync(file('export.json'), 'utf8')).toContain('AuditEvent');
+      await phr('audit', 'save', '--out', file('audit'), ...account);
+      const verified = await phr('audit', 'verify', '--genesis', genesisFile(network.dataDir), file('audit'));
+      expect(verified).toContain(toHex(patient.keys.id));
+    });
+
+    it('lets a gateway enrol and store a reading', async () => {
+      const account = signedInAs(PATIENT, NODE.south);
+      const [code, answer] = [
+        ['--code', file('code')],
+        ['--answer', file('answer')],
+      ];
+      const home = ['--data', file('gateway'), '--passphrase-file', file(PATIENT)];
+      await phr('gateway', 'invite', ...account, ...code);
+      await phr('gateway', 'enrol', ...home, ...code, ...answer);
+      await phr('gateway', 'admit', ...account, ...code, ...answer, '--months', '2');
+      const { secret } = JSON.parse(await phr('gateway', 'source', ...home, '--name', 'watch')) as {
+        secret: string;
+      };
+
+      const port = await findFreeBasePort(1, 27_000);
+      const options = ['--port', String(port), '--segment-seconds', '1', '--quiet-minutes', '1'];
+      const gateway = spawn(process.execPath, [old.phr, 'gateway', 'run', ...home, ...options], {
+        stdio: 'ignore',
+      });
+      const exited = once(gateway, 'exit');
+      onTestFinished(async () => {
+        gateway.kill();
+        await exited;
+      });
+      const readings = [{ n: 1, timeMs: Date.now(), code: '8867-4', value: 192 }];
+      await until(async () => {
+        const response = await fetch(`http://127.0.0.1:${port}/v1/readings`, {
+          method: 'POST',
+          headers: { 'phr-source': 'watch', authorization: `Bearer ${secret}` },
+          body: JSON.stringify({ readings }),
+        });
+        expect(await response.json()).toMatchObject({ next: 2 });
+      }, 500);
+
+      const query = { patient: patient.keys.id, categories: ['vital-signs'], keywords: 'source:watch' };
+      await until(async () => expect((await patient.records.search(query)).hits).not.toEqual([]), 1000);
+    });
+  },
+);

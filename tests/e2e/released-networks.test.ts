@@ -33,15 +33,15 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-describe('the network stored by release 0.2.0', () => {
+describe.each(['0.2.0', '0.3.0'] as const)('the network stored by release %s', (release) => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
-    network = new ReleasedNetwork('0.2.0');
+    network = new ReleasedNetwork(release);
     await network.start();
   });
   afterAll(() => network.stop());
 
-  it('the 0.2.0 CLI prints the same output against current nodes as it did originally', async () => {
+  it('its program prints the same output against current nodes as it did originally', async () => {
     await expectProgramOutput(network);
   });
 

@@ -13,31 +13,9 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const [ERROR, DEPRECATED] = [1, 2];
 
-/**
- * The types that 0.3.0 exported, which include those of all earlier releases. They are listed here because
- * surface.txt has only values.
- */
-const RELEASED_TYPES =
-  `AccessReview AccountNode Act AdviceNote AdviceThread Alert AlertLimits AlertList AlertQuery AlertSource
-  ApiErrorBody Assignment AttachedFile AttachedFiles AuditByteSource AuditFacts AuditFileSegment
-  AuditFileSummary AuditList AuditRange AuditStretch Backend BlockEvent ByteSource CallOptions Category
-  CertifiedBlock ClientErrorCode ClientFacts ConnectInit ConnectionInit ConsortiumView ConsultNote
-  ConsultThread CopyStatus CoveringLetter CreateAccountInit CreateResourceOptions CreatedAccount
-  CredentialInfo Departure Directory EmergencyNotice EmergencyOpening EmergencyReasonText EnrolDeviceInit
-  EnrolmentCode EventRange EventStretch FalseConversion FalseRelease FaultyProxy FileLocation FilePlace
-  FileProgress FileSource FileUpload Files ForkHeads Grant GrantInit GrantRequest HeightRange Hit Identity
-  IdentityBasis IdentityCheck IdentityMatch IdentitySearch KeptKeyrings KnownValue LaneStretch LedgerLine
-  Liar LostPart LostRecord MailChoice MailLanguage MailTopic Newest NewestItems NodeBackup NodeRefusal
-  NodeStatus NoticeStatus NumberedAuditLine OfflineStore OpenedRecord OutboxEntry OutboxInit PendingEntry
-  Person PersonKeys PersonRole PhrClient PlacedLine Profile ProfileInit Progress ProofFormat ProvenValues
-  ProxyAnswer ProxyAnswerItem ReceivedGrant RecordContent RecordSelection RegisterInit ReleaseGround
-  ReleaseItem ReleaseRequest ReplaceKeysInit ReplacedKeys ReplayReport ReplayedEvent ReportStore Resealed
-  Resource ResourceInput ResourceQuery ResourceRecordInit ResourceSearchResult RestartReport RestartSpan
-  RosterEntry SaveResult SealedVault SearchGap SearchResult Selection SessionLine SharedOpening
-  SilentDevice StateEvidence StoredBlock StoredFile Submitted SummaryStatus Topic TwoCertificates
-  UndoneChange Unlock UnverifiedProxyAnswer UploadRecord UploadedFile UploadedRecord Vault VaultGrant
-  VaultKeyring VerifiedAudit VerifiedEmergency VerifiedReceipt WrapKind WrapLine`.split(/\s+/);
-const RELEASED_VALUES = read('tests/fixtures/released/0.3.0/surface.txt').match(
+/** The names of the latest release include those of all earlier ones. */
+const RELEASED_TYPES = read('tests/fixtures/released/0.4.0/types.txt').trimEnd().split('\n');
+const RELEASED_VALUES = read('tests/fixtures/released/0.4.0/surface.txt').match(
   /(?<=^export phr-mesh )\w+$/gm,
 )!;
 const RELEASED = [...RELEASED_VALUES, ...RELEASED_TYPES];

@@ -1,36 +1,95 @@
-/** The SDK and `phr` builds that shipped in release 0.3.0. */
+/** The SDK and `phr` builds that shipped in earlier releases. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { zstdDecompressSync } from 'node:zlib';
-import type { Backend } from '#crypto';
+import { toHex, type Backend, type PersonKeys } from '#crypto';
 import type * as Native from '#crypto/native';
 import type * as Sdk from '#node/client';
+import type { World } from '../sim/lifetimes/world.ts';
+import type { FakeNetwork } from '../unit/sdk/support/fake-network.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-export interface ReleasedPrograms {
+/** The releases whose installed programs must keep working under every version of the rules. */
+export const INSTALLED_RELEASES = ['0.3.0', '0.4.0'] as const;
+export type InstalledRelease = (typeof INSTALLED_RELEASES)[number];
+
+export interface ReleasedSdk {
   /** Typed as the current package, which still exports every name of that release. */
   readonly sdk: typeof Sdk;
   readonly backend: Backend;
-  /** The file that Node runs as `phr`. */
-  readonly phr: string;
 }
 
-/** Unpacks the programs into `folder`, next to a link to `node_modules`, where they find `sodium-native`. */
-export async function unpackReleasedPrograms(folder: string): Promise<ReleasedPrograms> {
+/** A person of a simulated world, on a new device that runs the SDK of `release`. */
+export async function releasedClient(
+  release: InstalledRelease,
+  world: World,
+  name: string,
+): Promise<Sdk.PhrClient> {
+  const { keys } = await world.fresh(name);
+  const { home } = world.person(name);
+  return await releasedClientOf(release, world.network, keys, {
+    node: home,
+    fetch: world.wire.fetchOf(home, keys.id),
+    members: 'trust-node',
+  });
+}
+
+/** Like `network.client`, with the SDK of `release`. The client gets its own copy of the keys. */
+export async function releasedClientOf(
+  release: InstalledRelease,
+  network: FakeNetwork,
+  keys: PersonKeys,
+  { node = 0, ...init }: { node?: number } & Partial<Parameters<typeof Sdk.createClient>[0]> = {},
+): Promise<Sdk.PhrClient> {
+  const { sdk, backend } = await releasedSdk(release);
+  return sdk.createClient({
+    baseUrl: 'http://node.test',
+    genesis: network.genesisBytes,
+    nodeId: toHex(network.nodes[node]!.id),
+    backend,
+    fetch: network.fetchOf(node),
+    keys: structuredClone(keys),
+    clock: { now: () => network.timeMs },
+    ...init,
+  });
+}
+
+const loaded: Partial<Record<InstalledRelease, Promise<ReleasedSdk>>> = {};
+
+/** Loads the SDK of a release, once in each process. It cannot read PDFs. */
+export function releasedSdk(release: InstalledRelease): Promise<ReleasedSdk> {
+  return (loaded[release] ??= loadSdk(release));
+}
+
+/** Unpacks a release into `folder`, and returns the file that Node runs as `phr`. */
+export function unpackReleasedPhr(release: InstalledRelease, folder: string): string {
+  return join(unpack(release, folder), 'node/phr.cjs');
+}
+
+async function loadSdk(release: InstalledRelease): Promise<ReleasedSdk> {
+  const folder = mkdtempSync(join(tmpdir(), 'phr-released-sdk-'));
+  try {
+    const lib = unpack(release, folder);
+    const load = (file: string): Promise<unknown> => import(pathToFileURL(join(lib, file)).href);
+    const native = (await load('crypto/native.js')) as typeof Native;
+    return {
+      sdk: (await load('client/index.js')) as typeof Sdk,
+      backend: await native.createNativeBackend(),
+    };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Returns the unpacked `lib/`, which lies next to a link to `node_modules`, where it finds `sodium-native`. */
+function unpack(release: InstalledRelease, folder: string): string {
   mkdirSync(folder, { recursive: true });
-  const input = zstdDecompressSync(
-    readFileSync(join(ROOT, 'tests/fixtures/released/0.3.0/programs.tar.zst')),
-  );
-  execFileSync('tar', ['-x', '-f', '-', '-C', folder], { input });
+  const archive = readFileSync(join(ROOT, 'tests/fixtures/released', release, 'programs.tar.zst'));
+  execFileSync('tar', ['-x', '-f', '-', '-C', folder], { input: zstdDecompressSync(archive) });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  const load = (file: string): Promise<unknown> => import(pathToFileURL(join(folder, 'lib', file)).href);
-  const native = (await load('crypto/native.js')) as typeof Native;
-  return {
-    sdk: (await load('client/index.js')) as typeof Sdk,
-    backend: await native.createNativeBackend(),
-    phr: join(folder, 'lib/node/phr.cjs'),
-  };
+  return join(folder, 'lib');
 }

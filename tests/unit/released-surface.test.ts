@@ -15,16 +15,8 @@ import * as client from '#node/client';
 import { configSchema } from '#node/config';
 import { listSettings } from '../../node/config-environment.ts';
 import * as records from '#node/records';
-import { EmailSubscriptions } from '../../client/sdk/account/email-notifications.ts';
-import { Alerts } from '../../client/sdk/alerts/alerts.ts';
-import { Files } from '../../client/sdk/files/files.ts';
-import { Outbox } from '../../client/sdk/offline/outbox.ts';
-import { Logins } from '../../client/sdk/people/logins.ts';
-import { Restarts } from '../../client/sdk/restart/restarts.ts';
-import { Consults } from '../../client/sdk/sharing/consults.ts';
-import { Cards } from '../../client/sdk/teams/cards.ts';
-import { CarePeriods } from '../../client/sdk/teams/care-periods.ts';
-import { Teams } from '../../client/sdk/teams/teams.ts';
+import { Chart } from '../../client/sdk/chart/chart.ts';
+import { ChartExport } from '../../client/sdk/chart/export/chart-export.ts';
 import * as sdk from '../../client/index.ts';
 import { DEVNET_COMMAND_LINE } from '../../scripts/devnet/commands/index.ts';
 import { FakeServices } from './dashboard/fake-services.ts';
@@ -50,37 +42,8 @@ const MODULES = new Map<string, object>([
   ['phr-mesh', sdk],
   ['phr-mesh/native', native],
 ]);
-/**
- * The classes behind `client.records` and similar properties. They are checked directly, because a lazily
- * loaded part is a proxy that appears to have every member.
- */
-const CLIENT_PARTS = {
-  account: client.Account,
-  advice: Consults,
-  alerts: Alerts,
-  audit: client.Audit,
-  cards: Cards,
-  care: client.Care,
-  carePeriods: CarePeriods,
-  chain: client.Chain,
-  consortium: client.Consortium,
-  emergencies: client.Emergencies,
-  erasure: client.Erasure,
-  files: Files,
-  guardians: client.Guardians,
-  identities: client.Identities,
-  logins: Logins,
-  mail: EmailSubscriptions,
-  outbox: Outbox,
-  people: client.People,
-  profiles: client.Profiles,
-  records: client.Records,
-  recoveries: client.Recoveries,
-  restarts: Restarts,
-  rotation: client.Rotation,
-  sharing: client.Sharing,
-  teams: Teams,
-};
+/** The classes of what `client.chart()` and `chart.export()` return, under the names that the lists give them. */
+const CLIENT_RESULTS = { 'chart()': Chart, exported: ChartExport };
 const program = buildProgram(phrCommandLine(() => Promise.reject(new Error('no command runs in this test'))));
 const settings = listSettings(configSchema);
 // The client sends no request in this test.
@@ -135,8 +98,7 @@ async function isOffered(line: string): Promise<boolean> {
   if (kind === 'phr') return hasCommand(program, words);
   if (words.length === 1) {
     if (kind.startsWith('#')) return hasName(MODULES.get(kind), first);
-    if (kind === 'client')
-      return hasName(phrClient, first) && (!first.includes('.') || hasName(CLIENT_PARTS, first));
+    if (kind === 'client') return hasName(phrClient, first) || hasName(CLIENT_RESULTS, first);
     if (kind === 'config') return settings.some(({ name }) => name === first);
     if (kind === 'env') return settings.some(({ variable }) => variable === first);
   }
@@ -181,6 +143,9 @@ describe('the public names of earlier releases', () => {
       'export phr-mesh/native toHex',
       'client gone',
       'client records.gone',
+      'client teams.gone',
+      'client chart().gone',
+      'client exported.gone',
       'code client gone',
       'config api.gone',
       'env PHR_GONE',

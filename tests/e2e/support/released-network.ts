@@ -37,7 +37,7 @@ export class ReleasedNetwork {
   #portLock: Server | undefined;
 
   /** Unpacks the network of a release into a temporary directory. */
-  constructor(release: '0.1.0' | '0.2.0' | '0.3.0') {
+  constructor(release: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0') {
     this.#fixture = join(FIXTURES, release);
     mkdirSync(this.dataDir);
     const input = zstdDecompressSync(readFileSync(this.file('network.tar.zst')));

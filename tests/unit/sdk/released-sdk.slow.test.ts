@@ -3,10 +3,7 @@
  * version 5. The old SDK must keep working, and must never mark an incomplete result as complete.
  * tests/e2e/installed-programs.test.ts runs it against real nodes.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { linkOf, toHex, utf8 } from '#crypto';
 import {
   CONSORTIUM,
@@ -17,36 +14,15 @@ import {
   signTransaction,
 } from '#consensus/ledger';
 import { auditEventsOf } from '#client/clinical';
-import { auditCsv, auditRange, verifyAudit, type PhrClient } from '#node/client';
+import { auditCsv, auditRange, verifyAudit } from '#node/client';
 import { DAY_MS, World } from '../../sim/lifetimes/world.ts';
-import { unpackReleasedPrograms, type ReleasedPrograms } from '../../support/released-programs.ts';
+import { releasedClient, releasedClientOf, releasedSdk } from '../../support/released-programs.ts';
 
-const scratch = mkdtempSync(join(tmpdir(), 'phr-released-sdk-'));
-let released: ReleasedPrograms;
-beforeAll(async () => {
-  released = await unpackReleasedPrograms(scratch);
-});
-afterAll(() => rmSync(scratch, { recursive: true }));
+const released = await releasedSdk('0.3.0');
 
-/** A person on a new device that runs release 0.3.0. */
-async function old(world: World, name: string): Promise<PhrClient> {
-  const { id, root } = (await world.as(name)).keys;
-  const { home } = world.person(name);
-  return oldClient(world, { ...released.sdk.derivePersonKeys(released.backend, root.slice()), id }, home);
-}
-
-function oldClient({ network, wire }: World, keys: PhrClient['keys'], node: number): PhrClient {
-  return released.sdk.createClient({
-    baseUrl: 'http://node.test',
-    genesis: network.genesisBytes,
-    nodeId: toHex(network.nodes[node]!.id),
-    backend: released.backend,
-    fetch: wire.fetchOf(node, keys.id),
-    keys,
-    members: 'trust-node',
-    clock: { now: () => network.timeMs },
-  });
-}
+const old = (world: World, name: string) => releasedClient('0.3.0', world, name);
+const oldAdministrator = ({ network }: World, node: number) =>
+  releasedClientOf('0.3.0', network, network.administrators[node]![0]!, { node, members: 'trust-node' });
 
 const refusalOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
@@ -174,7 +150,7 @@ describe('a patient who was enrolled for one stay', () => {
     await world.write(gp, 'condition', 'zqasthma');
     await world.administrator(1).cards.block(patient);
     await chief.cards.wake(patient);
-    const outsider = oldClient(world, world.network.administrators[2]![0]!, 2);
+    const outsider = await oldAdministrator(world, 2);
     await world.approvePending(outsider, CONSORTIUM);
 
     for (const reader of [await old(world, 'chief'), await world.fresh('chief')]) {
@@ -299,7 +275,7 @@ describe('cards and guardians', () => {
   it('a card issued by an administrator’s old client is refused with card-on-hold for a week, and then works', async () => {
     using world = await openPractice();
     const [{ patient }, team] = [world, await world.team('ward')];
-    const office = oldClient(world, world.network.administrators[0]![0]!, 0);
+    const office = await oldAdministrator(world, 0);
     await office.cards.block(patient);
     const { card } = await office.cards.issue(patient);
     await world.approvePending(await old(world, 'gp'));

@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { at, displayResource, type Resource, type UnmappedCode } from '#client/clinical';
 import { deviceAnswer, parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
@@ -16,7 +13,7 @@ import {
   VITAL,
   snomed,
 } from '../clinical/results.ts';
-import { unpackReleasedPrograms } from '../../support/released-programs.ts';
+import { releasedClientOf } from '../../support/released-programs.ts';
 import { NOVEMBER, openClinic } from './support/clinic.ts';
 
 async function ward() {
@@ -177,19 +174,7 @@ describe('local codes', () => {
 
 it('alerts keep working for programs of release 0.3.0, and their devices keep the patient’s limits', async () => {
   const { network, maria, alice, patient, write } = await ward();
-  const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { sdk, backend } = await unpackReleasedPrograms(folder);
-  const released = (keys: PhrClient['keys']) =>
-    sdk.createClient({
-      baseUrl: 'http://node.test',
-      genesis: network.genesisBytes,
-      nodeId: toHex(network.nodes[0]!.id),
-      fetch: network.fetchOf(),
-      clock: { now: () => network.timeMs },
-      backend,
-      keys,
-    });
+  const released = (keys: PhrClient['keys']) => releasedClientOf('0.3.0', network, keys);
   const keys = network.person('watch');
   const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
   await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
@@ -197,12 +182,12 @@ it('alerts keep working for programs of release 0.3.0, and their devices keep th
   await alice.alerts.setLimits(patient, { limits });
   expect((await network.client(keys).alerts.writerLimits(patient)).limits).toEqual(limits);
 
-  await released(keys).createResource(result('8867-4', [115, '/min'], VITAL), { patient });
+  await (await released(keys)).createResource(result('8867-4', [115, '/min'], VITAL), { patient });
   await write(
     [result(northCode('KS'), [7.5]), result('14334-7', [1.3, 'mmol/L'])],
     network.client(maria.keys, { localCodes: sampleCodes() }),
   );
-  const { alerts } = await released(alice.keys).alerts.list({ patient });
+  const { alerts } = await (await released(alice.keys)).alerts.list({ patient });
   expect(new Set(alerts.map(({ resource }) => at(resource, 'valueQuantity', 'value')))).toEqual(
     new Set([115, 7.5, 1.3]),
   );

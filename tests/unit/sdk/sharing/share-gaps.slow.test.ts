@@ -1,14 +1,11 @@
 /** Sets up an issuer who lacks some of the keys. Under rules version 4, a suspension leaves such a gap. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { equalBytes, toHex } from '#crypto';
+import { expect, it } from 'vitest';
+import { equalBytes } from '#crypto';
 import { readRunningGrant } from '#consensus/ledger';
 import { monthsBetween } from '#client/clinical';
 import { monthOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
-import { unpackReleasedPrograms } from '../../../support/released-programs.ts';
+import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { generationOf } from '../support/generations.ts';
 
 async function withGap() {
@@ -20,27 +17,17 @@ async function withGap() {
   return world;
 }
 
-async function releasedClient({ network, wire }: World, root: Uint8Array) {
-  const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { sdk, backend } = await unpackReleasedPrograms(folder);
-  const keys = sdk.derivePersonKeys(backend, root.slice());
-  const node = {
-    baseUrl: 'http://node.test',
-    genesis: network.genesisBytes,
-    nodeId: toHex(network.nodes[2].id),
-  };
-  return sdk.createClient({ ...node, backend, keys, fetch: wire.fetchOf(2, keys.id), members: 'trust-node' });
-}
-
-it('a share from an issuer who lacks some keys is reported as incomplete, on the current release and on 0.3.0', async () => {
+it('a share from an issuer who lacks some keys is reported as incomplete, also by earlier releases', async () => {
   using world = await withGap();
   const fixed = { includeNew: false, months: [monthOf(world.now)] };
   const partial = [await world.share('alice', 'bob'), await world.share('alice', 'bob', fixed)];
   await world.signIn('pat');
   const whole = await world.share('alice', 'bob');
   const bob = await world.as('bob');
-  for (const delegate of [bob, await releasedClient(world, bob.keys.root)]) {
+  const installed = await Promise.all(
+    INSTALLED_RELEASES.map((release) => releasedClient(release, world, 'bob')),
+  );
+  for (const delegate of [bob, ...installed]) {
     const search = (grant) => delegate.sharing.search({ grant, keywords: '*' });
     for (const grant of partial) expect(await search(grant)).toMatchObject({ hits: [], complete: false });
     expect(await search(whole)).toMatchObject({ hits: { length: 1 }, complete: true });
