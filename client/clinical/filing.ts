@@ -6,11 +6,10 @@
  */
 import { DAY_MS } from '#base';
 import { clinicalMonthOf } from './clinical-month.ts';
-import { displayResource } from './display/display-resource.ts';
-import { createRecordContext } from './display/record-context.ts';
-import { absenceStatement } from './display/summary/absence.ts';
+import { absenceStatement } from './meaning/absence.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
 import { at, resourceTypeOf, textOf, type Resource } from './resource.ts';
+import { standingOf } from './meaning/standing.ts';
 
 /** The categories of the allergy, medication and problem lists, which are only safe to use when they are complete. */
 export const LIST_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
@@ -25,7 +24,7 @@ export const isListEntry = (resource: unknown): resource is Resource =>
 export function isCurrentListEntry(input: unknown, nowMs: number): boolean {
   const resource = toR4(input);
   if (!isListEntry(resource)) return false;
-  const { standing } = displayResource(resource, createRecordContext([resource], { nowMs }));
+  const standing = standingOf(resource, nowMs);
   if (standing === 'void') return false;
   if (['active', 'on-hold'].includes(textOf(resource['status']) ?? '')) return true;
   return absenceStatement(resource) !== undefined || !['ended', 'excluded', 'not-done'].includes(standing);

@@ -44,7 +44,7 @@ export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';
 export { clinicalMonthAsWritten, clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';
-export { unitText } from './display/datatypes/value.ts';
+export { unitText } from './datatypes/value.ts';
 export { completeQueryYear } from './search/query-dates.ts';
 export {
   appointmentResource,

@@ -49,6 +49,17 @@ describe('import boundaries', () => {
     expect(cycleWith("import type { A } from './a.ts';")).toEqual([]);
   });
 
+  it('interprets and files a resource without loading its display, even indirectly', () => {
+    const displayOf = (path: string): string[] =>
+      [...reachableModules(path, read).files].filter((file) => file.startsWith('client/clinical/display/'));
+    const below = sources.filter((path) =>
+      /^client\/clinical\/(meaning|datatypes|wording|filing|category)\b/.test(path),
+    );
+    expect(below).toContain('client/clinical/filing.ts');
+    for (const path of below) expect.soft(displayOf(path), path).toEqual([]);
+    expect(displayOf('client/clinical/import/record-preview.ts')).not.toEqual([]);
+  });
+
   const planted = sourcesPlanted.filter(
     ({ path, expected }) =>
       // Skip this file: only the linter checks the imported names.

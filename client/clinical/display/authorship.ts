@@ -2,7 +2,7 @@
 import { changeOf } from '../fhir/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
 import type { JsonObject } from '../resource.ts';
-import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
+import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 
 /** One author of a line. The name is filled in only if the reader may open the author's profile. */
 export interface LineAuthor extends Pick<Authorship, 'kind' | 'writer' | 'isImported'> {

@@ -9,12 +9,12 @@ import {
   extensionOriginalText,
   isBareCode,
   nonEmptyText,
-} from './datatypes/codeable-concept.ts';
-import { referenceText, resourceTypeText } from './datatypes/element.ts';
-import type { DisplayMessageKey } from './english.ts';
+} from '../datatypes/codeable-concept.ts';
+import { referenceText, resourceTypeText } from '../datatypes/element.ts';
+import type { DisplayMessageKey } from '../wording/english.ts';
 import { identityWarnings } from './identity-warnings.ts';
-import { narrativeText } from './datatypes/narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
+import { narrativeText } from '../datatypes/narrative.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import type { ResourceDisplay } from './types.ts';
 import {
   createRecordContext,
@@ -22,11 +22,10 @@ import {
   isSameReference,
   resourceSubject,
   type RecordContext,
-} from './record-context.ts';
-import { hasOnlyKnownModifiers, statusRuleOf } from './status.ts';
+} from '../meaning/record-context.ts';
+import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
-import { isDoNotPerform } from './resources/medication.ts';
-import { choiceText, notesPhrase } from './datatypes/value.ts';
+import { choiceText, notesPhrase } from '../datatypes/value.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 

@@ -1,7 +1,7 @@
 import type { JsonObject, Resource } from '../resource.ts';
-import { referenceText, resourceName } from './datatypes/element.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
-import { resourceSubject, type RecordContext } from './record-context.ts';
+import { referenceText, resourceName } from '../datatypes/element.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
+import { resourceSubject, type RecordContext } from '../meaning/record-context.ts';
 
 /**
  * Resource types that get no identity warnings, because uncertainty about an author or a visit does not

@@ -11,7 +11,7 @@
  *   English messages; other languages use the same keys.
  */
 export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
-export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from './english.ts';
+export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from '../wording/english.ts';
 export { upcomingAppointments, type UpcomingAppointment } from './summary/upcoming-appointments.ts';
 export { buildKeyInformation, sectionLines, type KeyInformationLine } from './summary/key-information.ts';
 export {
@@ -19,15 +19,15 @@ export {
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
   KEY_INFORMATION_SECTIONS,
+  type HistoryCount,
   type KeyInformationSectionId,
-} from './summary/sections.ts';
+} from '../meaning/sections.ts';
 export {
   affectsHistory,
   HISTORY_REASONS,
   ownNamesOf,
   referredNamesOf,
   splitHistory,
-  type HistoryCount,
 } from './summary/history.ts';
 export { summaryQuotes, xmlOriginalsOf } from './summary/document-sections.ts';
 export {
@@ -38,11 +38,12 @@ export {
   uncheckedPhrase,
   valuePhrase,
 } from './line.ts';
-export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
-export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
+export { parseJsonKeepingDecimals } from '../datatypes/decimal.ts';
+export { renderPhrase, renderPhraseInline, type Phrase } from '../wording/phrase.ts';
 export { displayResource, otherSubjects } from './display-resource.ts';
-export type { DisplayPart, DisplayStatus, ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
-export { createRecordContext, isSamePerson, type RecordContext } from './record-context.ts';
+export type { DisplayPart, ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
+export type { DisplayStatus } from '../meaning/status.ts';
+export { createRecordContext, isSamePerson, type RecordContext } from '../meaning/record-context.ts';
 export {
   latestValues,
   RECORD_SYSTEM,

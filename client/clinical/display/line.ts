@@ -1,7 +1,14 @@
 /** Builds the one-line description of a resource from its head, value and time. */
-import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
-import type { DisplayTime, ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
-import type { DisplayMessages } from './english.ts';
+import {
+  isEmptyPhrase,
+  joinPhrases,
+  keyedPhrase,
+  renderPhraseInline,
+  type Phrase,
+} from '../wording/phrase.ts';
+import type { ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
+import type { DisplayMessages } from '../wording/english.ts';
+import type { DisplayTime } from '../datatypes/element.ts';
 
 /**
  * Renders a resource on one line: subject, status, statement, qualifiers, value and time. Examples: `Planned:

@@ -1,8 +1,8 @@
 import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { isStaffEntry } from '../staff-entry.ts';
-import { referenceText } from './datatypes/element.ts';
-import { isEmptyPhrase, type Phrase } from './phrase.ts';
-import type { RecordContext } from './record-context.ts';
+import { referenceText } from '../datatypes/element.ts';
+import { isEmptyPhrase, type Phrase } from '../wording/phrase.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
 
 /**
  * The members that name who is responsible for a resource, in order of preference: a drug's prescriber comes

@@ -5,8 +5,8 @@
 import { isFromMessage, isOriginal } from '../hl7/names.ts';
 import { resourceKeyOf } from '../identity/reference.ts';
 import { at, objectsOf, type Resource } from '../resource.ts';
-import { isolateOf, parentsOf } from './measurements/test-identity.ts';
-import { isEnteredInError, type RecordContext } from './record-context.ts';
+import { isolateOf, parentsOf } from '../meaning/test-identity.ts';
+import { isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 
 const HOLDER_TYPES = ['DiagnosticReport', 'DocumentReference', 'Encounter'];
 

@@ -1,12 +1,12 @@
 /** The views of a record (list and summaries) as lines of plain text. */
 import type { Resource } from '../resource.ts';
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
-import type { DisplayMessages } from './english.ts';
+import type { DisplayMessages } from '../wording/english.ts';
 import { attributedLinePhrase, buildKeyInformation, sectionLines } from './summary/key-information.ts';
 import { renderDisplayLine, uncheckedPhrase } from './line.ts';
-import { keyedPhrase, renderPhraseInline } from './phrase.ts';
+import { keyedPhrase, renderPhraseInline } from '../wording/phrase.ts';
 import { displayResource } from './display-resource.ts';
-import type { RecordContext } from './record-context.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
 import { holdersOf } from './report-parts.ts';
 import { patientSummarySections } from './summary/patient-summary.ts';
 

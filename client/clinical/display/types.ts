@@ -1,4 +1,6 @@
-import type { Phrase } from './phrase.ts';
+import type { Phrase } from '../wording/phrase.ts';
+import type { DisplayTime } from '../datatypes/element.ts';
+import type { DisplayStatus } from '../meaning/status.ts';
 
 /** The kind of statement that a resource makes. */
 export type DisplayKind =
@@ -16,12 +18,6 @@ export type DisplayKind =
   | 'alert'
   | 'other';
 
-/**
- * `excluded`: looked for and not found, or refuted. `not-done`: not given, taken or carried out. `void`:
- * entered in error, or an older version.
- */
-export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
-
 /** `critical` is the urgent level: the laboratory marked the value as critical, or it is past the patient's urgent limits. */
 export type ResultFlag = 'critical' | 'high' | 'low' | 'abnormal' | 'above-therapeutic' | 'below-therapeutic';
 
@@ -38,17 +34,6 @@ export type UncheckedReason =
   | 'range'
   | 'date'
   | 'implausible';
-
-/** The clinical time at its original precision; never the time at which the network recorded it. */
-export interface DisplayTime {
-  /** FHIR dates; null if unknown. */
-  readonly start: string | null;
-  readonly end: string | null;
-  /** Set for a period that has not ended, which is shown with `since`. */
-  readonly isOpen?: boolean;
-  /** An age or free text, if there is no date, e.g. `at 47 years`. */
-  readonly text: Phrase | null;
-}
 
 /** A named component of a finding. */
 export interface DisplayPart {

@@ -1,5 +1,5 @@
 import { csvCell } from './csv-cell.ts';
-import { createRecordContext } from '../display/record-context.ts';
+import { createRecordContext } from '../meaning/record-context.ts';
 import { measurementOf } from '../display/measurements/series.ts';
 import { at, numberOf, objectsOf, textOf, unitOf, type JsonObject, type Resource } from '../resource.ts';
 import { analyteByCode } from '../laboratory/analytes.ts';

@@ -1,6 +1,6 @@
 /** Builds FHIR resources from the forms for laboratory results, vaccinations, blood groups and next of kin. */
 import { analyteByName, analyteCode } from '../laboratory/analytes.ts';
-import { unitText } from '../display/datatypes/value.ts';
+import { unitText } from '../datatypes/value.ts';
 import { RecordsError } from '../records-error.ts';
 import type { Resource } from '../resource.ts';
 import { recordBloodGroup, type BloodGroup, type Comparator } from '../vitals/measure.ts';

@@ -1,5 +1,5 @@
 /** Reads the clinical action that produced a version of an entry. `changed-resource.ts` writes it. */
-import { firstConceptCode } from '../display/datatypes/codeable-concept.ts';
+import { firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 export const CHANGE_URL = 'urn:phr-mesh:change';

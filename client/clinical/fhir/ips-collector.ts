@@ -1,9 +1,9 @@
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections.ts';
 import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
-import { isUnclassifiedFinding, keyInformationSectionFor } from '../display/summary/sections.ts';
+import { isUnclassifiedFinding, keyInformationSectionFor } from '../meaning/sections.ts';
 import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';
-import { resourceSubject } from '../display/record-context.ts';
+import { resourceSubject } from '../meaning/record-context.ts';
 import { originOf } from '../identity/origin.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { linkSummaryEntries } from './ips-entries.ts';

@@ -1,7 +1,7 @@
-import { createRecordContext, resourceSubject, type RecordContext } from '../display/record-context.ts';
-import { resourceName } from '../display/datatypes/element.ts';
-import { ENGLISH_DISPLAY_MESSAGES } from '../display/english.ts';
-import { renderPhrase } from '../display/phrase.ts';
+import { createRecordContext, resourceSubject, type RecordContext } from '../meaning/record-context.ts';
+import { resourceName } from '../datatypes/element.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
+import { renderPhrase } from '../wording/phrase.ts';
 import { authorshipOf, withAuthorship } from '../identity/authorship.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
 import { referencesIn } from '../identity/reference.ts';

@@ -7,9 +7,9 @@
 import { categoryOf } from '../category.ts';
 import { changeOf } from '../fhir/clinical-change.ts';
 import { authorshipOf, NON_CLINICAL_CATEGORIES, yieldsTo } from './authorship.ts';
-import { conceptCodes } from '../display/datatypes/codeable-concept.ts';
-import { fhirDateStartMs } from '../display/datatypes/date.ts';
-import { decimalOf } from '../display/datatypes/decimal.ts';
+import { conceptCodes } from '../datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';

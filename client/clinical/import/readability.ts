@@ -2,7 +2,7 @@
  * Counts the records of a file that are stored unchanged but are not plain FHIR R4, so that the import can
  * report them.
  */
-import { hasOnlyKnownModifiers } from '../display/status.ts';
+import { hasOnlyKnownModifiers } from '../meaning/status.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import type { Resource } from '../resource.ts';
 

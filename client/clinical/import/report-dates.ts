@@ -1,5 +1,5 @@
 /** Gives imported results that have no time of their own the date of their report, so that they are filed under it. */
-import { createRecordContext } from '../display/record-context.ts';
+import { createRecordContext } from '../meaning/record-context.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { withOrigin } from '../identity/origin.ts';
 import { effectiveOf, measuredDateOf } from '../measurement/interpret.ts';

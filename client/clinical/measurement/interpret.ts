@@ -2,12 +2,12 @@
  * Interprets each value of an Observation once: its test, specimen, quantity and time, or the reason why it cannot be
  * compared with limits. Trends, marks and alerts all start here, so they cannot disagree about what a value is.
  */
-import { conceptCodes, conceptName } from '../display/datatypes/codeable-concept.ts';
-import { fhirDateStartMs } from '../display/datatypes/date.ts';
-import { decimalOf } from '../display/datatypes/decimal.ts';
+import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
 import { interpretationFlags } from '../display/measurements/flags.ts';
-import { identifyTest, localMeaningOf, parentsOf } from '../display/measurements/test-identity.ts';
-import type { RecordContext } from '../display/record-context.ts';
+import { identifyTest, localMeaningOf, parentsOf } from '../meaning/test-identity.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
 import { originOf } from '../identity/origin.ts';
 import { splitComparator } from '../import/table/parse-value.ts';
 import { parseLabUnit } from '../laboratory/lab-units.ts';

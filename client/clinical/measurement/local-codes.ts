@@ -3,9 +3,9 @@
  * that have no mapping.
  */
 import { isLabResult } from '../category.ts';
-import { conceptName } from '../display/datatypes/codeable-concept.ts';
+import { conceptName } from '../datatypes/codeable-concept.ts';
 import { unknownFlags } from '../display/measurements/flags.ts';
-import { createRecordContext, type RecordContext } from '../display/record-context.ts';
+import { createRecordContext, type RecordContext } from '../meaning/record-context.ts';
 import { HL7_SYSTEM } from '../hl7/names.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';

@@ -2,11 +2,11 @@
  * Screens the values of an Observation. Each value is urgent, not urgent or not checked, so that a value that
  * could not be interpreted never looks safe.
  */
-import { ageInYears } from '../display/datatypes/person.ts';
+import { ageInYears } from '../datatypes/person.ts';
 import { flagsByRanges, sourceFlags, unknownFlags, usualRanges } from '../display/measurements/flags.ts';
 import { doubtedMeasurements, isPlausible } from '../display/measurements/plausibility.ts';
 import type { PatientDemographics } from '../display/measurements/reference-range.ts';
-import type { RecordContext } from '../display/record-context.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
 import type { ResultFlag, UncheckedReason } from '../display/types.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import {

@@ -2,7 +2,7 @@ import { isConvertedOriginal } from '../hl7/names.ts';
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
-import { FINDING_KEYWORD, isUnclassifiedFinding } from '../display/summary/sections.ts';
+import { FINDING_KEYWORD, isUnclassifiedFinding } from '../meaning/sections.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';

@@ -4,13 +4,13 @@
  * limits or the patient's age.
  */
 import { DAY_MS } from '#base';
-import { fhirDateStartMs } from '../display/datatypes/date.ts';
-import { ageInYears } from '../display/datatypes/person.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { ageInYears } from '../datatypes/person.ts';
 import { displayResource } from '../display/display-resource.ts';
 import { sourceFlags } from '../display/measurements/flags.ts';
 import { isPlausible } from '../display/measurements/plausibility.ts';
-import { parentsOf } from '../display/measurements/test-identity.ts';
-import { createRecordContext, type RecordContext } from '../display/record-context.ts';
+import { parentsOf } from '../meaning/test-identity.ts';
+import { createRecordContext, type RecordContext } from '../meaning/record-context.ts';
 import { uncheckedOf } from '../display/resources/observation.ts';
 import type { UncheckedReason } from '../display/types.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';

@@ -23,7 +23,7 @@
  *
  * The choice among the lists is model-labelled, and so are the limits marked "ours". No clinician has reviewed them.
  */
-import { decimalOf } from '../display/datatypes/decimal.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
 import { analyteByCode } from '../laboratory/analytes.ts';
 import { at, codingsOf, lookupOwn, objectsOf, textOf, type Resource } from '../resource.ts';
 import { measuredSignOf } from './units.ts';

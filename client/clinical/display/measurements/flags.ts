@@ -5,10 +5,10 @@ import { at, codingsOf, lookupOwn, objectsOf, textOf, type JsonObject } from '..
 import { measuredSignOf } from '../../vitals/units.ts';
 import { urgentSide, type UrgentRange } from '../../vitals/urgent-limits.ts';
 import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { conceptCodes, conceptName } from '../../datatypes/codeable-concept.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
 import { referenceRanges, type PatientDemographics, type ReferenceRange } from './reference-range.ts';
-import { isEmptyPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { ResultFlag } from '../types.ts';
 
 const NO_FLAGS: readonly ResultFlag[] = [];

@@ -7,17 +7,17 @@ import { screenObservation, uncheckedReason } from '../../measurement/screen.ts'
 import { at, resourceTypeOf, type JsonObject, type Resource } from '../../resource.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
 import { ucumOf } from '../../vitals/units.ts';
-import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
-import { quantityUnitText } from '../datatypes/value.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
+import { quantityUnitText } from '../../datatypes/value.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import { observationTitle, resultOf, resultStatus } from '../resources/observation.ts';
 import type { ResultFlag, UncheckedReason } from '../types.ts';
 import { usualRanges } from './flags.ts';
 import { currentResults, datedResult, type DatedResult } from './newest-results.ts';
 import { referenceRanges, type ReferenceRange } from './reference-range.ts';
 import { isCounted, type SeriesRecord } from './series.ts';
-import { loincOf, testIdentity, type TestIdentity } from './test-identity.ts';
+import { loincOf, testIdentity, type TestIdentity } from '../../meaning/test-identity.ts';
 
 export interface LabResult extends DatedResult {
   readonly recordId: string;

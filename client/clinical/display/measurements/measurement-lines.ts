@@ -1,12 +1,18 @@
 /** The newest values and the trends of a record as lines of plain text. */
 import { isLabResult } from '../../category.ts';
 import { WEIGHT } from '../../vitals/vital-sign-codes.ts';
-import { decimalText } from '../datatypes/decimal.ts';
-import { unitText } from '../datatypes/value.ts';
-import type { DisplayMessageKey, DisplayMessages } from '../english.ts';
+import { decimalText } from '../../datatypes/decimal.ts';
+import { unitText } from '../../datatypes/value.ts';
+import type { DisplayMessageKey, DisplayMessages } from '../../wording/english.ts';
 import { flagsPhrase, uncheckedPhrase } from '../line.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import {
+  isEmptyPhrase,
+  joinPhrases,
+  keyedPhrase,
+  renderPhraseInline,
+  type Phrase,
+} from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import { boundedText } from '../resources/observation.ts';
 import { labResultSeries, type LabResult, type LabResultSeries } from './lab-results.ts';
 import { latestValues, seriesOf, type LatestValue, type SeriesReading, type SeriesRecord } from './series.ts';

@@ -5,11 +5,11 @@
 import { isFromMessage } from '../../hl7/names.ts';
 import { isSusceptibility } from '../../laboratory/microbiology.ts';
 import { at, type Resource } from '../../resource.ts';
-import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { displayResource, otherSubject } from '../display-resource.ts';
-import type { RecordContext } from '../record-context.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
-import { isolateOf, parentsOf, testIdentity } from './test-identity.ts';
+import { isolateOf, parentsOf, testIdentity } from '../../meaning/test-identity.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
 export interface DatedResult {

@@ -4,8 +4,8 @@ import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { at, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import type { UrgentContext } from '../../vitals/urgent-limits.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
-import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
+import { conceptCodes, conceptName } from '../../datatypes/codeable-concept.ts';
+import { decimalOf } from '../../datatypes/decimal.ts';
 
 /** The facts about a patient on which reference ranges depend. */
 export interface PatientDemographics extends UrgentContext {

@@ -3,15 +3,15 @@ import { measuredDateOf } from '../../measurement/interpret.ts';
 import { screenObservation, uncheckedReason } from '../../measurement/screen.ts';
 import { isObject, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateStartMs } from '../../datatypes/date.ts';
 import { flagsOfSample } from './flags.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
-import { ageInYears } from '../datatypes/person.ts';
+import { ageInYears } from '../../datatypes/person.ts';
 import { gatewayQualityFlags, isPlausible } from './plausibility.ts';
 import { otherSubject } from '../display-resource.ts';
 import type { ResultFlag, UncheckedReason } from '../types.ts';
-import { createRecordContext, isEnteredInError, type RecordContext } from '../record-context.ts';
-import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
+import { createRecordContext, isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
+import { hasOnlyKnownModifiers, statusRuleOf } from '../../meaning/status.ts';
 
 /** The identifier system with which one record refers to another on this network. */
 export const RECORD_SYSTEM = 'urn:phr-mesh:record';

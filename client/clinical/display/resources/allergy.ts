@@ -1,20 +1,20 @@
-import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { objectsOf, type JsonObject } from '../../resource.ts';
 import {
   conceptCodes,
   conceptName,
   conceptNames,
   firstConceptCode,
   isBareCode,
-} from '../datatypes/codeable-concept.ts';
-import { absenceStatement } from '../summary/absence.ts';
+} from '../../datatypes/codeable-concept.ts';
+import { absenceStatement } from '../../meaning/absence.ts';
 import { asRecordedDate } from './condition.ts';
-import { displayTimeAt } from '../datatypes/element.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import { plainText } from '../datatypes/narrative.ts';
-import { notSaidIn } from '../datatypes/repetition.ts';
-import { notesPhrase } from '../datatypes/value.ts';
-import { codedStatus } from '../status.ts';
+import { displayTimeAt } from '../../datatypes/element.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
+import { plainText } from '../../datatypes/narrative.ts';
+import { notSaidIn } from '../../datatypes/repetition.ts';
+import { notesPhrase } from '../../datatypes/value.ts';
 import type { DisplayRule } from './rule.ts';
+import { allergyStanding, exposurePart } from '../../meaning/standing.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];
 const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConceptCode(reaction['severity']));
@@ -55,13 +55,6 @@ export function allergyRiskRank(allergy: JsonObject): number {
   return (criticality === 'high' ? 8 : criticality === 'low' ? 0 : 2) + (isDeadly ? 4 : 0) + worst + 1;
 }
 
-/** A part of HL7's `substanceExposureRisk` extension, which replaces the code. */
-const exposurePart = (allergy: JsonObject, part: 'substance' | 'exposureRisk'): unknown =>
-  objectsOf(allergy['extension'])
-    .filter(({ url }) => textOf(url)?.endsWith('/allergyintolerance-substanceExposureRisk'))
-    .flatMap(({ extension }) => objectsOf(extension))
-    .find(({ url }) => url === part)?.['valueCodeableConcept'];
-
 /**
  * The allergen: the code plus the substance of each reaction, which may be more specific (FHIR R4,
  * reaction.substance).
@@ -79,15 +72,13 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
     : joinPhrases([name, substances], ': ');
 }
 
-const ENDED = ['resolved', 'inactive'] as const;
-const VERIFICATIONS = ['confirmed', 'unconfirmed', 'presumed', 'refuted'];
-
 export const allergyRule: DisplayRule = (allergy, { language }) => {
   const absence = absenceStatement(allergy);
   const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
-  const { code: verification, unknown } = codedStatus(allergy['verificationStatus'], VERIFICATIONS, language);
-  const doubt =
-    verification === 'unconfirmed' || verification === 'presumed' ? keyedPhrase('unconfirmed') : unknown;
+  const { standing, verification, course, ending } = allergyStanding(allergy, language);
+  const doubt = ['unconfirmed', 'presumed'].includes(verification.code)
+    ? keyedPhrase('unconfirmed')
+    : verification.unknown;
   if (absence !== undefined)
     return {
       kind: 'allergy',
@@ -96,27 +87,22 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
       qualifiers: [doubt],
       time: recorded,
     };
-  const course = codedStatus(allergy['clinicalStatus'], ['active', ...ENDED], language);
-  const state = ENDED.find((one) => one === course.code);
-  const isRefuted =
-    verification === 'refuted' ||
-    firstConceptCode(exposurePart(allergy, 'exposureRisk')) === 'no-known-reaction-risk';
   const substance = allergySubstance(allergy, language);
   const reactions = joinPhrases(allergyReactions(allergy, language), '; ');
   const onset = displayTimeAt(allergy, ['onset'], language);
   const lastTime = displayTimeAt(allergy, ['lastOccurrence'], language);
   return {
     kind: 'allergy',
-    standing: isRefuted ? 'excluded' : state === undefined ? 'current' : 'ended',
+    standing,
     labels: [
-      isRefuted ? keyedPhrase('ruled-out') : state === undefined ? '' : keyedPhrase(state),
+      standing === 'excluded' ? keyedPhrase('ruled-out') : ending === undefined ? '' : keyedPhrase(ending),
       keyedPhrase(conceptCodes(allergy['type']).includes('intolerance') ? 'intolerance' : 'allergy'),
     ],
     statement: isEmptyPhrase(substance) ? keyedPhrase('unnamed') : substance,
     qualifiers: [
       firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
       doubt,
-      verification === 'refuted' ? keyedPhrase('refuted') : '',
+      verification.code === 'refuted' ? keyedPhrase('refuted') : '',
       course.unknown,
     ],
     value: reactions,

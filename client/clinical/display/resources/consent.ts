@@ -5,12 +5,12 @@ import {
   conceptNames,
   firstConceptCode,
   nonEmptyText,
-} from '../datatypes/codeable-concept.ts';
+} from '../../datatypes/codeable-concept.ts';
 import { endIfExpired, statusFields, type DisplayDraft, type DisplayRule } from './rule.ts';
-import { displayTimeAt, referenceText } from '../datatypes/element.ts';
-import { narrativeText } from '../datatypes/narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import { displayTimeAt, referenceText } from '../../datatypes/element.ts';
+import { narrativeText } from '../../datatypes/narrative.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 
 /**
  * Lists what is refused and what is permitted. A nested provision is an exception that reverses its parent.

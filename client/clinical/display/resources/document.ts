@@ -1,14 +1,14 @@
 import { hasDocumentTag } from '../../fhir/document-index.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
-import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
+import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
-import { displayTimeAt, phrasesAt, referenceText } from '../datatypes/element.ts';
-import { narrativeText, normalizeLines, sectionTexts } from '../datatypes/narrative.ts';
+import { displayTimeAt, phrasesAt, referenceText } from '../../datatypes/element.ts';
+import { narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
-import { statusRuleOf } from '../status.ts';
-import { choiceText } from '../datatypes/value.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { statusRuleOf } from '../../meaning/status.ts';
+import { choiceText } from '../../datatypes/value.ts';
 
 /** Maximum length of inline text. It fits a letter of a few pages; anything longer is opened as a file. */
 const FILE_TEXT_LENGTH_MAX = 4_000;

@@ -1,6 +1,6 @@
 import { lookupOwn, resourceTypeOf, type JsonObject } from '../../resource.ts';
-import { absenceStatement } from '../summary/absence.ts';
-import { bodySitePhrase } from '../datatypes/codeable-concept.ts';
+import { absenceStatement } from '../../meaning/absence.ts';
+import { bodySitePhrase } from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
   statusFields,
@@ -14,10 +14,10 @@ import {
   isUnknownSystemCode,
   phrasesAt,
   resourceTypeText,
-} from '../datatypes/element.ts';
-import type { DisplayMessageKey } from '../english.ts';
-import { narrativeText } from '../datatypes/narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
+} from '../../datatypes/element.ts';
+import type { DisplayMessageKey } from '../../wording/english.ts';
+import { narrativeText } from '../../datatypes/narrative.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind } from '../types.ts';
 
 /**

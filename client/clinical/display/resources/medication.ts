@@ -1,6 +1,6 @@
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { isStaffEntry } from '../../staff-entry.ts';
-import { absenceStatement } from '../summary/absence.ts';
+import { absenceStatement } from '../../meaning/absence.ts';
 import {
   bodySitePhrase,
   conceptName,
@@ -8,26 +8,30 @@ import {
   firstConceptCode,
   nonEmptyText,
   stripSemanticTag,
-} from '../datatypes/codeable-concept.ts';
-import { fhirDateEndMs } from '../datatypes/date.ts';
-import { dosageText } from '../datatypes/dosage.ts';
+} from '../../datatypes/codeable-concept.ts';
+import { dosageText } from '../../datatypes/dosage.ts';
 import {
-  INTENT_LABELS,
   reasonPhrases,
   statusFields,
   statusReasonPhrase,
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
-import { displayTimeAt, isUnknownSystemCode, phrasesAt, referenceText } from '../datatypes/element.ts';
-import { decimalOf, decimalText } from '../datatypes/decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import type { DisplayTime } from '../types.ts';
-import type { RecordContext } from '../record-context.ts';
-import { NICTIZ_CYCLICAL_SCHEDULE, NICTIZ_STOP_TYPE } from '../status.ts';
-import { plainText } from '../datatypes/narrative.ts';
-import { isSaidIn, notSaidIn } from '../datatypes/repetition.ts';
-import { quantityText, quantityUnitText, ratioText } from '../datatypes/value.ts';
+import {
+  displayTimeAt,
+  isUnknownSystemCode,
+  phrasesAt,
+  referenceText,
+  type DisplayTime,
+} from '../../datatypes/element.ts';
+import { decimalOf, decimalText } from '../../datatypes/decimal.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { isDoNotPerform, NICTIZ_CYCLICAL_SCHEDULE } from '../../meaning/status.ts';
+import { plainText } from '../../datatypes/narrative.ts';
+import { isSaidIn, notSaidIn } from '../../datatypes/repetition.ts';
+import { quantityText, quantityUnitText, ratioText } from '../../datatypes/value.ts';
+import { drugStanding, prescriptionStanding } from '../../meaning/standing.ts';
 
 /** Maximum number of nested products that are visited, in case products refer to each other in a cycle. */
 const INNER_PRODUCTS_MAX = 16;
@@ -144,18 +148,6 @@ const renderedDosage = ({ extension }: JsonObject): string =>
     .map(({ valueString, valueMarkdown }) => plainText(valueString ?? valueMarkdown))
     .join('; ');
 
-/** Whether a period has ended. Real systems leave expired drugs `active` for years. */
-const isOver = (end: string | null | undefined, nowMs: number): boolean =>
-  (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
-
-export const isDoNotPerform = (resource: JsonObject): boolean =>
-  resource['doNotPerform'] === true ||
-  resource['doNotPerform'] === 'true' ||
-  objectsOf(resource['modifierExtension']).some(
-    ({ url, valueBoolean }) =>
-      textOf(url)?.endsWith('/request-doNotPerform') === true && valueBoolean === true,
-  );
-
 const insideOf = (dosage: JsonObject): JsonObject[] =>
   [dosage, at(dosage, 'timing'), at(dosage, 'timing', 'repeat')].flatMap((one) =>
     objectsOf(at(one, 'modifierExtension')),
@@ -183,14 +175,16 @@ function drugDraft(
   if (absence !== undefined) return { kind: 'drug', standing: 'excluded', statement: absence.text };
   const { name, details } = drugOf(resource, context);
   const modifiers = objectsOf(resource['modifierExtension']);
-  const stop = modifiers.find(({ url }) => NICTIZ_STOP_TYPE.test(textOf(url) ?? ''));
-  const ended = stop !== undefined || isOver(time?.end, context.nowMs);
+  const { standing, stop } = drugStanding(resource, time?.end, context.nowMs);
   const status = statusFields(resource, true);
   const isCurrent = status.standing === 'current';
   return {
     kind: 'drug',
-    standing: isCurrent && ended ? 'ended' : status.standing,
-    labels: ended && isCurrent ? [keyedPhrase(stop === undefined ? 'ended' : 'stopped')] : status.labels,
+    standing,
+    labels:
+      isCurrent && standing === 'ended'
+        ? [keyedPhrase(stop === undefined ? 'ended' : 'stopped')]
+        : status.labels,
     statement: isEmptyPhrase(name) ? keyedPhrase('unnamed') : name,
     qualifiers: [
       ...details,
@@ -211,34 +205,17 @@ function drugDraft(
 
 export const medicationRequestRule: DisplayRule = (request, context) => {
   const start = displayTimeAt(request, ['authoredOn'], context.language);
-  const bounds = objectsOf(request['dosageInstruction']).flatMap(
-    (one) => textOf(at(one, 'timing', 'repeat', 'boundsPeriod', 'end')) ?? [],
-  );
-  // The prescription has ended only if all its instructions have; an instruction without an end date is
-  // ongoing.
-  const isBounded = bounds.length > 0 && bounds.length === objectsOf(request['dosageInstruction']).length;
-  const last = isBounded ? bounds.toSorted().at(-1) : undefined;
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
-  // US Core records self-medication as a reported "plan".
-  const isReported = request['reportedBoolean'] === true || isObject(request['reportedReference']);
-  // GP Connect: a "plan" with a prescription type authorises the prescriptions that are issued under it.
-  const isAuthorisation = objectsOf(request['extension']).some(({ url }) =>
-    textOf(url)?.endsWith('-PrescriptionType-1'),
-  );
-  const intent =
-    isReported || isAuthorisation ? undefined : INTENT_LABELS[firstConceptCode(request['intent'])];
-  const over = last !== undefined && isOver(last, context.nowMs) && draft.standing === 'current';
-  const standing =
-    intent !== undefined && draft.standing === 'current' ? 'proposed' : over ? 'ended' : draft.standing;
+  const { standing, intent, isReported, isElapsed } = prescriptionStanding(request, context.nowMs);
   const isOrder = standing === 'current' && !isReported && !isStaffEntry(request);
   const valid = nonEmptyText(at(request, 'dispenseRequest', 'validityPeriod', 'end'));
   return {
     ...draft,
-    ...(standing === undefined ? {} : { standing }),
+    standing,
     labels: [
       intent === undefined || (intent === 'planned' && draft.standing === 'ended') ? '' : keyedPhrase(intent),
       ...(draft.labels ?? []),
-      over ? keyedPhrase('ended') : '',
+      isElapsed ? keyedPhrase('ended') : '',
       isDoNotPerform(request)
         ? keyedPhrase('do-not-give')
         : isOrder && intent === undefined

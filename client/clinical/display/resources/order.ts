@@ -6,20 +6,18 @@ import {
   conceptNames,
   firstConceptCode,
   lateralityPhrase,
-} from '../datatypes/codeable-concept.ts';
+} from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
-  INTENT_LABELS,
   reasonPhrases,
   statusFields,
   statusReasonPhrase,
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
-import { isDoNotPerform } from './medication.ts';
-import { displayTimeAt, firstPhraseAt, phrasesAt } from '../datatypes/element.ts';
-import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
-import { decimalText } from '../datatypes/decimal.ts';
+import { displayTimeAt, firstPhraseAt, phrasesAt } from '../../datatypes/element.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../../wording/english.ts';
+import { decimalText } from '../../datatypes/decimal.ts';
 import {
   isEmptyPhrase,
   joinPhrases,
@@ -27,13 +25,13 @@ import {
   renderPhrase,
   uniquePhrases,
   type Phrase,
-} from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
-import { narrativeText } from '../datatypes/narrative.ts';
-import { statusRuleOf } from '../status.ts';
-import { asNeededText } from '../datatypes/dosage.ts';
-import { timingPhrases } from '../datatypes/timing.ts';
-import { choiceText } from '../datatypes/value.ts';
+} from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { narrativeText } from '../../datatypes/narrative.ts';
+import { INTENT_LABELS, isDoNotPerform, statusRuleOf } from '../../meaning/status.ts';
+import { asNeededText } from '../../datatypes/dosage.ts';
+import { timingPhrases } from '../../datatypes/timing.ts';
+import { choiceText } from '../../datatypes/value.ts';
 
 /**
  * Matches a name that may already be negative, such as "Do not resuscitate". `doNotPerform` then reinforces

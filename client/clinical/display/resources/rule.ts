@@ -1,11 +1,10 @@
 import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { conceptNames } from '../datatypes/codeable-concept.ts';
-import { fhirDateEndMs } from '../datatypes/date.ts';
-import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { conceptNames } from '../../datatypes/codeable-concept.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
-import type { RecordContext } from '../record-context.ts';
-import { statusRuleOf } from '../status.ts';
-import type { DisplayMessageKey } from '../english.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { statusRuleOf } from '../../meaning/status.ts';
+import { isOver } from '../../meaning/standing.ts';
 
 /** The result of one type's rule; `displayResource` adds the parts that all types share. */
 export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
@@ -32,8 +31,7 @@ export function statusFields(
  * for years.
  */
 export function endIfExpired(draft: DisplayDraft, nowMs: number): DisplayDraft {
-  const endMs = fhirDateEndMs(draft.time?.end ?? '') ?? Infinity;
-  return draft.standing === 'current' && endMs < nowMs
+  return draft.standing === 'current' && isOver(draft.time?.end, nowMs)
     ? { ...draft, standing: 'ended', labels: [keyedPhrase('ended'), ...(draft.labels ?? [])] }
     : draft;
 }
@@ -61,10 +59,3 @@ export const statusReasonPhrase = (resource: JsonObject, language: string): Phra
 /** The reason for an order or a procedure, e.g. `for hypertension`. */
 export const reasonPhrases = (resource: JsonObject, language: string): Phrase[] =>
   conceptNames(resource['reasonCode'], language).map((reason) => keyedPhrase('because', { reason }));
-
-/** Labels for the intents of a request that is not an order yet. */
-export const INTENT_LABELS: Readonly<Record<string, DisplayMessageKey>> = {
-  proposal: 'proposed',
-  plan: 'planned',
-  option: 'option',
-};

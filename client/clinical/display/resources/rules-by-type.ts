@@ -1,6 +1,6 @@
 import { at, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { allergyRule } from './allergy.ts';
-import { conceptName, conceptNames, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { conceptName, conceptNames, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import { conditionRule } from './condition.ts';
 import { consentRule } from './consent.ts';
 import {
@@ -16,20 +16,20 @@ import {
   administrationRule,
   dispenseRule,
   immunizationRule,
-  isDoNotPerform,
   medicationRequestRule,
   medicationRule,
   medicationStatementRule,
 } from './medication.ts';
-import { displayTimeAt, phrasesAt } from '../datatypes/element.ts';
+import { displayTimeAt, phrasesAt } from '../../datatypes/element.ts';
 import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';
-import { currentNameOf, demographicPhrases } from '../datatypes/person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../phrase.ts';
-import { notSaidIn } from '../datatypes/repetition.ts';
-import { timingPhrases } from '../datatypes/timing.ts';
-import { choiceText, notesPhrase } from '../datatypes/value.ts';
+import { currentNameOf, demographicPhrases } from '../../datatypes/person.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
+import { notSaidIn } from '../../datatypes/repetition.ts';
+import { timingPhrases } from '../../datatypes/timing.ts';
+import { choiceText, notesPhrase } from '../../datatypes/value.ts';
+import { isDoNotPerform } from '../../meaning/status.ts';
 
 /** The type that a reference names. */
 const typeOf = (reference: unknown): string =>

@@ -1,7 +1,7 @@
 /** One allergy list across all sources, with a line for each name. */
-import { conceptCodes } from '../datatypes/codeable-concept.ts';
+import { conceptCodes } from '../../datatypes/codeable-concept.ts';
 import { headPhrase } from '../line.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
 import {
   comparable,

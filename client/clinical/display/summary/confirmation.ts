@@ -9,8 +9,8 @@ import { versionKeyOf } from '../../identity/versions.ts';
 import { digest64, digestHex } from '../../import/digest-set.ts';
 import { at, objectsOf, textOf, type Resource } from '../../resource.ts';
 import { dayOf } from '../authorship.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import { isEnteredInError, type RecordContext } from '../record-context.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { distinctPhrases, type Item } from './entry.ts';
 
 const ENTRY_SYSTEM = 'urn:phr-mesh:confirmed-entry';

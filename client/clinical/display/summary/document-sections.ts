@@ -8,11 +8,11 @@ import { isConvertedOriginal, isOriginal, originalText } from '../../hl7/names.t
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
-import { conceptCodes, conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
-import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../datatypes/narrative.ts';
+import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
+import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../../datatypes/narrative.ts';
 import { displayResource } from '../display-resource.ts';
-import type { Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import type { Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import { attachedText } from '../resources/document.ts';
 import {
   absenceStatement,
@@ -20,10 +20,14 @@ import {
   noneKnownIn,
   writtenAbsence,
   type AbsenceStatement,
-} from './absence.ts';
-import { DIRECTIVE_CODES, DIRECTIVE_NAME } from './directive.ts';
+} from '../../meaning/absence.ts';
+import { DIRECTIVE_CODES, DIRECTIVE_NAME } from '../../meaning/directive.ts';
 import { comparable } from './entry.ts';
-import { ALLERGY_NAME, keyInformationSectionFor, type KeyInformationSectionId } from './sections.ts';
+import {
+  ALLERGY_NAME,
+  keyInformationSectionFor,
+  type KeyInformationSectionId,
+} from '../../meaning/sections.ts';
 
 /**
  * The content of one section of a document: a text to quote, a statement that it is empty, or something

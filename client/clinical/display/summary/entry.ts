@@ -1,13 +1,15 @@
 /** Types and helpers shared by all summary sections: entries, lines and omission counts. */
 import { codingsOf, type Resource } from '../../resource.ts';
 import { authorsOf, authorsPhrase } from '../authorship.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
-import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
+import { fhirDateStartMs } from '../../datatypes/date.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../../wording/english.ts';
 import { headPhrase, timePhrase, valuePhrase } from '../line.ts';
 import { performerOf } from '../performer.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhrase, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
-import type { DisplayStatus, ResourceDisplay } from '../types.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhrase, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
+import type { ResourceDisplay } from '../types.ts';
+import type { DisplayStatus } from '../../meaning/status.ts';
+import { OMISSION_REASONS, type OmissionReason } from '../../meaning/sections.ts';
 
 export interface Entry {
   readonly resource: Resource;
@@ -35,24 +37,6 @@ export function partAuthorsPhrase(part: readonly Entry[], line: readonly Entry[]
   const kinds = new Set(authorsOf(line).map(({ kind, isImported }) => `${kind} ${isImported}`));
   return kinds.size > 1 && part.length < line.length ? authorsPhrase(authorsOf(part)) : '';
 }
-
-const OMISSION_REASONS = [
-  'unreadable',
-  'other-person',
-  'unread-document',
-  'other-sections',
-  'more-documents',
-  'ended',
-  'earlier',
-  'ruled-out',
-  'not-done',
-  'proposed',
-  'supply',
-  'dispensed',
-  'finding',
-  'absence',
-] as const;
-export type OmissionReason = (typeof OMISSION_REASONS)[number];
 
 /** A resource that belongs to a section but is not shown in it, or a count from `RecordContext.history`. */
 export interface Omission {

@@ -1,7 +1,7 @@
 /** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
 import { DAY_MS } from '#base';
 import { yieldsTo } from '../../identity/authorship.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import {
   comparable,
   contentPhrase,
@@ -13,8 +13,9 @@ import {
   type Entry,
   type Listing,
 } from './entry.ts';
-import { hasAntibody, isRedCellAntibody, namesRedCellAntibody } from './red-cell-antibody.ts';
-import type { KeyInformationSectionId } from './sections.ts';
+import { isRedCellAntibody, namesRedCellAntibody } from '../../meaning/red-cell-antibody.ts';
+import type { KeyInformationSectionId } from '../../meaning/sections.ts';
+import type { ResourceDisplay } from '../types.ts';
 
 /** A pregnancy entry older than this is out of date. */
 const PREGNANCY_MS = 300 * DAY_MS;
@@ -101,3 +102,25 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
     (same) => new Set(same.map(({ value }) => value)).size > 1,
   );
 }
+
+const NEGATIVE =
+  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
+
+/**
+ * Whether antibodies were found. They matter for life, even if a later screen is negative: the titre can fall
+ * below the detection limit, and the next incompatible transfusion raises it again.
+ */
+const hasAntibody = ({ value, parts }: ResourceDisplay): boolean =>
+  [value, ...parts.map((part) => part.value)].some(
+    (found) => !isEmptyPhrase(found) && !NEGATIVE.test(leadOf(found)),
+  );
+
+/** The start of a phrase: its text, or its message key. */
+const leadOf = (phrase: Phrase): string =>
+  typeof phrase === 'string'
+    ? phrase
+    : 'word' in phrase
+      ? phrase.word
+      : 'date' in phrase
+        ? phrase.date
+        : leadOf(phrase.find((part) => !isEmptyPhrase(part)) ?? '');

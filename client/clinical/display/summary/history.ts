@@ -4,25 +4,17 @@
  * courses, repeated procedures and documents that it cannot quote. The remaining entries plus the counts
  * (`RecordContext.history`) produce the same key information.
  */
-import { fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateStartMs } from '../../datatypes/date.ts';
 import { originOf } from '../../identity/origin.ts';
 import { isGloballyUnique, parseReference, referencesIn, resourceKeyOf } from '../../identity/reference.ts';
 import { versionKeyOf } from '../../identity/versions.ts';
 import { textOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
-import { isEnteredInError, type RecordContext } from '../record-context.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { xmlOriginalsOf } from './document-sections.ts';
-import type { OmissionReason } from './entry.ts';
 import { buildGroups, type KeyInformationGroup } from './key-information.ts';
 import { isFinishedCourse } from './medication-list.ts';
-import type { KeyInformationSectionId } from './sections.ts';
-
-/** How many entries of a section are left out for one reason. */
-export interface HistoryCount {
-  readonly section: KeyInformationSectionId;
-  readonly reason: OmissionReason;
-  readonly count: number;
-}
+import type { HistoryCount, KeyInformationSectionId, OmissionReason } from '../../meaning/sections.ts';
 
 export interface HistorySplit {
   readonly history: ReadonlySet<Resource>;

@@ -13,12 +13,12 @@ import { changeOf } from '../../fhir/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
 import { authorNamePhrase, authorsOf, authorsPhrase, dayOf, type LineAuthor } from '../authorship.ts';
 import { confirmationPhrase, findConfirmation, type ListConfirmation } from './confirmation.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateStartMs } from '../../datatypes/date.ts';
 import { displayResource } from '../display-resource.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import { isEnteredInError, type RecordContext } from '../record-context.ts';
-import { hasKnownOwnModifiers } from '../status.ts';
-import { absenceStatement, isCodedUnknown, type AbsenceStatement } from './absence.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
+import { hasKnownOwnModifiers } from '../../meaning/status.ts';
+import { absenceStatement, isCodedUnknown, type AbsenceStatement } from '../../meaning/absence.ts';
 import { buildAllergyList } from './allergy-list.ts';
 import { documentSections, documentText, hasUnquotedSections, isDocument } from './document-sections.ts';
 import {
@@ -49,8 +49,8 @@ import {
   MEDICATION_SECTIONS,
   mentionsAllergy,
   type KeyInformationSectionId,
-} from './sections.ts';
-import { notesPhrase } from '../datatypes/value.ts';
+} from '../../meaning/sections.ts';
+import { notesPhrase } from '../../datatypes/value.ts';
 
 /** A text that is shown as it was written. */
 export interface Quote extends Entry {

@@ -6,11 +6,11 @@
 import { DAY_MS } from '#base';
 import { yieldsTo } from '../../identity/authorship.ts';
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
-import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
-import { isSaidIn } from '../datatypes/repetition.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
+import { isSaidIn } from '../../datatypes/repetition.ts';
 import { valuePhrase } from '../line.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 import { statusReasonPhrase } from '../resources/rule.ts';
 import {
   codeKeys,
@@ -25,11 +25,10 @@ import {
   type Entry,
   type Item,
   type Omission,
-  type OmissionReason,
   type SourceNamer,
 } from './entry.ts';
 import { medicationEntry, type MedicationEntry, type MedicationState } from './medication-state.ts';
-import type { MedicationSectionId } from './sections.ts';
+import type { MedicationSectionId, OmissionReason } from '../../meaning/sections.ts';
 
 interface MedicationList {
   readonly items: readonly (Item & { readonly section: MedicationSectionId })[];

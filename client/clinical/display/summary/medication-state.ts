@@ -5,13 +5,13 @@
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { changeOf } from '../../fhir/clinical-change.ts';
-import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
-import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
-import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { conceptCodes, firstConceptCode } from '../../datatypes/codeable-concept.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
+import { decimalOf } from '../../datatypes/decimal.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { statusChangeDate } from '../resources/rule.ts';
-import { NICTIZ_STOP_TYPE } from '../status.ts';
-import { isCoded } from './directive.ts';
+import { NICTIZ_STOP_TYPE } from '../../meaning/status.ts';
+import { isCoded } from '../../meaning/directive.ts';
 import { comparable, DAY_LENGTH, type Entry } from './entry.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { DisplayMessages } from '../english.ts';
+import type { DisplayMessages } from '../../wording/english.ts';
 import { shortAllergyPhrase } from './allergy-list.ts';
 import { authorsOf, type LineAuthor } from '../authorship.ts';
 import { omissionPhrase, ownEntries } from './entry.ts';
@@ -10,9 +10,15 @@ import {
   type Quote,
 } from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
-import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import { currentNameOf, deathOf, demographicPhrases } from '../../datatypes/person.ts';
+import {
+  isEmptyPhrase,
+  joinPhrases,
+  keyedPhrase,
+  renderPhraseInline,
+  type Phrase,
+} from '../../wording/phrase.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 
 /** The banner shown above every page of a record. */
 export interface PatientBannerData {

@@ -1,6 +1,6 @@
 import { categoryOf, isLabResult } from '../../category.ts';
 import { resourceTypeOf, type Resource } from '../../resource.ts';
-import type { DisplayMessages } from '../english.ts';
+import type { DisplayMessages } from '../../wording/english.ts';
 import { isDocument } from './document-sections.ts';
 import type { Entry } from './entry.ts';
 import {
@@ -10,11 +10,15 @@ import {
   type KeyInformationGroup,
   type KeyInformationLine,
 } from './key-information.ts';
-import { keyInformationSectionFor, MEDICATION_SECTIONS, type KeyInformationSectionId } from './sections.ts';
+import {
+  keyInformationSectionFor,
+  MEDICATION_SECTIONS,
+  type KeyInformationSectionId,
+} from '../../meaning/sections.ts';
 import { renderDisplayLine } from '../line.ts';
-import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
+import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../../wording/phrase.ts';
 import { newestResults } from '../measurements/newest-results.ts';
-import { isEnteredInError, type RecordContext } from '../record-context.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 
 /** A section of an International Patient Summary. */
 export interface SummarySection {

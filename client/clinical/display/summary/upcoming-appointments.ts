@@ -1,11 +1,11 @@
 import { MINUTE_MS } from '#base';
 import { objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
-import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { valuePhrase } from '../line.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
-import { joinPhrases, type Phrase } from '../phrase.ts';
+import { decimalOf } from '../../datatypes/decimal.ts';
+import { joinPhrases, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
-import type { RecordContext } from '../record-context.ts';
+import type { RecordContext } from '../../meaning/record-context.ts';
 
 /** An upcoming appointment. */
 export interface UpcomingAppointment {

@@ -1,5 +1,5 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
-import { namesOtherSpecimen } from '../../display/measurements/test-identity.ts';
+import { namesOtherSpecimen } from '../../meaning/test-identity.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { isBloodSpecimen } from './laboratory-result.ts';

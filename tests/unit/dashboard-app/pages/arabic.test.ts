@@ -5,7 +5,7 @@ import { fileSizeText, timeText } from '../../../../dashboard/app/i18n/format.ts
 import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
 import { currentLocale, listText } from '../../../../dashboard/app/i18n/locale.ts';
 import { chooseLanguage, language } from '../../../../dashboard/app/i18n/translate.ts';
-import { quantityText, ratioText, unitText } from '../../../../client/clinical/display/datatypes/value.ts';
+import { quantityText, ratioText, unitText } from '../../../../client/clinical/datatypes/value.ts';
 import { CLINIC_PEOPLE } from '../../../../scripts/devnet/scenario/clinic-people.ts';
 import { LABORATORY_TESTS } from '../../../../scripts/devnet/scenario/clinic-profiles.ts';
 import { arabicCatalogue as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';

@@ -1,7 +1,5 @@
-import type { JsonObject } from '../../resource.ts';
+import type { JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
-import { isEmptyPhrase, type Phrase } from '../phrase.ts';
-import type { ResourceDisplay } from '../types.ts';
 
 const NAMED =
   /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^antibod(y|ies) (screen|identif)|\brai\b|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
@@ -10,8 +8,6 @@ const BY_GROUP =
   /^anti[- ](D|C|Cw|E|K|Kell|Fy\s?\(?[ab]\)?|Duffy|Jk\s?\(?[ab]\)?|Kidd|Le\s?\(?[ab]\)?|Lu\s?\(?[ab]\)?|M|N)(?![\w-])/i;
 /** The LOINC names of these antibodies: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
 const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
-const NEGATIVE =
-  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
 
 export const namesRedCellAntibody = (name: string): boolean =>
   [NAMED, BY_GROUP, BY_LOINC_NAME].some((pattern) => pattern.test(name));
@@ -24,22 +20,3 @@ export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): b
     names.some((name) => typeof name === 'string' && namesRedCellAntibody(name))
   );
 }
-
-/**
- * Whether antibodies were found. They matter for life, even if a later screen is negative: the titre can fall
- * below the detection limit, and the next incompatible transfusion raises it again.
- */
-export const hasAntibody = ({ value, parts }: ResourceDisplay): boolean =>
-  [value, ...parts.map((part) => part.value)].some(
-    (found) => !isEmptyPhrase(found) && !NEGATIVE.test(leadOf(found)),
-  );
-
-/** The start of a phrase: its text, or its message key. */
-const leadOf = (phrase: Phrase): string =>
-  typeof phrase === 'string'
-    ? phrase
-    : 'word' in phrase
-      ? phrase.word
-      : 'date' in phrase
-        ? phrase.date
-        : leadOf(phrase.find((part) => !isEmptyPhrase(part)) ?? '');

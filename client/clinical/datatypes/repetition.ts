@@ -3,8 +3,8 @@
  * the same words and numbers in the same order. When in doubt the phrase is repeated, since repetition is
  * harmless.
  */
-import { ENGLISH_DISPLAY_MESSAGES } from '../english.ts';
-import { isEmptyPhrase, renderPhrase, type Phrase } from '../phrase.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
+import { isEmptyPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
 
 /** Equivalent spellings, normalised on both sides of the comparison. */
 const SPELLINGS: readonly (readonly [RegExp, string])[] = [

@@ -1,10 +1,10 @@
 import { DAY_MS, HOUR_MS } from '#base';
-import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
-import type { DisplayMessageKey } from '../english.ts';
+import type { DisplayMessageKey } from '../wording/english.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { notSaidIn } from './repetition.ts';
 import { choiceText, fhirPeriodText, quantityText } from './value.ts';
 

@@ -7,13 +7,23 @@ import {
   textOf,
   type JsonObject,
   type Resource,
-} from '../../resource.ts';
+} from '../resource.ts';
 import { conceptCodes, conceptName, nonEmptyText } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
-import type { DisplayTime } from '../types.ts';
-import type { RecordContext } from '../record-context.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
+import type { RecordContext } from '../meaning/record-context.ts';
 import { choiceText, fhirPeriodText, quantityText, ratioText } from './value.ts';
+
+/** The clinical time at its original precision; never the time at which the network recorded it. */
+export interface DisplayTime {
+  /** FHIR dates; null if unknown. */
+  readonly start: string | null;
+  readonly end: string | null;
+  /** Set for a period that has not ended, which is shown with `since`. */
+  readonly isOpen?: boolean;
+  /** An age or free text, if there is no date, e.g. `at 47 years`. */
+  readonly text: Phrase | null;
+}
 
 const DATE = /^\d{4}(-\d\d(-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d)?)?)?)?$/;
 const NAMES = [

@@ -6,7 +6,7 @@ import { Subjects, type SubjectsInit } from '../identity/subjects.ts';
 import { findVersions } from '../identity/versions.ts';
 import { resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { patientLimitsIn, type PatientLimits } from '../vitals/urgent-limits.ts';
-import type { HistoryCount } from './summary/history.ts';
+import type { HistoryCount } from './sections.ts';
 
 export { isSamePerson } from '../identity/people.ts';
 export { resourceSubject } from '../identity/reference.ts';

@@ -2,7 +2,7 @@
  * English names for common codes that arrive without one. This is not a terminology service: any other code
  * is shown as a code.
  */
-import { lookupOwn } from '../../resource.ts';
+import { lookupOwn } from '../resource.ts';
 
 type Names = Readonly<Record<string, string>>;
 

@@ -1,9 +1,14 @@
 /** Interprets the status and the modifier extensions of a resource, which can change its meaning. */
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { conceptCodes, conceptName, firstConceptCode } from './datatypes/codeable-concept.ts';
-import type { DisplayMessageKey } from './english.ts';
-import { keyedPhrase, type Phrase } from './phrase.ts';
-import type { DisplayStatus } from './types.ts';
+import { conceptCodes, conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import type { DisplayMessageKey } from '../wording/english.ts';
+import { keyedPhrase, type Phrase } from '../wording/phrase.ts';
+
+/**
+ * `excluded`: looked for and not found, or refuted. `not-done`: not given, taken or carried out. `void`:
+ * entered in error, or an older version.
+ */
+export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
 
 /** How a status affects the statement, and what must be shown for it. */
 interface StatusRule {
@@ -169,3 +174,18 @@ export function hasOnlyKnownModifiers(resource: JsonObject, depth = 0): boolean 
       objectsOf(child).every((one) => hasOnlyKnownModifiers(one, depth + 1)),
   );
 }
+
+export const isDoNotPerform = (resource: JsonObject): boolean =>
+  resource['doNotPerform'] === true ||
+  resource['doNotPerform'] === 'true' ||
+  objectsOf(resource['modifierExtension']).some(
+    ({ url, valueBoolean }) =>
+      textOf(url)?.endsWith('/request-doNotPerform') === true && valueBoolean === true,
+  );
+
+/** Labels for the intents of a request that is not an order yet. */
+export const INTENT_LABELS: Readonly<Record<string, DisplayMessageKey>> = {
+  proposal: 'proposed',
+  plan: 'planned',
+  option: 'option',
+};

@@ -1,9 +1,9 @@
 import { DAY_MS } from '#base';
-import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
-import type { DisplayMessageKey } from '../english.ts';
-import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import type { DisplayMessageKey } from '../wording/english.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 
 /** Name uses in order of preference, current names before former ones (HumanName.use is a modifier). */
 const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];

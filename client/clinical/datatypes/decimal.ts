@@ -1,4 +1,4 @@
-import { numberOf, textOf } from '../../resource.ts';
+import { numberOf, textOf } from '../resource.ts';
 
 /**
  * Maximum number of digits shown as written. More digits than any instrument measures are floating-point

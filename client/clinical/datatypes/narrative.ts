@@ -1,4 +1,4 @@
-import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { nonEmptyText } from './codeable-concept.ts';
 
 const LENGTH_MAX = 4_000;

@@ -2,11 +2,11 @@
  * Renders a Dosage (FHIR R4) as text. Both its free text and its structured members are used, since either
  * may be incomplete.
  */
-import { objectsOf, type JsonObject } from '../../resource.ts';
+import { objectsOf, type JsonObject } from '../resource.ts';
 import { bodySitePhrase, conceptName, conceptNames } from './codeable-concept.ts';
 import { decimalOf } from './decimal.ts';
 import { plainText } from './narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { isSaidIn, notSaidIn } from './repetition.ts';
 import { timingPhrases } from './timing.ts';
 import { choiceText, quantityText, ratioText } from './value.ts';

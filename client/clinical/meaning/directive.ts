@@ -3,9 +3,9 @@
  * Consent, `doNotPerform`, a code or a category. Free text can only add matches, and is given the least
  * weight in findings, which report past events.
  */
-import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
+import { at, objectsOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
-import { isDoNotPerform } from '../resources/medication.ts';
+import { isDoNotPerform } from './status.ts';
 
 /** LOINC and SNOMED CT. */
 export const DIRECTIVE_CODES: readonly string[] = [

@@ -1,8 +1,8 @@
-import { isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../../resource.ts';
+import { isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../resource.ts';
 import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
 import { plainText } from './narrative.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 
 /** Conventional spellings of UCUM units. */
 const UNITS: Readonly<Record<string, string>> = {

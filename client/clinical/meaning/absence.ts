@@ -1,8 +1,8 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
-import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
+import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
-import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
-import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../phrase.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../wording/english.ts';
+import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
 
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 

@@ -1,11 +1,11 @@
 /** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
-import { CATEGORIES, categoryOf } from '../../category.ts';
-import { codingsOf, isObject, type JsonObject, type Resource } from '../../resource.ts';
-import { LOINC } from '../../vitals/vital-sign-codes.ts';
+import { CATEGORIES, categoryOf } from '../category.ts';
+import { codingsOf, isObject, type JsonObject, type Resource } from '../resource.ts';
+import { LOINC } from '../vitals/vital-sign-codes.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
-import { isDoNotPerform } from '../resources/medication.ts';
 import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
 import { isRedCellAntibody } from './red-cell-antibody.ts';
+import { isDoNotPerform } from './status.ts';
 
 /** The parts of the one medication list: taken, disputed, paused, not yet begun, stopped, and the lists that documents hold. */
 export const MEDICATION_SECTIONS = [
@@ -35,6 +35,31 @@ export const KEY_INFORMATION_SECTIONS = [
   'other',
 ] as const;
 export type KeyInformationSectionId = (typeof KEY_INFORMATION_SECTIONS)[number];
+
+export const OMISSION_REASONS = [
+  'unreadable',
+  'other-person',
+  'unread-document',
+  'other-sections',
+  'more-documents',
+  'ended',
+  'earlier',
+  'ruled-out',
+  'not-done',
+  'proposed',
+  'supply',
+  'dispensed',
+  'finding',
+  'absence',
+] as const;
+export type OmissionReason = (typeof OMISSION_REASONS)[number];
+
+/** How many entries of a section are left out for one reason. */
+export interface HistoryCount {
+  readonly section: KeyInformationSectionId;
+  readonly reason: OmissionReason;
+  readonly count: number;
+}
 
 const PREGNANCY = ['82810-3', '11778-8', '11779-6', '11780-4', '11449-6'];
 const BLOOD_GROUPS = ['882-1', '883-9', '10331-7', '34530-6', '77397-8', '365636006', '112143006'];

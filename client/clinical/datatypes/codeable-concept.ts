@@ -1,8 +1,8 @@
-import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import { LOINC, vitalSignOf } from '../../vitals/vital-sign-codes.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { LOINC, vitalSignOf } from '../vitals/vital-sign-codes.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { commonCodeName } from './code-names.ts';
-import type { DisplayMessageKey } from '../english.ts';
+import type { DisplayMessageKey } from '../wording/english.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 

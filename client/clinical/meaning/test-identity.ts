@@ -3,25 +3,20 @@
  * and, for a susceptibility, the organism are part of the test's identity too. Free text can separate two
  * results, but only a code or an exact name can group them.
  */
-import { categoryOf } from '../../category.ts';
-import { isFromMessage } from '../../hl7/names.ts';
-import { originOf } from '../../identity/origin.ts';
-import { isEnteredInError } from '../../identity/versions.ts';
-import type { Analyte } from '../../laboratory/analyte-table.ts';
-import { analyteByCode, analyteByName, namesBlood } from '../../laboratory/analytes.ts';
-import {
-  isBloodPressurePanel,
-  signCodeByName,
-  testOfCode,
-  type Test,
-} from '../../measurement/known-tests.ts';
-import { labelsOf, type LocalMeaning } from '../../measurement/local-meaning.ts';
-import { loincCodesOf } from '../../measurement/standard-codes.ts';
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
+import { categoryOf } from '../category.ts';
+import { isFromMessage } from '../hl7/names.ts';
+import { originOf } from '../identity/origin.ts';
+import { isEnteredInError } from '../identity/versions.ts';
+import type { Analyte } from '../laboratory/analyte-table.ts';
+import { analyteByCode, analyteByName, namesBlood } from '../laboratory/analytes.ts';
+import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../measurement/known-tests.ts';
+import { labelsOf, type LocalMeaning } from '../measurement/local-meaning.ts';
+import { loincCodesOf } from '../measurement/standard-codes.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { bodySitePhrase, conceptName } from '../datatypes/codeable-concept.ts';
 import { referenceText } from '../datatypes/element.ts';
-import { isEmptyPhrase, type Phrase } from '../phrase.ts';
-import type { RecordContext } from '../record-context.ts';
+import { isEmptyPhrase, type Phrase } from '../wording/phrase.ts';
+import type { RecordContext } from './record-context.ts';
 
 export interface TestIdentity {
   /** Equal for all results of the same test, regardless of unit. */
