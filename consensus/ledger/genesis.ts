@@ -35,7 +35,7 @@ import {
 export interface GenesisParameters {
   /** Minimum threshold t of a grant, 1..n. With the default, q(n), no conversion is possible without an audit entry. */
   grantThresholdMin: number;
-  /** Proxies serve an access request for this many blocks. Default 32. */
+  /** Proxies serve an access request for this many blocks, and for at least a minute. Default 32. */
   accessWindowHeights: number;
 }
 

@@ -1,3 +1,4 @@
+import { MINUTE_MS } from '#base';
 import {
   converter,
   CryptoError,
@@ -41,13 +42,16 @@ export const PROXY_LIMITS = {
   concurrentMax: 32,
 };
 
+/** Minimum lifetime of an access request. On a busy network, its blocks can pass in a few round trips. */
+const ACCESS_WINDOW_MS_MIN = MINUTE_MS;
+
 export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   keys: NodeKeys;
   formerKeys?: readonly NodeKeys[];
   head: CommittedView['head'];
   /**
    * Number of blocks for which a committed access request is valid (SCHEME 5), so that requests cannot be
-   * stockpiled.
+   * stockpiled. See also `ACCESS_WINDOW_MS_MIN`.
    */
   accessWindowHeights: number;
   /** Durable storage for refusals. Without it, they are kept only in memory. */
@@ -173,10 +177,11 @@ export class ReencryptionProxy {
       throw new ProxyRefusal('grant-unknown');
     if (grant.revokedHeight !== null) throw new ProxyRefusal('grant-revoked');
     if (grant.expiresAtMs <= clock.now()) throw new ProxyRefusal('grant-expired');
+    const hasExpired =
+      height - access.height > accessWindowHeights && clock.now() - access.timeMs >= ACCESS_WINDOW_MS_MIN;
     // A conversion is verified against the shares at its access's height, so re-sharing voids earlier
     // requests.
-    const isOld = height - access.height > accessWindowHeights || access.height < grant.sharesHeight;
-    if (isOld) throw new ProxyRefusal('access-too-old');
+    if (hasExpired || access.height < grant.sharesHeight) throw new ProxyRefusal('access-too-old');
     const isActive = readPerson(get, access.delegate)?.status === 'active';
     if (!isActive || !isServed(get, access.delegate, height)) throw new ProxyRefusal('delegate-not-active');
     return { access, grant };

@@ -103,9 +103,20 @@ describe('a proxy’s authorization checks', () => {
     expect(await world.ask('north', access)).toBe('delegate-not-active');
   });
 
+  test('serves an access request for a minute, however many blocks other people commit', async () => {
+    const world = await ProxyFixture.create();
+    const access = world.access(['vital']);
+    world.chain.height += 1_000;
+    world.nowMs = world.chain.timeMs + 59_999;
+    expect(await world.ask('east', access)).toMatchObject({ access });
+    world.nowMs += 1;
+    expect(await world.ask('east', access)).toBe('access-too-old');
+  });
+
   test('refuses an old access request, an expired grant and a suspended delegate', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);
+    world.nowMs += DAY_MS;
     world.chain.height += world.chain.genesis.parameters.accessWindowHeights;
     expect(await world.ask('east', access)).toMatchObject({ access });
     world.chain.height += 1;
