@@ -29,13 +29,15 @@ export function t(key: string, facts: TranslationParams = {}): string {
   return interpolate(chosen === 'pseudo' ? pseudo(text) : text, facts);
 }
 
-type TitleOf<Key> = Key extends `${infer Title extends TranslationKey}.text` ? Title : never;
+type TitleOf<Key> = Key extends `${infer Title}.text` ? Title : never;
+/** Do not constrain `infer` to the keys instead: that doubles the time of the whole type check. */
+type TitleKey = Extract<TitleOf<TranslationKey>, TranslationKey>;
 
 /**
  * Translates a title and its explanatory paragraph. The paragraph's key is the title's key followed by
  * `.text`.
  */
-export function titleAndText(key: TitleOf<TranslationKey>): { title: string; text: string } {
+export function titleAndText(key: TitleKey): { title: string; text: string } {
   return { title: t(key), text: t(`${key}.text`) };
 }
 
