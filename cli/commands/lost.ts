@@ -85,6 +85,8 @@ function printReport(
     for (const item of items)
       printRow(io, `  ${timeOf(item.savedAtMs)}  `, describe(item).filter(Boolean).join(', '));
   }
+  if (toRedo.some(({ kind }) => kind === 'card.set'))
+    io.out('\nA patient card that was printed in that time does not work. Print another.\n');
   if (isTruncated)
     io.out('\nThese lists are incomplete: the journal does not have everything from that time.\n');
   io.out('\nAlso check what you did on other devices, and any change to your passphrases or passkeys.\n');

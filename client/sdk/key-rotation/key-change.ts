@@ -10,9 +10,11 @@ import type { CredentialInfo } from '../account/account.ts';
 import type { PhrClient } from '../client.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { isCardExposed } from '../teams/card-replacement.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { findKeyChange, findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
 import { listKeyChangeTasks, type KeyChangeTask } from './key-change-tasks.ts';
+import { hasPresentBox } from './key-holders.ts';
 
 /** The result of `rotation.resume`. */
 export interface Resealing {
@@ -42,6 +44,7 @@ export async function finishKeyChange(
   const { id } = client.keys;
   const outdated = (await findOutdatedRecords(client, change, options)).filter(({ isOpen }) => isOpen);
   const isOwnRenewed = await renewOwnRecord(client, keyrings, change, options);
+  if (isOwnRenewed) await blockExposedCard(client, keyrings, change, options);
   const patients = outdated.map(({ patient }) => patient).filter((patient) => !equalBytes(patient, id));
   const pending = isOwnRenewed ? [] : [id];
   for (const [done, patient] of patients.entries()) {
@@ -130,6 +133,21 @@ async function renewOwnRecord(
   // A generation that a doctor began during the change may still be sealed to the old keys.
   await keyrings.startGeneration(id, [], options);
   return true;
+}
+
+/** Blocks a card that an administrator may have copied, unless it may still be the only way to some of the record. */
+async function blockExposedCard(
+  client: PhrClient,
+  keyrings: Keyrings,
+  change: KeyChange,
+  options: CallOptions,
+): Promise<void> {
+  const { id } = client.keys;
+  if (change.role !== 'patient') return;
+  const isDue = (get: Get): boolean => isCardExposed(get, id) && hasPresentBox(get, id, id);
+  if (!(await followState(client, isDue, options))) return;
+  const { hasGap, serial, ledgerSerial } = keyrings.status(id);
+  if (!hasGap && serial >= ledgerSerial) await succeeds(client.cards.block(id, options));
 }
 
 /**

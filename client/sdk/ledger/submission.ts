@@ -118,7 +118,7 @@ export class TransactionSubmitter {
   }
 
   /** See `WriteJournal.whileSending`. */
-  async #whileSending(
+  async whileSending(
     kind: TransactionKind,
     sent: object,
     commit: () => Promise<Submitted>,
@@ -188,7 +188,7 @@ export class TransactionSubmitter {
       const nonce = readNonce(before.get, keys.id);
       const wire = this.#sign(kind, body, nonce, before.height);
       try {
-        return await this.#whileSending(kind, body, async () => {
+        return await this.whileSending(kind, body, async () => {
           const submitted = await this.#sendUnder(nonce, wire, options, isPriority(kind));
           const after = await state.read([nonceKey], options);
           if (after.height < submitted.height || readNonce(after.get, keys.id) <= nonce) {
@@ -258,7 +258,7 @@ export class TransactionSubmitter {
     await this.#queue.drained();
     const { get, height } = await state.read([stateKeys.nonce(keys.id)], options);
     const wire = this.#sign(kind, body, readNonce(get, keys.id), height);
-    const submitted = await this.#whileSending(kind, body, () => this.send(wire, options));
+    const submitted = await this.whileSending(kind, body, () => this.send(wire, options));
     return await this.#acknowledge(kind, body, submitted);
   }
 

@@ -6,6 +6,7 @@ import { equalBytes } from '#crypto';
 import {
   findMember,
   findReceptionist,
+  isClaimedByCard,
   isKnownTransaction,
   isPresent,
   isSameId,
@@ -20,6 +21,7 @@ import {
   runningPeriods,
   STATE,
   stateKeys,
+  wasGivenKeys,
   type Bodies,
   type Get,
   type TeamJob,
@@ -144,10 +146,15 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
   },
   'card.block': {
     opposites: [],
-    async inspect(body, { connection: { state }, options }) {
-      return isSameId((await state.entry(STATE.care, body.patient, options))?.card, body.card)
-        ? body
-        : 'in-force';
+    async inspect(body, { connection: { state, keys }, options }) {
+      const { patient, card } = body;
+      // If the restart also undid her `claimKeys`, the patient needs the card to open her record again.
+      const isNeeded = (get: Get): boolean =>
+        equalBytes(patient, keys.id) &&
+        isClaimedByCard(get, patient) &&
+        !wasGivenKeys(get, patient, patient, 0);
+      if (!isSameId((await state.entry(STATE.care, patient, options))?.card, card)) return 'in-force';
+      return (await followState(state, isNeeded, options)) ? 'superseded' : body;
     },
   },
   'emergency.unshare': {

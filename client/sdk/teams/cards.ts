@@ -23,6 +23,7 @@ import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Files } from '../files/files.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { submitCard } from './card-replacement.ts';
 import { readAwaitedConsents, readCardStatus, type AwaitedConsent, type CardStatus } from './card-status.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { CopiedRecords } from './copy-duplicate.ts';
@@ -226,7 +227,7 @@ export class Cards {
       (await this.#connection.state.entry(STATE.care, body.patient, options))?.card
     )
       throw new ClientError('no-access', { what: 'keys missing' });
-    const submitted = await this.#connection.submission.submit('card.set', body, options);
+    const submitted = await submitCard(this.#connection, body, options);
     await this.#keyrings.loadToSeal(body.patient, options);
     return submitted;
   }
@@ -237,6 +238,8 @@ export class Cards {
    * `notices`, as the pages do.
    */
   async activate(patient: Uint8Array, options: CallOptions = {}): Promise<CardStatus> {
+    // The caller may have printed this card, and now learns that the earlier one is blocked.
+    this.#connection.journal.isConfirmationDue = true;
     const before = await this.status(patient, options);
     if (before.state !== 'unsealed') return before;
     await this.#keyrings.loadToSeal(patient, options);
@@ -323,15 +326,26 @@ export class Cards {
       });
   }
 
-  /** Opens the record with the card that consented to the claim, as the patient, once her recovery is finished. */
-  async claimKeys(text: string, options: CallOptions = {}): Promise<Submitted> {
+  /**
+   * Opens the record with the card that consented to the claim, as the patient, once her recovery is finished. If an
+   * administrator has handled the card, it is then replaced, and the result has the new `card` for her to print.
+   */
+  async claimKeys(text: string, options: CallOptions = {}): Promise<Submitted & { readonly card?: string }> {
     const card = await scanCard(this.#connection, text, options);
     if (!equalBytes(card.patient, this.#connection.keys.id)) throw errorFor('card-of-another-patient');
     const submitted = await this.#keyrings.unlocker.withCard(card.keys, () =>
       this.#keyrings.keepUnlocked(options),
     );
+    // Resuming blocks an exposed card, once her own keys open everything that the card does.
     await resumeOrLeaveToSignIn(this.#client(), options);
-    return submitted;
+    try {
+      if ((await this.status(card.patient, options)).state !== 'none') return submitted;
+      return { ...submitted, card: (await this.issue(card.patient, options)).card };
+    } catch (error) {
+      // Her record is open, and she can issue a card later.
+      if (error instanceof ClientError) return submitted;
+      throw error;
+    }
   }
 
   /**

@@ -33,6 +33,7 @@ import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { submitCard } from './card-replacement.ts';
 import { jobOf, presentReceptionists } from './jobs.ts';
 import type { TeamKeyKeeper, TeamKeyStatus } from './team-key-keeper.ts';
 
@@ -151,6 +152,7 @@ export class Teams {
 
   /** Gives the second approval to a pending action. Approve a new card with `cards.approve`, which also activates it. */
   async approve({ kind, body }: PendingAct, options: CallOptions = {}): Promise<Submitted> {
+    if (kind === 'card.set') return await submitCard(this.#connection, body, options);
     return await this.#connection.submission.submit(kind, body, options);
   }
 

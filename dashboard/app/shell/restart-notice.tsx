@@ -64,6 +64,7 @@ function ReportNotice({ report, onChange }: { report: Report; onChange: (next: R
         />
         <Rows caption={t('restart.redo')} rows={changeRows(toRedo)} />
         <Rows caption={t('restart.repeated')} rows={changeRows(repeated)} />
+        {toRedo.some(({ kind }) => kind === 'card.set') ? <p>{t('restart.card')}</p> : null}
         {isTruncated ? <p>{t('restart.truncated')}</p> : null}
         <p>{t('restart.elsewhere')}</p>
         {isScanned ? (

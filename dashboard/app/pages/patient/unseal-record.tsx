@@ -12,8 +12,11 @@ import { DepositForm, OldCodeForm } from '../account/former-keys-forms.tsx';
 import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { CardForm } from '../desk/card-form.tsx';
 import { ClaimNotice } from '../desk/claim-notice.tsx';
+import { PrintableCard } from '../desk/printable-card.tsx';
+import type { OutputOf } from '../../worker/calls.ts';
 
-type Done = (height: number | null) => void;
+type Replacement = OutputOf<'desk.claimKeys'>['replacement'];
+type Done = (height: number | null, card?: Replacement) => void;
 
 /** After a recovery through the institution: explains what is still locked, why, and who can unlock it. */
 export function Page() {
@@ -21,7 +24,9 @@ export function Page() {
   /** The block's height; null if there was nothing to re-encrypt. */
   const [height, setHeight] = useState<number | null>();
   const isDone = height !== undefined;
-  const done = (at: number | null): void => {
+  const [replacement, setReplacement] = useState<Replacement>(null);
+  const done: Done = (at, card = null) => {
+    setReplacement(card);
     setHeight(at);
     state.reload();
   };
@@ -35,6 +40,12 @@ export function Page() {
           </Notice>
         ) : null}
       </div>
+      {replacement === null ? null : (
+        <>
+          <Notice tone="wait" {...titleAndText('desk.replaced')} />
+          <PrintableCard {...replacement} />
+        </>
+      )}
       <CallResult state={state}>
         {(view) =>
           view.isSealed ? (
@@ -47,7 +58,7 @@ export function Page() {
         }
       </CallResult>
       {state.kind === 'ready' && !state.value.isSealed ? <KeyChangeTasks /> : null}
-      {state.kind === 'ready' && state.value.claim === 'new-card' ? <ClaimNotice step="new-card" /> : null}
+      {state.kind === 'ready' && !state.value.isSealed ? <ClaimNotice step={state.value.claim} /> : null}
     </PageLayout>
   );
 }
@@ -64,7 +75,7 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
               action={t('sealed.code.action')}
               call="desk.claimKeys"
               input={(card) => ({ card })}
-              onDone={({ height }) => onDone(height)}
+              onDone={({ height, replacement }) => onDone(height, replacement)}
             />
           </Panel>
         ) : null}

@@ -18,6 +18,7 @@ import {
 import { errorFor } from '#client/sdk';
 import { requestRecovery, type PreparedRecovery } from '../account/recovery-request.ts';
 import { getServingNode } from '../account/serving-node.ts';
+import { lookUpPerson } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 /** Makes new keys for an account number, or for a card's holder. The card does not leave this browser. */
@@ -32,6 +33,15 @@ export async function requestClaim(
   return await requestRecovery(context, { person: toHex(card.patient) });
 }
 
+/** Opens the record with the patient's card. `replacement` is the card to print, if hers had to be replaced. */
+export async function claimKeys(context: WorkerContext, input: { card: string }) {
+  const { client, options } = callerOf(context);
+  // Read the details first, because a later failure would lose the only copy of the new card.
+  const { name, home } = await lookUpPerson(client, client.keys.id, options);
+  const { height, card } = await client.cards.claimKeys(input.card, options);
+  return { height, replacement: card === undefined ? null : { card, name, home } };
+}
+
 /** Whether an open recovery is a claim that still lacks its consent. It reads the patient's `care` entry. */
 export function needsConsent(get: Get, { person, keys }: Pick<Recovery, 'person' | 'keys'>): boolean {
   const { enrolment, consent } = readCare(get, person);
@@ -42,20 +52,28 @@ export function needsConsent(get: Get, { person, keys }: Pick<Recovery, 'person'
  * The signed-in patient's next step: getting the keys with the card or from a doctor, then creating a new
  * card.
  */
-export type ClaimStep = 'show-card' | 'ask-doctor' | 'new-card' | null;
+export type ClaimStep = 'show-card' | 'ask-doctor' | 'new-card' | 'no-card' | null;
 
 export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {
   const { client, options } = callerOf(context);
   const { id } = client.keys;
   const { get } = await client.read(
-    [stateKeys.person(id), stateKeys.care(id), STATE.dormantTeam.key(id), ...readerKeys(id, id)],
+    [
+      stateKeys.person(id),
+      stateKeys.care(id),
+      STATE.dormantTeam.key(id),
+      STATE.card.key(id),
+      ...readerKeys(id, id),
+    ],
     options,
   );
-  const { periods, consent, card } = readCare(get, id);
-  if (wasGivenKeys(get, id, id, 0))
-    return consent !== null && (consent.isByCard || card === null || equalBytes(card, id))
-      ? 'new-card'
-      : null;
+  const { periods, consent, card, closure } = readCare(get, id);
+  if (wasGivenKeys(get, id, id, 0)) {
+    if (consent !== null)
+      return consent.isByCard || card === null || equalBytes(card, id) ? 'new-card' : null;
+    // Blocking a card also removes its consent. An enrolled patient's first card has her id.
+    return card === null && closure === null && STATE.card.read(get, id) !== undefined ? 'no-card' : null;
+  }
   const hasTeam = periods.length > 0 || STATE.dormantTeam.read(get, id) !== undefined;
   if (!hasTeam || readKeyringEntries(get, id, id).length > 0) return null;
   return isClaimedByCard(get, id) ? 'show-card' : 'ask-doctor';

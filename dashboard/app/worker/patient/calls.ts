@@ -10,11 +10,11 @@ import * as access from './access.ts';
 import * as guardians from './guardians.ts';
 import * as unseal from './unseal.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
-import { transaction, type WorkerContext } from '../rpc/context.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { giveShare, previewShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
-import { getClaimStep, requestClaim } from '../desk/claim.ts';
+import { claimKeys, getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 import { listAllTeams } from '../team/teams.ts';
@@ -86,7 +86,5 @@ export const patientCalls = {
   'team.acknowledgeCardUses': acknowledgeCardUses,
   'desk.requestClaim': requestClaim,
   'desk.getClaimStep': getClaimStep,
-  'desk.claimKeys': transaction(({ client, options }, { card }: { card: string }) =>
-    client.cards.claimKeys(card, options),
-  ),
+  'desk.claimKeys': claimKeys,
 };

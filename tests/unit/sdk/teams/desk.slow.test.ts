@@ -98,7 +98,7 @@ it('a patient who claims her account cannot replace the keys that her card appro
   const { network, desk } = region;
   const { patient, card } = await desk.cards.enrol(enrolment());
   const erna = await recover(network, patient, 'erna', (subject) =>
-    administratorsAt(network, 0)[0].cards.consent({ patient, subject, card }),
+    desk.cards.consent({ patient, subject, card }),
   );
   const status = async () => [await getClaimStep(fakeWorkerContext(erna)), await erna.rotation.obstacle()];
   expect(await status()).toEqual(['show-card', 'record-sealed']);
@@ -107,6 +107,8 @@ it('a patient who claims her account cannot replace the keys that her card appro
   expect(await knownPatients(erna, patient)).toMatchObject([{ birthDate: ERNA.birthDate }]);
   await erna.cards.issue(patient);
   expect(await status()).toEqual([null, undefined]);
+  await erna.cards.block(patient);
+  expect(await status()).toEqual(['no-card', undefined]);
 });
 
 it('copies a duplicate record exactly once, despite an interruption, new keys, another doctor and a correction', async () => {
