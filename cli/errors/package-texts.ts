@@ -257,6 +257,10 @@ export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = 
     'The record’s header does not prove that its writer made it.',
     'Tell the operators that the writer uploaded an invalid record.',
   ],
+  'record-withheld': [
+    'The record is kept out of shares.',
+    'Search again, and open only the records that are found.',
+  ],
   'slot-unknown': ['The record has no slot with this number.', 'Use a slot number from the record’s header.'],
   'rekey-unknown': ['The grant has no key with this number.', 'Use a key number from the grant’s terms.'],
   'no-share': ['The grant gives this node no share.', 'Ask other proxies.'],

@@ -221,3 +221,4 @@ export { addedSearchNames, searchTermsOf, splitQueryWords } from './search/searc
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';
 export { isStaffEntry, markStaffEntry } from './staff-entry.ts';
+export { withholdingOf } from './withholding.ts';

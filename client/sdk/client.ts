@@ -35,6 +35,8 @@ import { Logins } from './people/logins.ts';
 import { People } from './people/people.ts';
 import { Records } from './records/records.ts';
 import { IdempotentUploader } from './records/idempotent-uploader.ts';
+import type { UploadInit } from './records/seal-and-upload.ts';
+import { markUpload } from './withholding/mark-upload.ts';
 import { Recoveries } from './account/recovery.ts';
 import { followRestarts } from './restart/follow-restarts.ts';
 import { Restarts } from './restart/restarts.ts';
@@ -334,7 +336,7 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
 }
 
 /**
- * Creates `Records` with hooks: uploads are screened for urgent values, and uploads and new key generations
+ * Creates `Records` with hooks: uploads are screened and marked, and uploads and new key generations
  * update the emergency summary and the rosters.
  */
 function recordsWithUpkeep(
@@ -344,7 +346,11 @@ function recordsWithUpkeep(
   client: () => PhrClient,
 ): { records: Records; upkeep: EmergencySummaryUpdater; limits: LimitsStore } {
   const limits = new LimitsStore(connection, keyrings, client);
-  const uploader = new IdempotentUploader(connection, keyrings);
+  const idempotent = new IdempotentUploader(connection, keyrings);
+  const uploader = {
+    upload: async (init: UploadInit, options: CallOptions = {}) =>
+      await idempotent.upload(await markUpload(client(), init, options), options),
+  };
   const isInTeam = (patient: Uint8Array): boolean => keyrings.status(patient).isInTeam === true;
   const records = new Records(
     connection,

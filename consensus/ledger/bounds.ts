@@ -166,6 +166,9 @@ export const RECENT_WRITERS_MAX = 32;
 export const CHANGE_BUCKETS = 64;
 export const CHANGED_PATIENTS_MAX = 128;
 export const ERASE_RECORDS_MAX = 64;
+export const WITHHOLD_RECORDS_MAX = 256;
+/** Each new mark rewrites the last page of its log, and a reader needs one proof for each page. */
+export const MARKS_PER_PAGE = 64;
 /** Maximum number of identity tags: name with date of birth, and a lifelong identifier, each with two witnesses. */
 export const IDENTIFIERS_MAX = 4;
 /** Number of blocks for which a superseded writer kit is still accepted. */

@@ -17,6 +17,7 @@ import { ERASURE_RULES } from './rules/records/erasure.ts';
 import { EVIDENCE_RULES } from './rules/network/evidence.ts';
 import { GENERATION_RULES } from './rules/keys/generation.ts';
 import { GRANT_RULES } from './rules/sharing/grant.ts';
+import { WITHHOLDING_RULES } from './rules/sharing/withholding.ts';
 import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/care/guardianship.ts';
 import { IDENTITY_RULES } from './rules/network/identity.ts';
 import { KEY_CHANGE_RULES } from './rules/people/key-change.ts';
@@ -99,6 +100,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...TEAM_RULES,
   ...TEAM_STAFF_RULES,
   ...VERSION_RULES,
+  ...WITHHOLDING_RULES,
 };
 
 /**

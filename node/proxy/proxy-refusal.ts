@@ -15,6 +15,7 @@ export const PROXY_REFUSAL_CODES = [
   'grant-expired',
   'delegate-not-active',
   'record-unknown',
+  'record-withheld',
   'other-patient',
   'header-mismatch',
   'header-unproven',

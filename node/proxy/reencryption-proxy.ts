@@ -13,7 +13,15 @@ import {
   toHex,
   type NodeKeys,
 } from '#crypto';
-import { isServed, readAccess, readGrant, readPerson, type Access, type Grant } from '#consensus/ledger';
+import {
+  isServed,
+  isWithheldFrom,
+  readAccess,
+  readGrant,
+  readPerson,
+  type Access,
+  type Grant,
+} from '#consensus/ledger';
 import {
   decodeReleaseRequest,
   encodeProxyAnswer,
@@ -184,6 +192,8 @@ export class ReencryptionProxy {
     if (hasExpired || access.height < grant.sharesHeight) throw new ProxyRefusal('access-too-old');
     const isActive = readPerson(get, access.delegate)?.status === 'active';
     if (!isActive || !isServed(get, access.delegate, height)) throw new ProxyRefusal('delegate-not-active');
+    if (access.items.some(({ record }) => isWithheldFrom(get, grant, record)))
+      throw new ProxyRefusal('record-withheld');
     return { access, grant };
   }
 

@@ -24,6 +24,8 @@ export interface Origin {
   readonly date?: string;
   /** The resource's subject, if the import could determine it. */
   readonly about?: 'patient' | 'other';
+  /** Set if the Bundle or document that held the resource was labelled as restricted. */
+  readonly restricted?: 'true';
   /**
    * The local code meanings, flags and limits of the writer's institution. Results that were not imported can
    * have this too.
@@ -44,12 +46,13 @@ export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown
       ? []
       : [[name, text] as const];
   });
-  const { about } = value;
+  const { about, restricted } = value;
   const local = parseLocalMeaning(value.local);
   return {
     ...Object.fromEntries(texts),
     ...(local && { local }),
     ...((about === 'patient' || about === 'other') && { about }),
+    ...(restricted === 'true' && { restricted }),
   };
 }
 

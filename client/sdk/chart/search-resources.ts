@@ -52,7 +52,13 @@ export async function searchResources(
   const unavailable = missing.find(({ reason }) => reason === 'unavailable')?.records;
   const gap = missing
     .map(({ reason }) => (reason === 'replaced' ? 'not-shared' : reason))
-    .find((reason) => reason === 'keys-missing' || reason === 'share-outdated' || reason === 'not-shared');
+    .find(
+      (reason) =>
+        reason === 'keys-missing' ||
+        reason === 'share-outdated' ||
+        reason === 'not-shared' ||
+        reason === 'withheld',
+    );
   return {
     resources: parsed.map(({ resource }) => resource),
     hits: parsed.map(({ hit }) => hit),

@@ -44,6 +44,7 @@ import { patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 import { Filing, placed } from './filing.ts';
+import { MarkReader, type MarkQuery, type Marks } from '../withholding/marks.ts';
 
 /** The number of attempts at a batch that another import by the same writer is storing concurrently. */
 const IMPORT_ATTEMPTS_MAX = 4;
@@ -70,6 +71,7 @@ export class Records {
   readonly #prefetcher: WritePrefetcher;
   readonly #reports: AccessReports;
   readonly #filing: Filing;
+  readonly #marks: MarkReader;
   readonly #afterOpening: OpeningStep | undefined;
 
   constructor(
@@ -84,6 +86,7 @@ export class Records {
     this.#uploader = uploader;
     this.#prefetcher = new WritePrefetcher(connection, keyrings);
     this.#reports = new AccessReports(connection, keyrings);
+    this.#marks = new MarkReader(connection.state);
     this.#filing = new Filing(connection, keyrings, this);
   }
 
@@ -121,6 +124,11 @@ export class Records {
   > {
     const proven = await this.#connection.state.read(recordIds.map(stateKeys.record), options);
     return recordIds.map((id) => readRecord(proven.get, id));
+  }
+
+  /** Proves which of a patient's records are kept out of shares; see `chart.withhold`. */
+  async marks(query: MarkQuery, options: CallOptions = {}): Promise<Marks> {
+    return await this.#marks.read(query, options);
   }
 
   /** Checks whether this client has the keys to write to a category in each of these months. */

@@ -19,6 +19,7 @@ import {
   RECORD_TAGS_MAX,
   type AnchorBody,
   type AnchoredRecord,
+  type AutomaticMark,
   type Receipt,
 } from '#consensus/ledger';
 import type { Origin, UncheckedReason, UnmappedCode, UrgentFinding } from '#client/clinical';
@@ -30,6 +31,7 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
+import { setMarks } from '../withholding/marks.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { LaneKeywords, type LaneKeyword } from './lane-keywords.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
@@ -94,6 +96,8 @@ export interface UploadRecord {
   readonly nonce?: Uint8Array;
   /** The record's urgent findings, if the writer has already screened it. Default: derived from the resource. */
   readonly urgent?: readonly UrgentFinding[];
+  /** Keeps the record out of shares, from rules version 6 on. Default: derived from the resource and its earlier versions. */
+  readonly mark?: AutomaticMark | undefined;
 }
 
 /** A record whose resource may be part of a larger one. */
@@ -172,6 +176,7 @@ interface SealedUpload {
   readonly anchored: AnchoredRecord;
   readonly journalled: readonly JournalRecord[];
   readonly raisesNotice: boolean;
+  readonly mark: AutomaticMark | undefined;
   readonly screening: UploadedRecord['screening'];
   readonly blocks: readonly StoredBlock[];
   readonly taken: readonly { name: string; n: number }[];
@@ -278,6 +283,7 @@ export class Uploader {
         stored.catch(() => undefined);
         const anchored = last.then(async () => {
           const receipts = await stored;
+          await this.#mark(patient, sealed, options);
           const records = await this.#anchor(patient, sealed, { positions, kitSerial, receipts }, options);
           for (const record of records) onUploaded?.(record);
           return records;
@@ -363,6 +369,7 @@ export class Uploader {
       journalled: journalRecords(recordId, record),
       raisesNotice: record.raisesNotice === true,
       screening: record.screening,
+      mark: record.mark,
       blocks: [...blocks, { codec: 'dag-cbor', bytes: header, cid: headerCid }],
       taken,
     };
@@ -388,6 +395,18 @@ export class Uploader {
     );
     const headers = sealed.map(({ anchored }) => anchored.header);
     return await blocks.receipts({ patient, headers }, options);
+  }
+
+  /** Commits the marks before the anchor, so that there is no block in which a delegate could open the records. */
+  async #mark(patient: Uint8Array, sealed: readonly SealedUpload[], options: CallOptions): Promise<void> {
+    for (const [mark, same] of Map.groupBy(sealed, (one) => one.mark)) {
+      if (mark === undefined) continue;
+      const [records, nonces] = [
+        same.map(({ recordId }) => recordId),
+        same.map(({ anchored }) => anchored.nonce),
+      ];
+      await setMarks(this.#connection.submission, { patient, records, mark, nonces }, options);
+    }
   }
 
   async #anchor(

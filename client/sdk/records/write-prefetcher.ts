@@ -12,6 +12,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { withSnapshot } from '../ledger/state-snapshot.ts';
 import { laneStateKeys } from '../search/lane-counter.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { markStateKeys } from '../withholding/marks.ts';
 
 export class WritePrefetcher {
   readonly #connection: Connection;
@@ -62,6 +63,7 @@ export class WritePrefetcher {
       stateKeys.nonce(keys.id),
       stateKeys.limits(patient),
       stateKeys.notices(patient),
+      ...markStateKeys(patient),
       ...hinted,
     ].slice(0, STATE_KEYS_MAX);
   }

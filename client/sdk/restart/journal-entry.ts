@@ -43,6 +43,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
   'emergency',
   'records',
   'isOn',
+  'isWithheld',
   'team',
   'bar',
   'card',
@@ -63,7 +64,7 @@ export function journalBody(
   body: object,
   sender: Uint8Array,
 ): JournalEntry['body'] | undefined {
-  if (AUTOMATIC_KINDS.test(kind) || 'renewsFor' in body) return undefined;
+  if (AUTOMATIC_KINDS.test(kind) || 'renewsFor' in body || 'automatic' in body) return undefined;
   if (kind === 'grant.create') {
     const { patient, delegate, nonce } = body as Bodies['grant.create'];
     return { patient, delegate, grant: grantIdOf(sender, patient, nonce) };

@@ -9,8 +9,9 @@ import type { SearchResult } from './search.ts';
  * - `keys-missing`: the record has entries that none of the searcher's keys list.
  * - `share-outdated`: records were written under keys that the grant does not reach.
  * - `not-shared`: the resource type, or some of the categories or months that were named, are outside the grant.
+ * - `withheld`: an entry in these categories and months is kept out of shares. It need not match the keywords.
  */
-export type SearchGap = 'keys-missing' | 'share-outdated' | 'not-shared';
+export type SearchGap = 'keys-missing' | 'share-outdated' | 'not-shared' | 'withheld';
 
 export const withGap = (found: SearchResult, gap: SearchGap): SearchResult => ({
   ...found,

@@ -1,4 +1,4 @@
-import { equalBytes, toHex, type CID } from '#crypto';
+import { equalBytes, fromHex, toHex, type CID } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
   peopleWith,
@@ -25,7 +25,14 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records, RecordSelection } from '../records/records.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import { search, SEARCH_WINDOW_MS, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
+import {
+  search,
+  SEARCH_WINDOW_MS,
+  type Hit,
+  type SearchCompartment,
+  type SearchInit,
+  type SearchResult,
+} from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
 import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } from './open-shared.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -40,6 +47,8 @@ import { checkCategories } from '../records/resources.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { uniqueIds } from '../collections.ts';
+import { patientLogCacheFor } from '../search/record-log.ts';
+import { searchShared, type SharedQuery } from '../withholding/shared-search.ts';
 
 /** The terms of a new grant. `sharing.grant` has defaults for `months` and `purpose`. */
 export interface GrantInit extends RecordSelection {
@@ -357,46 +366,50 @@ export class Sharing {
 
   /**
    * Searches what a grant covers, optionally narrowed to categories and months. The result is not `complete` if some
-   * of those are outside the grant, or if records were written under keys that the grant does not reach.
+   * of those are outside the grant or have a withheld entry, or if records were written under keys that the grant does not reach.
    *
    * @example
    * const { hits } = await client.sharing.search({ grant, keywords: '*' });
    * const { records } = await client.sharing.openShared({ grant, hits });
    */
-  async search(
-    init: {
-      grant: Uint8Array;
-      categories?: readonly string[];
-      months?: readonly string[];
-    } & Pick<
-      SearchInit,
-      'keywords' | 'anyOf' | 'isByPeople' | 'isErased' | 'limit' | 'sinceMs' | 'isFirstLook'
-    >,
-    options: CallOptions = {},
-  ): Promise<SearchResult> {
-    const { grant: id, categories, months, ...wanted } = init;
+  async search(init: SharedQuery & { grant: Uint8Array }, options: CallOptions = {}): Promise<SearchResult> {
+    const { grant: id, ...query } = init;
     const { grant, terms, mayMissRecords } = await this.#received.openToSearch(id, options);
-    const compartments = terms.compartments
-      .map(({ compartment }) => compartment)
-      .filter(({ name }) => categories?.includes(name.category) ?? true)
-      .filter(({ name }) => months?.includes(name.period) ?? true);
+    const { patient } = grant;
+    const within = ({ categories, months }: SharedQuery): SearchCompartment[] =>
+      terms.compartments
+        .map(({ compartment }) => compartment)
+        .filter(({ name }) => categories?.includes(name.category) ?? true)
+        .filter(({ name }) => months?.includes(name.period) ?? true);
+    const compartments = within(query);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
     await this.#announceSearch(grant.id, options);
     const { serial = 0, emptyAtHeight = Number.POSITIVE_INFINITY } = parseGrantCoverage(terms.keywords);
-    const found = await search(
-      this.#connection,
+    // A writer that had not yet seen a new generation may have filled a compartment that was omitted as empty.
+    const isOutOfReach: SearchInit['isOutOfReach'] = ({ height, kitSerial }) =>
+      height > emptyAtHeight && kitSerial < serial;
+    let isOutdated = false;
+    const found = await searchShared(
       {
-        ...wanted,
-        patient: grant.patient,
-        compartments,
-        // A writer that had not yet seen a new generation may have filled a compartment that was omitted as
-        // empty.
-        isOutOfReach: ({ height, kitSerial }) => height > emptyAtHeight && kitSerial < serial,
+        categories: [...new Set(compartments.map(({ name }) => name.category))],
+        search: (asked) =>
+          search(this.#connection, { ...asked, patient, compartments: within(asked), isOutOfReach }, options),
+        // The same request checks for a generation that began during the search.
+        marks: async () => {
+          const [marks, mayMiss] = await Promise.all([
+            this.#records.marks({ patient, grant: id }, options),
+            mayMissRecords(),
+          ]);
+          isOutdated = mayMiss;
+          return marks;
+        },
+        open: async (hits) => (await this.openShared({ grant: id, hits }, options)).records,
+        isByPerson: (record) =>
+          patientLogCacheFor(this.#connection).peek(patient)?.versionOf(fromHex(record)) !== undefined,
       },
-      options,
+      query,
     );
-    // Check after the search, to catch a generation that began in the meantime.
-    if (await mayMissRecords()) return withGap(found, 'share-outdated');
+    if (isOutdated) return { ...found, complete: false, gap: 'share-outdated' };
     // Report `not-shared` only for an otherwise complete search, so that a caller who expects that gap can
     // ignore it.
     return !found.complete ||

@@ -26,7 +26,7 @@ export const AUDIT_STATE = {
     action: orNull(oneOfOrUnknown([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
   /**
-   * The actual kind of a transaction (or `care.wake`) whose audit lines show a fallback kind for older
+   * The actual kind of a transaction (or one of `AUDIT_ACTS`) whose audit lines show a fallback kind for older
    * clients.
    */
   auditDetail: at<[transaction: Id]>('audit-detail', 1).holds(128, { act: textShape(1, 64) }),
@@ -41,7 +41,11 @@ export type AuditLine = Given<EntryOf<typeof AUDIT_STATE.audit>>;
 export const readAudit = AUDIT_STATE.audit.read;
 
 /** Actions that have no transaction kind of their own, mapped to the kind that their audit lines show. */
-export const AUDIT_ACTS = { 'care.wake': 'care.extend' } as const;
+export const AUDIT_ACTS = {
+  'care.wake': 'care.extend',
+  'record.withhold-automatic': 'emergency.confirm',
+  'record.stop-withholding': 'emergency.confirm',
+} as const;
 
 const DETAILED_KINDS: ReadonlySet<string> = new Set([
   ...Object.values(AUDIT_ACTS),

@@ -34,3 +34,4 @@ export * from './rule-versions.ts';
 export * from './stand-in.ts';
 export * from './state.ts';
 export * from './team.ts';
+export * from './withholding.ts';

@@ -23,6 +23,7 @@ import { RULES_KINDS } from './rule-versions.ts';
 import { STAND_IN_KINDS } from './stand-in.ts';
 import type { BodyOf, Kind } from './kind.ts';
 import { TEAM_KINDS } from './team.ts';
+import { WITHHOLDING_KINDS } from './withholding.ts';
 
 const DECLARED = {
   ...PERSON_KINDS,
@@ -49,6 +50,7 @@ const DECLARED = {
   ...RULES_KINDS,
   ...RESTART_KINDS,
   ...CHECKPOINT_KINDS,
+  ...WITHHOLDING_KINDS,
 };
 
 export type TransactionKind = keyof typeof DECLARED;

@@ -13,7 +13,7 @@ import { kind, type BodyOf } from './kind.ts';
  * >= n`. A block is always validated under the version of its own height. spec/VERSIONS.md lists what each version
  * changed.
  */
-export const RULES_KNOWN = 5;
+export const RULES_KNOWN = 6;
 
 /** The version that introduced each feature. */
 export const RULES = {
@@ -82,6 +82,8 @@ export const RULES = {
   lifetimeBounds: 5,
   /** An applicant's seal key must be one that boxes can be sealed to. */
   usableMemberKeys: 5,
+  /** Single records can be kept out of shares, by `record.withhold`. */
+  withholding: 6,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

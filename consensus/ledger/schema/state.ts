@@ -25,6 +25,7 @@ import { RESHARING_STATE } from './resharing.ts';
 import { RULES_STATE } from './rule-versions.ts';
 import { STAND_IN_STATE } from './stand-in.ts';
 import { TEAM_STATE } from './team.ts';
+import { WITHHOLDING_STATE } from './withholding.ts';
 
 /** Every state entry except those of the counted lists. */
 export const STATE = {
@@ -38,6 +39,7 @@ export const STATE = {
   ...CHANGES_STATE,
   ...CHECKPOINT_STATE,
   ...GRANT_STATE,
+  ...WITHHOLDING_STATE,
   ...ACCOUNT_STATE,
   ...STAND_IN_STATE,
   ...ERASURE_STATE,

@@ -21,6 +21,7 @@ import { countRecords } from './checkpoint.ts';
 import { settleProvisional } from './provisional.ts';
 import { isReaderOf, standingOf } from '../rights.ts';
 import { includesId, refuse, require, requirePatient, type Rule, type Run } from '../rule.ts';
+import { inheritMarks } from '../sharing/withholding.ts';
 
 /**
  * Anchors a batch of sealed records. Each takes the next sequence number in the lane (patient, sender), so that none
@@ -49,6 +50,13 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
     const lane = { next: first + ids.length, lastRecord };
     STATE.lane.write(run.state, body.patient, sender.id, lane);
   }
+  if (body.replaces)
+    inheritMarks(
+      run,
+      body.patient,
+      body.replaces.map(({ record }) => record),
+      ids,
+    );
   openNotices(run, body, ids);
   return { patient: body.patient, audit: null };
 };
@@ -166,6 +174,7 @@ function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Arr
     else require(equalBytes(old.writer, sender.id), 'not-permitted');
   }
   STATE.record.write(state, previous, { ...old, amendedBy: by });
+  inheritMarks(run, patient, [previous], [by]);
 }
 
 export const RECORD_RULES = {

@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { LATE_REPORT_GENERATIONS } from '../../bounds.ts';
 import { unlockRights } from '../../carers.ts';
 import {
+  isWithheldFrom,
   readGrant,
   readKeyringEntries,
   readKitSerial,
@@ -37,6 +38,8 @@ const requestAccess: Rule<'access.request'> = (run, { body }) => {
   require(new Set(body.items.map(itemText)).size === body.items.length, 'duplicate', { field: 'items' });
   for (const item of body.items) {
     requireNotErased(recordOf(run, grant.patient, item.record));
+    if (run.rules >= RULES.withholding && isWithheldFrom(state.get, grant, item.record))
+      refuse('not-permitted', { withheld: toHex(item.record) });
     require(item.rekey < grant.rekeys.length, 'rekey-unknown', {
       rekey: item.rekey,
       rekeys: grant.rekeys.length,

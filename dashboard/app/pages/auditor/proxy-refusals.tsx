@@ -12,6 +12,7 @@ const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | '
   'emergency-over': 'over',
   'delegate-not-active': 'closed',
   'other-patient': 'outside',
+  'record-withheld': 'outside',
   'slot-unknown': 'outside',
   'rekey-unknown': 'outside',
   'not-countersigned': 'unvouched',

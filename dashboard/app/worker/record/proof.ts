@@ -11,7 +11,7 @@ export interface ProofView {
   signers: number;
   total: number;
   /** Why the result is incomplete; absent if it is complete. */
-  gap?: 'keys-missing' | 'share-outdated' | 'partial' | 'unavailable';
+  gap?: 'keys-missing' | 'share-outdated' | 'withheld' | 'partial' | 'unavailable';
   /** The records that were found but that the node cannot get, newest month first. */
   unavailable?: { category: string; month: string; count: number }[];
 }
@@ -31,7 +31,11 @@ export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps
 export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofView {
   const reason = missing[0]?.reason;
   if (reason === undefined) return proof;
-  const isExplained = reason === 'keys-missing' || reason === 'share-outdated' || reason === 'unavailable';
+  const isExplained =
+    reason === 'keys-missing' ||
+    reason === 'share-outdated' ||
+    reason === 'withheld' ||
+    reason === 'unavailable';
   const groups = Map.groupBy(
     missing.find((gap) => gap.reason === 'unavailable')?.records ?? [],
     ({ compartment }) => `${compartment.period}/${compartment.category}`,

@@ -1,0 +1,58 @@
+/**
+ * Which resources stay out of shares without anybody's asking. It goes only by what a resource is and how its source
+ * labelled it, and never guesses sensitivity from words or codes.
+ */
+import { isOriginal } from './hl7/names.ts';
+import { originOf } from './identity/origin.ts';
+import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
+
+/** The `meta.tag` of raw material that an import keeps beside its entries. */
+export const EVIDENCE_TAG = { system: 'urn:phr-mesh:tag', code: 'evidence' } as const;
+
+/** HL7's code system for confidentiality, under its R4, STU3 and OID names. */
+const CONFIDENTIALITY = /v3[-/]Confidentiality$|2\.16\.840\.1\.113883\.5\.25$/i;
+
+/**
+ * Why a resource is withheld, if it is:
+ * - `restricted`: its source labelled it as restricted or very restricted.
+ * - `evidence`: it is raw material, which can hold facts of any category.
+ * - `unconverted`: it is evidence with an allergy that did not become an entry.
+ */
+export function withholdingOf(resource: unknown): 'restricted' | 'evidence' | 'unconverted' | undefined {
+  if (!isObject(resource)) return undefined;
+  if (isEvidence(resource)) return hasUnconvertedAllergy(resource) ? 'unconverted' : 'evidence';
+  return originOf(resource).restricted || partsOf(resource).some(hasRestrictingLabel)
+    ? 'restricted'
+    : undefined;
+}
+
+export function hasRestrictingLabel(resource: JsonObject): boolean {
+  const labels: JsonObject[] = [
+    ...objectsOf(at(resource, 'meta', 'security')),
+    ...objectsOf(resource['securityLabel']).flatMap(({ coding }) => objectsOf(coding)),
+    { code: resource['confidentiality'] },
+  ];
+  return labels.some(
+    ({ system, code }) =>
+      (code === 'R' || code === 'V') && (typeof system !== 'string' || CONFIDENTIALITY.test(system)),
+  );
+}
+
+/** A resource and those inside it, which cannot be shared separately. */
+function partsOf(resource: JsonObject): JsonObject[] {
+  const parts = [resource];
+  for (const { contained, entry } of parts) {
+    for (const one of objectsOf(contained)) parts.push(one);
+    for (const one of objectsOf(entry)) if (isObject(one['resource'])) parts.push(one['resource']);
+  }
+  return parts;
+}
+
+const isEvidence = (resource: JsonObject): boolean =>
+  isOriginal(resource) ||
+  objectsOf(at(resource, 'meta', 'tag')).some(
+    ({ system, code }) => system === EVIDENCE_TAG.system && code === EVIDENCE_TAG.code,
+  );
+
+const hasUnconvertedAllergy = ({ description }: JsonObject): boolean =>
+  /Not added to the record: [^.]*\b(?:AL1|IAM)\b/.test(textOf(description) ?? '');
