@@ -1,35 +1,28 @@
 import type { KnipConfig } from 'knip';
 import manifest from './package.json' with { type: 'json' };
-import sources from './scripts/package/sources/package.json' with { type: 'json' };
 
 export default {
-  workspaces: {
-    '.': {
-      entry: [
-        'tests/fixtures/released/*/program.ts',
-        '{base,crypto,consensus,storage,dashboard}/index.ts',
-        'consensus/{pbft,ledger}/index.ts',
-        '{node,client}/*/index.ts',
-        'cli/{index,main}.ts',
-        'node/{main,config}.ts',
-        'dashboard/app/{main.tsx,service-worker.ts,design/index.ts,worker/worker.ts}',
-        'scripts/{test.ts,test-times.ts,screens.ts,runtime.cjs}',
-        'scripts/devnet/{,actor/,hospital/}main.ts',
-        'scripts/mutation/{main,line-coverage,test-interface}.ts',
-        'tests/bench/**/*.ts',
-        'tests/vectors/**/generate.ts',
-        'tests/unit/devnet/fake-node.ts',
-        'examples/**/*.ts',
-        'scripts/package/{build.ts,*.cjs,empty/index.cjs}',
-        'scripts/devnet/{canary/traffic-recorder,demo/verify-audit}.ts',
-      ],
-      project: ['**/*.{ts,tsx,cjs}'],
-    },
-  },
-  // Knip expects a folder's libraries in the nearest package.json. It reports an entry that nothing imports as a hint.
-  ignoreDependencies: [...Object.keys(sources.dependencies), ...Object.keys(manifest.overrides)],
+  entry: [
+    'tests/fixtures/released/*/program.ts',
+    '{base,crypto,consensus,storage,dashboard}/index.ts',
+    'consensus/{pbft,ledger}/index.ts',
+    '{node,client}/*/index.ts',
+    'cli/{index,main}.ts',
+    'node/{main,config}.ts',
+    'dashboard/app/{main.tsx,service-worker.ts,design/index.ts,worker/worker.ts}',
+    'scripts/{test.ts,test-times.ts,screens.ts,runtime.cjs}',
+    'scripts/devnet/{,actor/,hospital/}main.ts',
+    'scripts/mutation/{main,line-coverage,test-interface}.ts',
+    'tests/bench/**/*.ts',
+    'tests/vectors/**/generate.ts',
+    'tests/unit/devnet/fake-node.ts',
+    'examples/**/*.ts',
+    'scripts/package/{build.ts,*.cjs,empty/index.cjs}',
+    'scripts/devnet/{canary/traffic-recorder,demo/verify-audit}.ts',
+  ],
+  project: ['**/*.{ts,tsx,cjs}'],
+  ignoreDependencies: Object.keys(manifest.overrides),
   treatConfigHintsAsErrors: true,
-  ignoreWorkspaces: ['scripts/package/sources'],
   ignore: ['tests/gates/planted/**'],
   ignoreBinaries: ['weed', 'etcd', 'ipfs', 'openssl', 'phr', 'promtool', 'unshare'],
   ignoreExportsUsedInFile: true,

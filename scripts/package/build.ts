@@ -200,9 +200,4 @@ async function ensurePackageBuilt(): Promise<void> {
   }
 }
 
-if (existsSync(join(ROOT, 'node_modules/rolldown'))) {
-  await ensurePackageBuilt();
-} else {
-  // After `npm ci --omit=dev`, the sources run without a build.
-  process.stdout.write('development packages are absent: no package was made\n');
-}
+await ensurePackageBuilt();

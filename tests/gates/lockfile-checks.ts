@@ -50,12 +50,9 @@ export function licenseAllowed(expression: string): boolean {
     .some((side) => side.split(/\sAND\s/).every((name) => LICENSES.has(name.trim())));
 }
 
-/** The folder of the manifest that makes a checkout install the dependencies bundled in the built package. */
-export const SOURCES_WORKSPACE = 'scripts/package/sources';
-
 /** Folder of the stub that replaces overridden packages. */
 const EMPTY_PACKAGE = 'scripts/package/empty';
-const OWN_FOLDERS = new Set(['', SOURCES_WORKSPACE, EMPTY_PACKAGE]);
+const OWN_FOLDERS = new Set(['', EMPTY_PACKAGE]);
 
 /** The problems with a package-lock.json; empty if there are none. */
 export function lockfileProblems(lock: unknown): string[] {

@@ -1,12 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import {
-  licenseAllowed,
-  lockfileProblems,
-  SOURCES_WORKSPACE,
-  unpinnedDependencies,
-} from './lockfile-checks.ts';
+import { licenseAllowed, lockfileProblems, unpinnedDependencies } from './lockfile-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
 const json = (path: string) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
@@ -19,7 +14,6 @@ const sound = { version: '1.0.0', integrity: 'sha512-AAAA', license: 'MIT' };
 describe('the installed dependencies', () => {
   it('pins every dependency to an exact version', () => {
     expect(unpinnedDependencies(json('package.json'))).toEqual([]);
-    expect(unpinnedDependencies(json(`${SOURCES_WORKSPACE}/package.json`))).toEqual([]);
   });
 
   it('requires every dependency to have an integrity hash, an allowed licence and no install script', () => {
@@ -36,8 +30,7 @@ describe('the installed dependencies', () => {
 
   it('lists each dependency only once', () => {
     const { dependencies, devDependencies, optionalDependencies } = json('package.json');
-    const bundled = json(`${SOURCES_WORKSPACE}/package.json`).dependencies;
-    const names = [dependencies, devDependencies, optionalDependencies, bundled].flatMap(Object.keys);
+    const names = [dependencies, devDependencies, optionalDependencies].flatMap(Object.keys);
     expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
   });
 
