@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { equalBytes } from '#crypto';
-import { readPerson, TRANSACTION_KINDS, type Bodies, type TransactionKind } from '#consensus/ledger';
+import { readPerson, rulesAt, TRANSACTION_KINDS, type Bodies, type TransactionKind } from '#consensus/ledger';
+import { KINDS } from '../../../../consensus/ledger/schema/kinds.ts';
 import { person, type Consortium } from '../consortium.ts';
 import { ACTORS, bodyOf, createMatrixFixture, newestScene, type MatrixFixture } from './matrix-fixture.ts';
+import { SCENES, type Scene } from './state-scenes.ts';
 
 /**
  * Sends every transaction kind about a patient in each status, and lists the roles that succeed. If a
@@ -34,6 +36,37 @@ const STATES: Readonly<Record<string, (chain: Consortium) => Uint8Array>> = {
   },
 };
 
+/** A row in which nobody succeeds says nothing about statuses, so it needs either a scene or a reason here. */
+const EMPTY_ROWS: Readonly<Record<string, readonly TransactionKind[]>> = {
+  'concerns staff or a team, not a patient': [
+    'team.change',
+    'team.remove',
+    'team.assign',
+    'team.link',
+    'team.check',
+    'login.unlink',
+  ],
+  'concerns the institutions, not a patient': [
+    'identity.publish',
+    'evidence.equivocation',
+    'evidence.proxy',
+    'evidence.unlock',
+    'membership.remove',
+    'rules.propose',
+  ],
+  'is sent by a node, not by a person': [
+    'alert.mailed',
+    'reshare.deal',
+    'reshare.confirm',
+    'reshare.finish',
+    'key.deal',
+    'key.confirm',
+  ],
+  'creates its patient, who has no status yet': ['person.enrol', 'person.enrol-stay'],
+  'needs a patient without an account, and Maria has one': ['card.consent'],
+  'needs recovered keys, and every actor signs with her first ones': ['recovery.prove'],
+};
+
 /** A body about Maria, even for kinds where the role matrix uses somebody in another status. */
 function bodyAbout(chain: Consortium, kind: TransactionKind, sender: string, played: MatrixFixture): unknown {
   if (kind === 'recovery.start') return { person: MARIA, ...chain.keyChange('maria', 'recovered once more') };
@@ -61,11 +94,10 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
   return replaced > 0 ? made : undefined;
 }
 
-function matrixOf(played: MatrixFixture): string {
-  // Veto Maria's open recovery, because it would make every attempt to start a recovery fail.
-  played.chain.must('gwen', 'recovery.veto', { person: MARIA });
+/** A copy of the chain for each status, with the patient who has that status. */
+function inEachStatus(base: Consortium): { chain: Consortium; target: Uint8Array }[] {
   const chains = Object.values(STATES).map((enter) => {
-    const chain = played.chain.fork();
+    const chain = base.fork();
     return { chain, target: enter(chain) };
   });
   // An erased patient has the status `revoked`, like a revoked device.
@@ -76,10 +108,21 @@ function matrixOf(played: MatrixFixture): string {
     'pending',
     'refused',
   ]);
+  return chains;
+}
+
+function matrixOf(played: MatrixFixture): string {
+  // Veto Maria's open recovery, because it would make every attempt to start a recovery fail.
+  played.chain.must('gwen', 'recovery.veto', { person: MARIA });
+  const rules = rulesAt(played.chain.get, played.chain.height + 1);
+  const plain = inEachStatus(played.chain);
   const rows = TRANSACTION_KINDS.map((kind) => {
-    const cells = chains.map(({ chain, target }) => {
-      const may = Object.entries(ACTORS).flatMap(([role, name]) => {
-        const body = bodyAbout(chain, kind, name, played);
+    const isInForce = (KINDS[kind].since ?? 1) <= rules;
+    const stage = played.chain.fork();
+    const scene: Scene | undefined = isInForce ? SCENES[kind]?.(stage) : undefined;
+    const cells = (scene ? inEachStatus(stage) : plain).map(({ chain, target }) => {
+      const may = Object.entries({ ...ACTORS, ...scene?.actors }).flatMap(([role, name]) => {
+        const body = scene?.body?.(name) ?? bodyAbout(chain, kind, name, played);
         const about = equalBytes(target, MARIA) ? body : aboutAnother(body, target);
         if (about === undefined) return [undefined];
         const applied = chain.fork().send(name, kind, about as Bodies[typeof kind]) === 'ok';
@@ -87,6 +130,8 @@ function matrixOf(played: MatrixFixture): string {
       });
       return may.includes(undefined) ? '-' : may.join(' ');
     });
+    if (isInForce && !Object.values(EMPTY_ROWS).flat().includes(kind))
+      expect.soft(cells.join(''), `nobody can send ${kind}`).toMatch(/\w/);
     return [kind, ...cells];
   });
   const table = [['', ...Object.keys(STATES)], ...rows].map((cells) => cells.join(' | ').trimEnd());
@@ -147,11 +192,11 @@ test('lists the permissions for each patient status under rules version 1', () =
     person.rotate-keys | patient guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | - | -
     person.erase | patient guardian |  |  |  |
     person.move | patient guardian |  |  |  |
-    person.receive |  |  |  |  |
+    person.receive | new-administrator |  |  |  |
     recovery.start | administrator | administrator |  |  |
-    recovery.veto |  |  |  |  |
+    recovery.veto | patient guardian custodian administrator | guardian custodian administrator | guardian custodian administrator |  |
     recovery.endorse |  |  |  |  |
-    recovery.finish |  |  |  |  |
+    recovery.finish | administrator | administrator | administrator |  |
     recovery.prove |  |  |  | - | -
     cover.create | patient guardian custodian |  |  |  |
     cover.end | patient guardian custodian cover | guardian custodian cover | guardian custodian cover |  |
@@ -166,7 +211,7 @@ test('lists the permissions for each patient status under rules version 1', () =
     emergency.share | patient guardian |  |  |  |
     emergency.unshare | patient guardian | guardian | guardian |  |
     recovery.share | patient |  |  |  |
-    recovery.unshare |  |  |  | - | -
+    recovery.unshare | patient |  |  | - | -
     emergency.confirm |  |  |  |  |
     emergency.request | cover doctor delegate |  |  |  |
     emergency.countersign | administrator |  |  | - | -
@@ -226,20 +271,20 @@ test('lists the permissions for each patient status under the newest rules', () 
     team.remove |  |  |  |  |
     team.assign |  |  |  | - | -
     team.link |  |  |  | - | -
-    roster.set |  |  |  |  |
+    roster.set | team-doctor team-nurse | team-doctor team-nurse |  |  |
     team.check |  |  |  | - | -
     keyring.seal | patient custodian | custodian |  |  |
-    key.request |  |  |  |  |
-    care.open |  |  |  |  |
-    care.extend |  |  |  |  |
-    care.end |  |  |  |  |
+    key.request | team-doctor team-nurse | team-doctor team-nurse |  |  |
+    care.open | patient custodian team-doctor team-nurse | custodian team-doctor team-nurse |  |  |
+    care.extend | administrator team-doctor | administrator team-doctor |  |  |
+    care.end | patient custodian team-doctor team-nurse | custodian team-doctor team-nurse |  |  |
     person.enrol |  |  |  |  |
     person.enrol-stay |  |  |  |  |
     card.set | patient |  |  |  |
-    card.block |  |  |  |  |
+    card.block | patient guardian custodian doctor administrator | patient guardian custodian doctor administrator |  |  |
     card.consent |  |  |  |  |
     person.close | custodian administrator | custodian administrator |  |  |
-    emergency.allow |  |  |  |  |
+    emergency.allow | patient |  |  |  |
     record.anchor | patient device custodian cover | device custodian cover |  |  |
     record.erase | patient |  |  |  |
     grant.request | custodian cover doctor delegate researcher | custodian cover doctor delegate researcher |  |  |
@@ -253,11 +298,11 @@ test('lists the permissions for each patient status under the newest rules', () 
     person.rotate-keys | patient guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | - | -
     person.erase | patient |  |  |  |
     person.move | patient |  |  |  |
-    person.receive |  |  |  |  |
+    person.receive | new-administrator |  |  |  |
     recovery.start | administrator | administrator |  |  |
-    recovery.veto |  |  |  |  |
-    recovery.endorse |  |  |  |  |
-    recovery.finish |  |  |  |  |
+    recovery.veto | patient guardian custodian administrator | patient guardian custodian administrator | guardian custodian administrator |  |
+    recovery.endorse | custodian other-administrator | custodian other-administrator | custodian other-administrator |  |
+    recovery.finish | administrator | administrator | administrator |  |
     recovery.prove |  |  |  | - | -
     cover.create | patient custodian | custodian |  |  |
     cover.end | patient custodian cover | custodian cover | custodian cover |  |
@@ -272,7 +317,7 @@ test('lists the permissions for each patient status under the newest rules', () 
     emergency.share | patient |  |  |  |
     emergency.unshare | patient |  |  |  |
     recovery.share | patient |  |  |  |
-    recovery.unshare |  |  |  | - | -
+    recovery.unshare | patient |  |  | - | -
     emergency.confirm | patient custodian | custodian |  |  |
     emergency.request | cover doctor delegate | cover doctor delegate |  |  |
     emergency.countersign | administrator | administrator |  | - | -
