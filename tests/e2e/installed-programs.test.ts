@@ -160,6 +160,26 @@ describe.each(INSTALLED_RELEASES)(
       expect(verified).toContain(toHex(patient.keys.id));
     });
 
+    it('lets phr upload a file, and lets a delegate list and open it through a share', async () => {
+      writeFileSync(file('letter.txt'), 'Dear colleague');
+      await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
+      const delegate = await network.signIn('elena-petrova', NODE.west, 'keys');
+      const { grant, height } = await patient.sharing.grant({
+        patient: patient.keys.id,
+        delegate: delegate.keys.id,
+        categories: ['document'],
+        includeNew: true,
+        expiresAtMs: Date.now() + 3_600_000,
+      });
+      await reaches(delegate, height);
+
+      const shared = ['--grant', toHex(grant), ...signedInAs('elena-petrova', NODE.west)];
+      const listed = (await phr('open', ...shared)).split('\n').find((line) => line.includes('letter.txt'));
+      const [id] = /[0-9a-f]{32,}/.exec(listed!)!;
+      await phr('open', id, '--out', file('opened.txt'), ...shared);
+      expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
+    });
+
     it('lets a gateway enrol and store a reading', async () => {
       const account = signedInAs(PATIENT, NODE.south);
       const [code, answer] = [
