@@ -1,7 +1,7 @@
 /** Which test files each command runs. */
 
-/** `npm run check`, `npm test`, `npm run test:slow` and `npm run test:long`. */
-export type Tier = 'quick' | 'standard' | 'slow' | 'long';
+/** `npm run check`, `npm test`, `npm run test:slow`, `npm run test:extended` and `npm run test:long`. */
+export type Tier = 'quick' | 'standard' | 'slow' | 'extended' | 'long';
 
 /** The slower files that `npm test` runs. None of them may need a browser, a download or root. */
 export const CHOSEN_FILES: readonly string[] = [
@@ -28,16 +28,48 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/unit/sdk/tampering.slow.test.ts',
 ];
 
-/** The tiers whose files each command runs. CI runs `npm test` first, so `test:slow` does not repeat it. */
+/**
+ * The long files that CI runs, with small matrices. CI must end within 55 minutes in all. A gate checks that it
+ * runs a test of every claim in tests/claims.json.
+ */
+export const EXTENDED_FILES: readonly string[] = [
+  // Tests of claims that no faster tier tests.
+  'tests/e2e/dashboard/journeys/network-outage.long.test.ts',
+  'tests/e2e/dashboard/loading-and-offline.long.test.ts',
+  'tests/e2e/dashboard/plaintext-leaks.long.test.ts',
+  'tests/e2e/dashboard/upload.long.test.ts',
+  'tests/e2e/dashboard/xss.long.test.ts',
+  'tests/unit/clinical/import/import-memory.long.test.ts',
+  'tests/unit/crypto/attacks/bit-flips.long.test.ts',
+  'tests/unit/crypto/stream-memory.long.test.ts',
+  'tests/unit/dashboard-app/worker/key-information.long.test.ts',
+  'tests/unit/gateway/live-enrolments.long.test.ts',
+  'tests/unit/gateway/many-patients.long.test.ts',
+  'tests/unit/sdk/account/identity-matching.long.test.ts',
+  'tests/unit/sdk/consortium/resharing.long.test.ts',
+  'tests/unit/sdk/privacy/distinguishers.long.test.ts',
+  // The main browser journeys, the most important first.
+  'tests/e2e/dashboard/journeys/emergency.long.test.ts',
+  'tests/e2e/dashboard/journeys/registration-to-revocation.long.test.ts',
+  'tests/e2e/dashboard/journeys/urgent-night.long.test.ts',
+  'tests/e2e/dashboard/journeys/care-teams.long.test.ts',
+  'tests/e2e/dashboard/journeys/card-patient-story.long.test.ts',
+  'tests/e2e/dashboard/journeys/lost-phone.long.test.ts',
+  'tests/e2e/dashboard/journeys/guardian.long.test.ts',
+];
+
+/** The tiers whose files each command runs. CI runs the middle three commands, so they do not overlap. */
 const INCLUDED: Record<Tier, readonly Tier[]> = {
   quick: ['quick'],
   standard: ['quick', 'standard'],
   slow: ['slow'],
-  long: ['quick', 'standard', 'slow', 'long'],
+  extended: ['extended'],
+  long: ['quick', 'standard', 'slow', 'extended', 'long'],
 };
 
 export function tierOf(file: string): Tier {
   if (CHOSEN_FILES.includes(file)) return 'standard';
+  if (EXTENDED_FILES.includes(file)) return 'extended';
   if (file.endsWith('.long.test.ts')) return 'long';
   if (file.endsWith('.slow.test.ts')) return 'slow';
   if (file.startsWith('tests/gates/')) return 'standard';
@@ -48,8 +80,9 @@ export function filesOfTier(tier: Tier, files: readonly string[]): string[] {
   return files.filter((file) => INCLUDED[tier].includes(tierOf(file)));
 }
 
-/** Takes `--quick`, `--slow` or `--long` out of the arguments of the test command. */
+/** Takes `--quick`, `--slow`, `--extended` or `--long` out of the arguments of the test command. */
 export function parseTierArgument(args: readonly string[]): { tier: Tier; rest: string[] } {
-  const tier = (['long', 'slow', 'quick'] as const).find((name) => args.includes(`--${name}`)) ?? 'standard';
+  const tier =
+    (['long', 'extended', 'slow', 'quick'] as const).find((name) => args.includes(`--${name}`)) ?? 'standard';
   return { tier, rest: args.filter((arg) => arg !== `--${tier}`) };
 }

@@ -1,7 +1,7 @@
 /**
- * The test commands: `npm run check` (`--quick`), `npm test`, `npm run test:slow` (`--slow`) and `npm run test:long`
- * (`--long`). Each runs the files of its tier, prints the slowest files and the failures, and ends with
- * `N passed, N failed`. Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`.
+ * The test commands: `npm run check` (`--quick`), `npm test`, and `npm run test:slow`, `test:extended` and `test:long`,
+ * which pass a flag of the same name. Each runs the files of its tier, prints the slowest files and the failures, and ends
+ * with `N passed, N failed`. Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`.
  * `--date 2028-02-29` moves the clock of the tests.
  */
 import { spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DAY_MS } from '#base';
 import { ensureBuilt } from '#dashboard/build';
-import { requireBrowsers } from './browser.ts';
+import { findChromium, requireBrowsers } from './browser.ts';
 import { environmentForDate, futureTestDays, parseDateArgument } from './test-dates.ts';
 import {
   addTallies,
@@ -23,7 +23,7 @@ import {
   type FileTime,
   type TestTally,
 } from './test-report.ts';
-import { CHOSEN_FILES, filesOfTier, parseTierArgument, tierOf, type Tier } from './test-tiers.ts';
+import { CHOSEN_FILES, EXTENDED_FILES, filesOfTier, parseTierArgument, type Tier } from './test-tiers.ts';
 import { findWycheproof } from './wycheproof.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -50,7 +50,8 @@ const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 
 const say = (line: string): void => console.log(line);
 const failure = (reason: string): TestTally => ({ ...EMPTY_TALLY, failed: 1, failures: [reason] });
-const hasBrowsers = (tier: Tier): boolean => tier === 'slow' || tier === 'long';
+const hasBrowsers = (tier: Tier): boolean => tier !== 'quick' && tier !== 'standard';
+const hasStaticChecks = (tier: Tier): boolean => tier !== 'slow' && tier !== 'extended';
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
 /** Runs a program with its output streamed through, and resolves with the exit code. */
@@ -122,14 +123,14 @@ async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS
 
 async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: boolean): Promise<TestTally> {
   const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
-  const missing = CHOSEN_FILES.find((file) => !all.includes(file));
+  const missing = [...CHOSEN_FILES, ...EXTENDED_FILES].find((file) => !all.includes(file));
   if (missing !== undefined) return failure(`scripts/test-tiers.ts lists ${missing}, which does not exist.`);
   const files = filesOfTier(tier, all);
   const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
     const tally = await vitest(computing, environment, hasBrowsers(tier) ? BACKGROUND : 0);
     if (tier !== 'long' || hasDate) return tally;
-    const clocked = files.filter((file) => READS_CLOCK.test(file) && tierOf(file) !== 'long');
+    const clocked = files.filter((file) => READS_CLOCK.test(file) && !file.endsWith('.long.test.ts'));
     return addTallies(tally, await onFutureDate(clocked, environment));
   };
   const realTime = files.filter((file) => REAL_TIME.test(file));
@@ -147,7 +148,9 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
   const { asked, date, rest } = parseDateArgument(others);
   if (asked && date === undefined) return failure('--date takes a day, such as 2028-02-29.');
   const isWholeTier = rest.length === 0;
-  if (isWholeTier && hasBrowsers(tier)) {
+  if (isWholeTier && tier === 'extended') {
+    findChromium();
+  } else if (isWholeTier && hasBrowsers(tier)) {
     requireBrowsers();
     findWycheproof();
   }
@@ -161,7 +164,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
   };
-  const checks = isWholeTier && tier !== 'slow' ? await staticChecks(base) : EMPTY_TALLY;
+  const checks = isWholeTier && hasStaticChecks(tier) ? await staticChecks(base) : EMPTY_TALLY;
   if (checks.failed > 0) return checks;
   const today = { ...base, ...(await build(tier, base)) };
   const environment = date === undefined ? today : environmentForDate(date, today, Date.now());

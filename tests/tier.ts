@@ -3,7 +3,9 @@
  * CI.
  */
 
-export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
+const TIER = process.env['PHR_TEST_TIER'];
+export const IS_LONG = TIER === 'long';
+const IS_UNATTENDED = IS_LONG || TIER === 'extended' || process.env['CI'] !== undefined;
 
 /** The size of a matrix or the number of random cases: full in `npm run test:long`, and small otherwise. */
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
@@ -13,5 +15,4 @@ export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard
  * locally so that failures show quickly, and long in unattended runs, where the machine may be overloaded.
  * `PHR_WAIT_SECONDS` overrides both.
  */
-export const WAIT_MS =
-  Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_LONG || process.env['CI'] !== undefined ? 180 : 30)) * 1000;
+export const WAIT_MS = Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_UNATTENDED ? 180 : 30)) * 1000;

@@ -5,6 +5,7 @@ import { englishCatalogue } from '../../dashboard/app/i18n/catalogue-en.ts';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
 import { SCREENSHOTS } from '../../scripts/screens/shots.ts';
 import { shownPictures, unusedPictures } from '../../scripts/screens/shown-pictures.ts';
+import { tierOf } from '../../scripts/test-tiers.ts';
 import {
   CHECKOUT_FILES,
   claimProblems,
@@ -34,6 +35,11 @@ const MADE = /(?:^|\/)(?:node\.key|config\.json|institution\.json)$/;
 const { read, exists } = CHECKOUT_FILES;
 /** The tests for each claim, grouped by the document or subject that makes the claim. */
 const CLAIMS = JSON.parse(read('tests/claims.json')) as Record<string, Record<string, string[]>>;
+/** The claims that only `npm run test:long` tests, each with the reason. */
+const CLAIMS_OUTSIDE_CI: Record<string, string> = {
+  'every line runs, and changes are noticed':
+    'It concerns the tests of crypto/ and not the product, and checking it runs them all again with line counters.',
+};
 
 describe.each(DOCUMENTS)('%s', (document) => {
   const text = read(document);
@@ -89,6 +95,18 @@ describe('generated references', () => {
 describe('tests/claims.json', () => {
   it.each(Object.keys(CLAIMS))('%s: names only tests that exist', (subject) => {
     expect(claimProblems(Object.values(CLAIMS[subject] ?? {}).flat(), CHECKOUT_FILES)).toEqual([]);
+  });
+
+  it('gives every claim a test that CI runs, or a reason', () => {
+    // A shared module of tests does not count, because its importer may run it only in the long tier.
+    const runsInCi = (test: string): boolean => {
+      const [file = ''] = test.split(' > ');
+      return file.endsWith('.test.ts') && tierOf(file) !== 'long';
+    };
+    const outside = Object.values(CLAIMS)
+      .flatMap((claims) => Object.entries(claims))
+      .flatMap(([claim, tests]) => (tests.some(runsInCi) ? [] : [claim]));
+    expect(outside.toSorted()).toEqual(Object.keys(CLAIMS_OUTSIDE_CI).toSorted());
   });
 
   // Each third-level heading in the threat model's detail pages is a claim.

@@ -34,14 +34,19 @@ function watchCipher() {
   return pairs;
 }
 
-async function sealOne(backend: Backend, recordId: Uint8Array, plaintext = new Uint8Array(1)) {
+async function sealOne(
+  backend: Backend,
+  recordId: Uint8Array,
+  plaintext = new Uint8Array(1),
+  secretKey = watch.sign.secretKey,
+) {
   const sealed = await sealRecord(backend, {
     chainId: CHAIN,
     recordId,
     patient: maria.id,
     sequence: 0,
     previous: null,
-    writer: { id: watch.id, secretKey: watch.sign.secretKey },
+    writer: { id: watch.id, secretKey },
     slots: [kit],
     plaintext,
   });
@@ -86,6 +91,14 @@ describe('keys and nonces', () => {
     }
     expect(new Set(pairs).size).toBe(50);
     expect(capsules.size).toBe(50);
+  });
+
+  it('a record’s key cannot be repeated without the writer’s secret key, even if the random bytes are known', async () => {
+    const broken: Backend = { ...webBackend, random: (length) => new Uint8Array(length) };
+    const pairs = watchCipher();
+    for (const { sign } of [watch, watch, bob])
+      await sealOne(broken, bytesOf('record'), undefined, sign.secretKey);
+    expect(pairs.map((pair) => pair === pairs[0])).toEqual([true, true, false]);
   });
 
   it('every box gets a fresh capsule and commitment', () => {
