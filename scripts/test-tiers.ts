@@ -15,6 +15,7 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/unit/sdk/teams/who-can-read.slow.test.ts',
   // Conditional authorization. The attack tests for it and for collusion resistance are in the quick tier.
   'tests/unit/sdk/journey.slow.test.ts',
+  'tests/unit/sdk/planted-words/new-records.slow.test.ts',
   'tests/unit/ledger/permissions/role-matrix.slow.test.ts',
   'tests/unit/ledger/permissions/sender-matrix.slow.test.ts',
   'tests/unit/ledger/permissions/state-matrix.slow.test.ts',

@@ -1,0 +1,154 @@
+/** A chart full of planted words, and the comparison of its shares with their forms. */
+import fc from 'fast-check';
+import { expect } from 'vitest';
+import { openRecords } from '#client/clinical';
+import { fileInUrl, toHex } from '#node/client';
+import {
+  FIRST_RECORD,
+  presetScope,
+  SHAREABLE_CATEGORIES,
+  toShareInput,
+  withPurpose,
+  type PresetName,
+  type ShareValues,
+} from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import type { World } from '../../../sim/lifetimes/world.ts';
+import { releasedClient, releasedSdk, type InstalledRelease } from '../../../support/released-programs.ts';
+import { openEverything, textOf } from './open-everything.ts';
+import { Words, wordsIn } from './words.ts';
+import { WRITERS } from './writers.ts';
+
+const LONG_AGO = '2014-03-10';
+/** Release 0.3.0 read no HL7 files, and its SDK had no call for tables or documents. */
+const WRITERS_OF_0_3 = new Set(['forms', 'sdk', 'fhir', 'cda', 'devices']);
+
+export class PlantedChart {
+  readonly #world: World;
+  readonly #words = new Words();
+  readonly #months: string[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Has Alice and a wearable write in every way, about today and about a day long ago. */
+  async write(release?: InstalledRelease): Promise<void> {
+    const world = this.#world;
+    const { patient } = world;
+    const clientOf = (name) => (release ? releasedClient(release, world, name) : world.as(name));
+    const [device, client] = [await clientOf(await world.device()), await clientOf('alice')];
+    const today = new Date(world.now).toISOString().slice(0, 10);
+    const importFile = (name, text) =>
+      release === '0.3.0'
+        ? importWithoutChart(client, patient, name, text)
+        : client.chart({ patient }).import(new File([text], name), { zone: 'UTC' });
+    for (const [age, day] of [
+      ['old', LONG_AGO],
+      ['new', today],
+    ]) {
+      this.#months.push(day.slice(0, 7));
+      for (const [way, write] of Object.entries(WRITERS)) {
+        if (release === '0.3.0' && !WRITERS_OF_0_3.has(way)) continue;
+        const plant = (name, ...places) => this.#words.plant(`${age} ${way} ${name}`, ...places);
+        await write({
+          client,
+          device,
+          patient,
+          day,
+          today,
+          plant,
+          importFile,
+          isReleased: release !== undefined,
+        });
+      }
+    }
+  }
+
+  preset(name: PresetName, changes: Partial<ShareValues> = {}): ShareValues {
+    return { delegate: '', message: '', ...presetScope(name, this.#world.now), ...changes };
+  }
+
+  randomForms(numRuns: number): ShareValues[] {
+    const form = fc.record({
+      categories: fc.subarray([...SHAREABLE_CATEGORIES], { minLength: 1 }),
+      to: fc.constantFrom(...this.#months, this.preset('opinion').to),
+      isFromStart: fc.boolean(),
+      withUndated: fc.boolean(),
+      includeCurrent: fc.boolean(),
+      purpose: fc.constantFrom('TREAT', 'HRESCH'),
+    });
+    return fc
+      .sample(form, { numRuns, seed: Number(process.env['PHR_SEED'] ?? 1), unbiased: true })
+      .map(({ isFromStart, purpose, ...chosen }) =>
+        this.preset('opinion', {
+          ...chosen,
+          ...withPurpose(purpose),
+          from: isFromStart ? FIRST_RECORD : chosen.to,
+        }),
+      );
+  }
+
+  /** Shares as the page does, as the patient. */
+  async share(form: ShareValues, release?: '0.4.0'): Promise<Uint8Array> {
+    const world = this.#world;
+    const { message: _, ...input } = toShareInput(form, undefined, world.now);
+    const issuer = await (release ? releasedClient(release, world, 'pat') : world.as('pat'));
+    return (await issuer.chart().share({ ...input, delegate: await world.id(delegateOf(form)) })).grant;
+  }
+
+  /** Requires that the delegate's chart shows every promised word, and that his keys open no forbidden one. */
+  async expectAsPromised(form: ShareValues, running?: Uint8Array): Promise<void> {
+    const grant = running ?? (await this.share(form));
+    const delegate = await this.#world.fresh(delegateOf(form));
+    const shown = new Set(wordsIn(await readChart(delegate.chart({ grant }))));
+    const opened = new Set(wordsIn(await openEverything(this.#world, delegate, grant)));
+    const outcome = {
+      leaked: [...opened.difference(new Set(this.#words.allowed(form)))],
+      lost: this.#words.promised(form).filter((word) => !shown.has(word)),
+      overlookedByThisTest: [...shown.difference(opened)],
+    };
+    expect.soft(outcome, JSON.stringify(form)).toEqual({ leaked: [], lost: [], overlookedByThisTest: [] });
+  }
+
+  /** Requires that the patient's own doctor reads every word, so that none is hidden by having been dropped. */
+  async expectWholeForDoctor(): Promise<void> {
+    const chart = (await this.#world.fresh('alice')).chart({ patient: this.#world.patient });
+    const shown = new Set(wordsIn(await readChart(chart)));
+    expect.soft([...this.#words.places.keys()].filter((word) => !shown.has(word))).toEqual([]);
+  }
+}
+
+const delegateOf = ({ purpose }: ShareValues): string => (purpose === 'TREAT' ? 'bob' : 'rosa');
+
+async function readChart(chart): Promise<string> {
+  const { entries } = await chart.search();
+  const parts = [
+    entries.map(({ resource }) => resource),
+    (await chart.keyInformation()).sections.map(({ lines }) => lines),
+  ];
+  for (const { resource, hit } of entries)
+    for (const file of resource.content?.flatMap(({ attachment }) => fileInUrl(attachment.url ?? '') ?? []) ??
+      []) {
+      const stored = await chart.openFile({
+        file,
+        category: hit.compartment.category,
+        month: hit.compartment.period,
+      });
+      parts.push(await Array.fromAsync(stored.pieces(), textOf));
+    }
+  return textOf(parts);
+}
+
+/** Stores a file's resources as the `phr import` of 0.3.0 did, with that release's filing and keywords. */
+async function importWithoutChart(client, patient, name, text): Promise<void> {
+  const { sdk } = await releasedSdk('0.3.0');
+  const { items } = await openRecords(() => new Blob([text]).stream(), {
+    name,
+    zone: 'UTC',
+    subject: `Patient/${toHex(patient)}`,
+  });
+  const records = (await Array.fromAsync(items))
+    .filter(({ kind }) => kind === 'record')
+    .map(({ resource, bytes, origin }) => ({ ...sdk.resourceRecord(resource, { bytes }), origin }));
+  await client.records.uploadOnce({ patient, records });
+}

@@ -1,0 +1,25 @@
+import { it } from 'vitest';
+import { PRESET_NAMES } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { byTier } from '../../../tier.ts';
+import { PlantedChart } from './planted-chart.ts';
+
+it.each([
+  ['0.3.0', 4],
+  ['0.4.0', 5],
+] as const)(
+  'a share of what %s stored opens exactly the planted words that its form promises',
+  async (release, rules) => {
+    using world = await World.open(rules);
+    await world.write('pat', 'allergy', 'latex');
+    await world.assign('alice');
+    const chart = new PlantedChart(world);
+    await chart.write(release);
+    const running = await chart.share(chart.preset('opinion'), '0.4.0');
+    await world.voteRules();
+    for (const name of PRESET_NAMES) await chart.expectAsPromised(chart.preset(name));
+    await chart.expectAsPromised(chart.preset('opinion'), running);
+    for (const form of chart.randomForms(byTier(3, 30))) await chart.expectAsPromised(form);
+    await chart.expectWholeForDoctor();
+  },
+);
