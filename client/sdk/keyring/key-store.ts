@@ -83,6 +83,8 @@ export interface KeyringStatus {
   readonly hasGap?: boolean;
   /** The error for a box or supplement that no node could supply. A later load may find more keys. */
   readonly outage?: ClientError | undefined;
+  /** The boxes were deleted with the patient's account. */
+  readonly isErased?: boolean;
 }
 
 export const UNLOADED: KeyringStatus = { serial: 0, ledgerSerial: 0, isSound: true, isUnconfirmed: false };

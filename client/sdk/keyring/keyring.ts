@@ -62,6 +62,7 @@ import type { KeyFinding } from './report.ts';
 import { SeedListLoader } from './seed-lists/loader.ts';
 import { SeedListKeyring } from './seed-lists/seed-list-keyring.ts';
 import { findSeed, isWiped, newestSeed } from './seeds.ts';
+import { isUnavailable } from './stored-block.ts';
 
 /** The maximum number of derived compartments to cache. */
 const COMPARTMENTS_MAX = 20_000;
@@ -181,10 +182,10 @@ export class Keyrings {
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
         this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
-        this.#statuses.set(
-          toHex(patient),
-          await this.#chooseStore(ownKeyring, proven).load(proven, seal, options),
-        );
+        const status = await this.#chooseStore(ownKeyring, proven)
+          .load(proven, seal, options)
+          .catch((error: unknown) => this.#statusIfErased(patient, error, options));
+        this.#statuses.set(toHex(patient), status);
         this.#loadedHeights.set(ownKeyring, proven.height);
       },
     );
@@ -194,6 +195,12 @@ export class Keyrings {
     );
     await loaded;
     return ownKeyring;
+  }
+
+  /** Nodes delete an erased patient's boxes. That is final, and must not look like an outage. */
+  async #statusIfErased(patient: Uint8Array, error: unknown, options: CallOptions): Promise<KeyringStatus> {
+    if (!isUnavailable(error) || (await this.person(patient, options)).status !== 'revoked') throw error;
+    return { ...UNLOADED, isErased: true };
   }
 
   /** Chooses between committed generations and seed lists. No other code makes this decision. */

@@ -225,12 +225,13 @@ export class Records {
     if (held(categories).length === 0 && equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, categories);
     const seeds = held(categories);
-    if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
+    const { isSummaryOnly = false, hasGap = false, isErased = false } = this.#keyrings.status(patient);
+    if ((seeds.length === 0 && !isErased) || months?.length === 0)
+      throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
     const where = months === undefined ? { seeds } : { compartments: searchCompartmentsFor(seeds, months) };
     // A reader with the summary scope is expected to lack some seeds. The result is then incomplete only if a
     // generation is missing or the query names a category outside that scope.
-    const { isSummaryOnly = false, hasGap = false } = this.#keyrings.status(patient);
     const isPartial =
       isSummaryOnly && (hasGap || categories.some((name) => scopeOfCategory(name) === 'full'));
     const searched = await search(
@@ -286,7 +287,8 @@ export class Records {
     const background = { ...options, isBackground: true };
     await Promise.all([
       prefetchKeys(),
-      ...patients.map((patient) => logs.count(patient, sinceMs, background)),
+      // A patient's failure is reported when her own records are read.
+      Promise.allSettled(patients.map((patient) => logs.count(patient, sinceMs, background))),
     ]);
   }
 
