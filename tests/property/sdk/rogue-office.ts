@@ -296,7 +296,7 @@ async function seedsInReach({ network, patient, controlled, plantedSeeds, plante
             senderId: sender,
             recipient: keys.seal,
             context,
-            box: network.blocks.get(box.toString()),
+            box: network.everStored(box),
           };
           return decodeKeyringContents(unsealBox(sealed).plaintext).seeds;
         } catch {

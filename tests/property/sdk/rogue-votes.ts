@@ -69,7 +69,7 @@ export const VOTE_ATTACKS = {
  */
 export async function sharesInReach({ network, nodeKeys, earlierStates }) {
   const indices = new Map();
-  const fetchBlock = async (cid) => network.blocks.get(cid.toString());
+  const fetchBlock = async (cid) => network.everStored(cid);
   for (const state of [...earlierStates, network.state]) {
     const get = (key) => state.get(key);
     for (let i = 0; i < readCount(get, 'held', CONSORTIUM); i++) {

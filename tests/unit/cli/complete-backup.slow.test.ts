@@ -42,7 +42,7 @@ const withheld = new Set<string>();
 /** Supplies blocks as the other members would. The node under test stores no blocks itself. */
 const supply: BlockSupplier = async (cids, target) => {
   for (const cid of cids)
-    if (!withheld.has(String(cid))) await target.put(cid, clinic.network.blocks.get(String(cid))!);
+    if (!withheld.has(String(cid))) await target.put(cid, clinic.network.everStored(cid)!);
 };
 const init = () => ({ ...files, directory, name: 'old', genesis: clinic.network.genesis, nowMs: 0, supply });
 const update = (work?: ProgressContext) => updateContinuousBackup(init(), work);
@@ -145,7 +145,7 @@ describe('a backup', () => {
       supply: () => Promise.resolve(),
     });
     expect([made.missing, holds(kept, later), (await restore(later)).problems]).toEqual([NOTHING, true, []]);
-    const header = clinic.network.blocks.get(String(erased))!;
+    const header = clinic.network.everStored(erased)!;
     for (const bytes of [header, clinic.network.blocks.get(String(decodeRecordHeader(header).bodyCid))!])
       expect([holdsBytes(directory, bytes), holdsBytes(later, bytes)]).toEqual([true, false]);
   });
@@ -199,7 +199,7 @@ describe('a continuous backup', () => {
       expect((await restore(copy)).problems).toEqual([]);
       await updateContinuousBackup({ ...init(), directory: copy });
       expect([erased, ...added].map((cid) => holds(cid, copy))).toEqual([false, true, true]);
-      expect(holdsBytes(copy, clinic.network.blocks.get(String(erased))!)).toBe(false);
+      expect(holdsBytes(copy, clinic.network.everStored(erased)!)).toBe(false);
       using ledger = openLedgerReader(join(copy, 'ledger'));
       expect(ledger.height).toBe(clinic.network.height);
       expect(ledger.range('advice-boxes', new Uint8Array(0), 9)).toEqual([[utf8('new'), utf8('note')]]);
@@ -311,16 +311,14 @@ describe('a damaged continuous backup', () => {
     ['its folder of blocks is deleted', () => rmSync(inBackup('blocks'), { recursive: true })],
     [
       'a bit of a record flips',
-      () => flipBytesIn(packFiles(inBackup('blocks'))[0]!, clinic.network.blocks.get(String(header))!),
+      () => flipBytesIn(packFiles(inBackup('blocks'))[0]!, clinic.network.everStored(header)!),
     ],
     [
       'a bit of a record’s body flips',
       () =>
         flipBytesIn(
           packFiles(inBackup('blocks'))[0]!,
-          clinic.network.blocks.get(
-            String(decodeRecordHeader(clinic.network.blocks.get(String(header))!).bodyCid),
-          )!,
+          clinic.network.blocks.get(String(decodeRecordHeader(clinic.network.everStored(header)!).bodyCid))!,
         ),
     ],
     [

@@ -98,7 +98,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     clock,
     parts: () => parts,
     holds: async (cid: CID) => await parts.blocks.has(cid),
-    put: async (cid: CID) => await parts.blocks.put(cid, network.blocks.get(cid.toString())!),
+    put: async (cid: CID) => await parts.blocks.put(cid, network.everStored(cid)!),
     seen: async (cid: CID) => await parts.retention.seen(cid),
     settled: () => parts.retention.settled(),
     isScrubbed: () => parts.store.range('unscrubbed', new Uint8Array(0), 1).length === 0,
@@ -111,7 +111,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     },
     /** Copies the network's record blocks and new ledger blocks, and waits until retention has finished. */
     async follow(): Promise<void> {
-      for (const [name, bytes] of network.blocks) {
+      for (const [name, bytes] of [...network.blocks, ...network.deletedBlocks]) {
         const isHere = missing.has(name) || (await parts.blocks.has(parseLink(name)));
         if (!isHere) await parts.blocks.put(parseLink(name), bytes).catch(() => undefined);
       }
@@ -148,7 +148,7 @@ describe('block retention', () => {
     const { maria, network } = clinic;
     const [one] = await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(1) });
     const { recordId, header } = one!;
-    return { recordId, header, body: decodeRecordHeader(network.blocks.get(header.toString())!).bodyCid };
+    return { recordId, header, body: decodeRecordHeader(network.everStored(header)!).bodyCid };
   }
 
   /** Tom anchors a header of his own that links somebody else's body. */
@@ -204,7 +204,7 @@ describe('block retention', () => {
       return await node.parts().helia.blockstore.put(cid, bytes);
     };
     const { header, body } = await upload();
-    for (const cid of [header, body]) await stage(clinic.network.blocks.get(String(cid))!);
+    for (const cid of [header, body]) await stage(clinic.network.everStored(cid)!);
     const [expired, promised] = [await stage(utf8('expired')), await stage(utf8('promised'))];
     await node.parts().uploads.promise([promised]);
     const withoutRows = await node.parts().blocks.put(linkOf('raw', utf8('old')), utf8('old'));

@@ -95,7 +95,7 @@ export class Hoards {
     const { network, written } = this.#world;
     const link = written.get(token)?.header;
     if (this.#openers.has(token) || !link || isGone) return this.#openers.get(token);
-    const header = decodeRecordHeader(network.blocks.get(link.toString())!);
+    const header = decodeRecordHeader(network.everStored(link)!);
     const [opener] =
       [...this.#seeds].findLast(([, { category, generation, seed }]) => {
         if (category !== CATEGORY_OF[kind]) return false;

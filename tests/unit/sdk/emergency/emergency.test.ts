@@ -75,7 +75,8 @@ describe('emergencies and erasure', () => {
     const { hits } = await alice.records.search({ ...selectAllRecords(patient), keywords: '*' });
     await alice.records.open(hits[0]!);
     await tom.erasure.erasePerson(patient);
-    // The block is still in the test network's shared store, so the ledger's state alone causes the refusal.
+    // A node may not have deleted the blocks yet, so the client must go by the ledger.
+    for (const [cid, bytes] of network.deletedBlocks) network.blocks.set(cid, bytes);
     expect(network.blocks.has(hits[0]!.header.toString())).toBe(true);
     expect(await failureCode(alice.records.open(hits[0]!))).toBe('not-found');
   });

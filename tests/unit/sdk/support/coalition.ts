@@ -68,7 +68,7 @@ async function teamKeyOf(network, people, team, wanted) {
     const { seal, boxes, backLink } = readTeamKey(get, team, number);
     for (const { person, box } of boxes)
       for (const { keys } of people.filter((one) => equalBytes(one.keys.id, person)))
-        secret ??= await openTeamSecret({ team, number, seal }, keys, network.blocks.get(String(box)));
+        secret ??= await openTeamSecret({ team, number, seal }, keys, network.everStored(box));
     if (number === wanted) return secret && deriveTeamKeys({ team, number }, secret);
     secret &&= toggleTeamBackLink({ team, number }, secret, backLink);
   }
@@ -81,7 +81,7 @@ async function depositorOf(network, patient, nodes, isQuantum) {
   const { backend } = network;
   const deposit = readRecoverySharing((key) => network.state.get(key), patient);
   if (!deposit) return [];
-  const fetchBlock = (cid) => network.blocks.get(String(cid));
+  const fetchBlock = (cid) => network.everStored(cid);
   const parts = [];
   for (const keys of network.nodes) {
     const store = new ShareStore({ backend, keys, state: () => network.state, fetchBlock });
@@ -140,9 +140,9 @@ export async function textsOpenedBy(
     );
     for (const { box } of sealed.flatMap(({ body }) => body.entries ?? (body.box ? [body] : [])))
       for (const { keys } of people)
-        candidates.push(await openKeyBox(generation, keys, network.blocks.get(String(box))));
+        candidates.push(await openKeyBox(generation, keys, network.everStored(box)));
     for (const [position, entry] of readLockedBoxes(get, patient, serial).boxes.entries()) {
-      const box = network.blocks.get(String(entry.box));
+      const box = network.everStored(entry.box);
       const k = isRequested(serial, position) ? interpolate(shares) : ownKey;
       const point = k ? backend.group.multiply(k, entry.E) : entry.E;
       const keys =

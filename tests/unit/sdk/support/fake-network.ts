@@ -12,6 +12,7 @@ import {
   toHex,
   verifyTagged,
   type Backend,
+  type CID,
   type NodeKeys,
   type PersonKeys,
 } from '#crypto';
@@ -65,6 +66,7 @@ import { arrivalsAnswer } from './fake-arrivals.ts';
 import { FakeCredentials } from './fake-credentials.ts';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
+import { FakeLink, type Conditions } from './fake-link.ts';
 import { FakeProxies } from './fake-proxies.ts';
 import { blocksAnswer, createRecordLog, logAnswer, logBatchAnswer, tagsAnswer } from './fake-record-log.ts';
 import {
@@ -83,6 +85,7 @@ import {
   type StateAnswer,
   type Tampering,
 } from './fake-responses.ts';
+import { FakeRetention } from './fake-retention.ts';
 
 export const NETWORK_START_MS = Date.UTC(2026, 10, 22, 8);
 /** The interval between blocks on an idle network. */
@@ -98,8 +101,8 @@ export interface Founding {
 }
 
 /**
- * A whole network in one process, with the real ledger, certificates and proxies. Its routes and sessions are
- * fakes.
+ * A whole network in one process, with the real ledger, certificates, proxies and retention. Its routes and
+ * sessions are fakes.
  */
 export class FakeNetwork {
   readonly backend: Backend;
@@ -109,6 +112,8 @@ export class FakeNetwork {
   readonly genesisBytes: Uint8Array;
   readonly chainId: Uint8Array;
   readonly blocks = new Map<string, Uint8Array>();
+  /** The blocks that retention has deleted from `blocks`. */
+  readonly deletedBlocks = new Map<string, Uint8Array>();
   readonly heads: StateAnswer[] = [];
   /** Committed blocks, from height 1. */
   readonly chain: { block: Uint8Array; certificate: Uint8Array }[] = [];
@@ -118,6 +123,7 @@ export class FakeNetwork {
   /** Transactions of later rules, which are put at the start of the next block without validation. */
   readonly foreign: Uint8Array[] = [];
   tampering: Tampering = {};
+  conditions: Conditions = {};
   state: LedgerState;
   height = 0;
   timeMs: number;
@@ -129,6 +135,10 @@ export class FakeNetwork {
   /** The fork that the nodes report in their status. */
   alarm: NodeStatus['fork'];
   readonly #proxies: FakeProxies;
+  readonly #link = new FakeLink(this);
+  #retention = this.#startRetention();
+  /** Blocks without their `foreign` transactions, which retention cannot decode, by height. */
+  readonly #withoutForeign = new Map<number, Uint8Array>();
   readonly arrivals = new ArrivalRelay((key) => this.state.get(key), Date.now);
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
@@ -230,7 +240,20 @@ export class FakeNetwork {
 
   /** A `fetch` that reaches one node, for tests that build their own client. */
   fetchOf(node = 0): typeof fetch {
-    return (input, init) => this.#serve(this.nodes[node]!, fetchUrl(input), init ?? {});
+    return (input, init = {}) => {
+      const serve = async (): Promise<Response> => {
+        await this.#retention.settle();
+        const response = await this.#serve(this.nodes[node]!, fetchUrl(input), init);
+        await this.#retention.settle();
+        return response;
+      };
+      return this.conditions.roundTripMs ? this.#link.roundTrip(serve, init.signal) : serve();
+    };
+  }
+
+  /** A block as a node that never deletes would have it. Tests of secrecy must assume such a node. */
+  everStored(cid: CID | string): Uint8Array | undefined {
+    return this.blocks.get(String(cid)) ?? this.deletedBlocks.get(String(cid));
   }
 
   person(name: string): PersonKeys {
@@ -238,10 +261,9 @@ export class FakeNetwork {
   }
 
   /** Commits one block with these transactions. Returns the ledger's refusal, or undefined on success. */
-  commit(judged: Uint8Array[]): { code: string; facts: object } | undefined {
+  commit(judged: Uint8Array[], timeMs = this.timeMs + 1000): { code: string; facts: object } | undefined {
     const { backend, genesis, chainId } = this;
     const height = this.height + 1;
-    const timeMs = this.timeMs + 1000;
     const context = { chainId, genesis, height, timeMs };
     const applied = applyTransactions(backend, this.state, context, judged);
     if (!applied.ok) return applied;
@@ -252,8 +274,10 @@ export class FakeNetwork {
     const header = this.headerFor(height, timeMs, applied.state.root, transactions);
     const members = this.members(height);
     const certificate = this.certify(header, members.slice(0, quorum(members.length)));
-    const block = encodeBlock({ header, transactions, lastCommit: this.#parent.certificate, evidence: [] });
-    this.chain.push({ block, certificate: encodeCertificate(certificate) });
+    const block = { header, transactions, lastCommit: this.#parent.certificate, evidence: [] };
+    if (transactions.length > judged.length)
+      this.#withoutForeign.set(height, encodeBlock({ ...block, transactions: judged }));
+    this.chain.push({ block: encodeBlock(block), certificate: encodeCertificate(certificate) });
     this.#parent = { hash: hashHeader(header), certificate };
     this.heads.push({
       header: encodeHeader(header),
@@ -283,9 +307,22 @@ export class FakeNetwork {
     for (const keys of this.nodes) this.#proxies.add(keys);
     for (const [cid, bytes] of blocks) this.blocks.set(cid, bytes);
     [this.#parent, this.#blockMs] = [parent, timeMs];
+    this.#rereadChain();
+  }
+
+  #rereadChain(): void {
     this.recordLog = createRecordLog(this);
     this.tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
     this.directory = new FakeDirectory(this);
+    this.#retention = this.#startRetention();
+  }
+
+  #startRetention(): FakeRetention {
+    const blockAt = (height: number) => {
+      const { block, certificate } = this.chain[height - 1]!;
+      return { block: this.#withoutForeign.get(height) ?? block, certificate };
+    };
+    return new FakeRetention(this, blockAt, (owner) => this.#proxies.released(owner));
   }
 
   /** Backs up ledger and blocks. The returned function restores them and restarts the network by agreement. */
@@ -296,9 +333,7 @@ export class FakeNetwork {
       this.chain.length = this.heads.length = height;
       this.blocks.clear();
       for (const [cid, bytes] of blocks) this.blocks.set(cid, bytes);
-      this.recordLog = createRecordLog(this);
-      this.tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
-      this.directory = new FakeDirectory(this);
+      this.#rereadChain();
       this.endSessions();
       const body = { term: ++this.term, height, hash: parent.hash, journal: parent.hash };
       const shared = {
@@ -431,7 +466,7 @@ export class FakeNetwork {
     if (path === '/store/read') return blocksAnswer(this, json);
     if (path.startsWith('/store/')) return this.#block(path.slice('/store/'.length));
     if (path.startsWith('/arrivals')) return arrivalsAnswer(this.arrivals, path, json, person);
-    if (path === '/receipts') return this.#receipts(json);
+    if (path === '/receipts') return await this.#receipts(json);
     if (path === '/conversions') return await this.#proxies.conversions(json, person);
     if (path === '/identity/key') return this.identity.key(node);
     if (path === '/identity/evaluations') return await this.identity.evaluate(node, json, person);
@@ -519,11 +554,9 @@ export class FakeNetwork {
     const { blocks } = decode(bytes, STORE_REQUEST_BYTES_MAX) as {
       blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[];
     };
-    const cids = blocks.map((block) => {
-      const cid = linkOf(block.codec, block.bytes).toString();
-      this.blocks.set(cid, block.bytes);
-      return cid;
-    });
+    const linked = blocks.map((block) => ({ cid: linkOf(block.codec, block.bytes), bytes: block.bytes }));
+    if (!this.#retention.upload(linked)) return refusalResponse(403, 'forbidden', { reason: 'block-erased' });
+    const cids = linked.map(({ cid }) => String(cid));
     return jsonResponse({ cids: this.tampering.stored?.(cids) ?? cids });
   }
 
@@ -533,8 +566,9 @@ export class FakeNetwork {
     return given ? new Response(given as BodyInit) : refusalResponse(404, 'block-unavailable');
   }
 
-  #receipts(json: AnyRequestBody): Response {
+  async #receipts(json: AnyRequestBody): Promise<Response> {
     const headers = (json.headers ?? []).map(parseLink);
+    await this.#retention.promise(headers);
     return receiptsAnswer(this, fromHex(json.patient ?? ''), headers, this.members().slice(0, 3));
   }
 

@@ -7,6 +7,7 @@ import {
   readNetworkKey,
   readRecoverySharing,
   readSharing,
+  type Genesis,
   type LedgerState,
 } from '#consensus/ledger';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
@@ -24,6 +25,7 @@ import { encodeReleaseRequest } from '#node/api';
 interface Served {
   readonly backend: Backend;
   readonly chainId: Uint8Array;
+  readonly genesis: Genesis;
   readonly blocks: ReadonlyMap<string, Uint8Array>;
   readonly state: LedgerState;
   readonly height: number;
@@ -50,13 +52,18 @@ export class FakeProxies {
       head: () => served.tampering.behind ?? served.view(),
       fresh: () => true,
       clock: { now: () => served.timeMs, setTimeout: () => () => undefined },
-      accessWindowHeights: 32,
+      accessWindowHeights: served.genesis.parameters.accessWindowHeights,
       fetchBlock: (cid) => {
         const bytes = served.blocks.get(cid.toString());
         return bytes ? Promise.resolve(bytes) : Promise.reject(new Error('block unavailable'));
       },
     });
     this.#proxies.set(toHex(keys.id), { keys, proxy });
+  }
+
+  /** Makes the proxies forget the shares of a deleted grant or deposit. */
+  released(owner: Uint8Array): void {
+    for (const { proxy } of this.#proxies.values()) proxy.released(owner);
   }
 
   async conversions(json: AnyRequestBody, person: Uint8Array): Promise<Response> {

@@ -98,9 +98,7 @@ export async function seedsOpenedWith(network, patient, people, secrets = []) {
     const own = bodies.filter(({ kitSerial }) => kitSerial === serial);
     for (const { recipient, box } of own.flatMap((body) => body.entries ?? (body.box ? [body] : [])))
       for (const { keys } of people.filter((one) => equalBytes(one.keys.id, recipient)))
-        candidates.push(
-          await openKeyBox(generation, keys, network.blocks.get(String(box)) ?? new Uint8Array()),
-        );
+        candidates.push(await openKeyBox(generation, keys, network.everStored(box) ?? new Uint8Array()));
     const secret = candidates.find((one) => one && fitsCommitment(generation, 'full', one));
     if (!secret) continue;
     const opened = { ...generation, secret };
@@ -113,7 +111,7 @@ export async function seedsOpenedWith(network, patient, people, secrets = []) {
       })),
     );
     for (const { supplement } of own.filter((body) => body.supplement))
-      seeds.push(...(decryptSupplement(opened, network.blocks.get(String(supplement.block)))?.seeds ?? []));
+      seeds.push(...(decryptSupplement(opened, network.everStored(supplement.block))?.seeds ?? []));
   }
   return seeds;
 }

@@ -34,7 +34,7 @@ export function anchoredSince(network: FakeNetwork, height: number): Anchored[] 
       return transaction.body.records.map((record) => ({
         writer: transaction.sender,
         record,
-        header: decodeRecordHeader(network.blocks.get(record.header.toString())!),
+        header: decodeRecordHeader(network.everStored(record.header)!),
       }));
     }),
   );
@@ -77,7 +77,7 @@ export async function openableWith(
     for (const compartment of compartments) {
       try {
         const key = { kind: 'owner', compartment } as const;
-        const fetch = async (cid: { toString(): string }) => network.blocks.get(cid.toString())!;
+        const fetch = async (cid: { toString(): string }) => network.everStored(cid)!;
         await openRecord(network.backend, { header: one.header, key, fetch });
         open.push(one);
         break;
