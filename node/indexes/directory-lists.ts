@@ -24,8 +24,8 @@ const ENDS = 'directory-ends';
 const MEMORY = 'directory-memory';
 
 const DIGEST_BYTES = 32;
-/** Number of recent versions to keep, because other nodes may be a few blocks behind. */
-const VERSIONS_MAX = 16;
+/** Number of recent versions to keep. It covers the three seconds that a member's request may take, at 20 blocks a second. */
+export const VERSIONS_MAX = 64;
 
 /** The state of all lists after one block. */
 export interface DirectoryVersion {

@@ -11,7 +11,7 @@ import {
 import { quorum, type ValidatorSet } from '#consensus';
 import { decodeListHead, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
 import { sleep, type Clock } from '../runtime/clock.ts';
-import type { DirectoryLists, DirectoryVersion } from '../indexes/directory-lists.ts';
+import { VERSIONS_MAX, type DirectoryLists, type DirectoryVersion } from '../indexes/directory-lists.ts';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
 import type { Network } from '../network/network.ts';
 
@@ -23,7 +23,7 @@ export const DIRECTORY_LIMITS = {
   concurrentMax: 16,
 };
 const TIMEOUT_MS = 3_000;
-/** How long to wait for the next block, which reaches different nodes at slightly different times. */
+/** How long to wait for a block, which reaches different nodes at slightly different times. */
 const WAIT_MS = 2_000;
 const POLL_MS = 25;
 
@@ -65,8 +65,9 @@ export class DirectoryService {
     for (;;) {
       const version = lists.at(height);
       if (version !== undefined) return this.#sign(version);
-      const isNext = height === (lists.newest()?.height ?? 0) + 1;
-      if (!isNext || signal.aborted || clock.now() >= until) return new Uint8Array();
+      const ahead = height - (lists.newest()?.height ?? 0);
+      const isComing = ahead > 0 && ahead <= VERSIONS_MAX;
+      if (!isComing || signal.aborted || clock.now() >= until) return new Uint8Array();
       await sleep(clock, POLL_MS);
     }
   }

@@ -200,6 +200,12 @@ export class TransactionSubmitter {
           return submitted;
         });
       } catch (error) {
+        // A busy network can pass the expiry during a short outage. The unused nonce proves that the
+        // transaction was never committed, so it is safe to sign it again.
+        if (isLedgerRefusal(error, 'expired')) {
+          const { get, height } = await state.read([nonceKey], options);
+          if (height >= before.height + EXPIRY_HEIGHTS && readNonce(get, keys.id) === nonce) continue;
+        }
         // Another process of the same person used the nonce first. Read the new nonce and sign again.
         if (!isLedgerRefusal(error, 'nonce-used', 'nonce-ahead')) throw error;
       }

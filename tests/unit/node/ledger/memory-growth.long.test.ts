@@ -1,11 +1,12 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
-import { DirectoryLists } from '../../../../node/indexes/directory-lists.ts';
+import { DirectoryLists, VERSIONS_MAX } from '../../../../node/indexes/directory-lists.ts';
 import { systemClock } from '../../../../node/runtime/clock.ts';
 import { link, node, person } from '../../ledger/consortium.ts';
 import { silentLogger, TestChain } from '../test-chain.ts';
 
-const BLOCKS = 40;
+/** Enough to fill every cache of recent blocks before the first count. */
+const BLOCKS = VERSIONS_MAX + 24;
 /** Allows for the cache of recently decoded transactions, which holds up to 4 MB. */
 const ARRAYS_OF_TRANSACTION = 15;
 
