@@ -3,7 +3,7 @@ import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
-import { connectionState } from './network.ts';
+import { connectionState, recentBlocks } from './network.ts';
 import { session } from './session.ts';
 import { tasksRevision } from './tasks.ts';
 import { chartRevision, recordsRevision } from './records-revision.ts';
@@ -81,11 +81,16 @@ export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthoriz
 
 /** A read that timed out is retried automatically after this delay. */
 const ASK_AGAIN_MS = 10_000;
+/** Blocks that arrive within this time cause one reload. */
+const BLOCKS_CALM_MS = 1_000;
 
 /**
  * Makes a call when the page is shown, repeats it when the input changes or on `reload`, and aborts it when
  * the page is left. The previous result stays visible during a repeat. A call that failed because the node
  * was down is repeated when it is back.
+ *
+ * A repeat with the same input waits for the running call. If it aborted that call, frequent reloads would
+ * never show a result.
  */
 export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallState<OutputOf<N>> {
   const [settled, setSettled] = useState<Settled<OutputOf<N>>>();
@@ -96,10 +101,10 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const lastWhole = useRef<Settled<OutputOf<N>>>(undefined);
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
-  // Let a running call finish first. Otherwise the audit entries that it writes would restart it endlessly.
-  const writes = useRef(0);
-  if (!isReloading && LIVE.has(name)) writes.current = recordsRevision.value;
   const key = JSON.stringify([name, input]);
+  const wanted = round + revisionOf(name);
+  const revision = useRef(wanted);
+  if (!isReloading || asked.current !== key) revision.current = wanted;
   useEffect(() => {
     const controller = new AbortController();
     let timer = 0;
@@ -147,13 +152,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       window.clearTimeout(timer);
       controller.abort();
     };
-  }, [
-    key,
-    round,
-    NEWS.has(name) ? tasksRevision.value : 0,
-    CHART.has(name) ? chartRevision.value : 0,
-    writes.current,
-  ]);
+  }, [key, revision.current]);
   /** The cause of the failure is gone, so clear the error immediately. */
   const recover = (): void => {
     [isMissed.current, isUnreached.current] = [false, false];
@@ -172,3 +171,29 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   if (settled === undefined) return { kind: 'loading', ...(step === undefined ? {} : { step }), reload };
   return settled.kind === 'ready' ? { ...settled, isReloading, reload } : { ...settled, reload };
 }
+
+/** Reloads a call after new blocks, while the page waits for somebody else's decision. */
+export function useReloadOnBlocks({ reload }: CallState<unknown>, isWaiting: boolean): void {
+  useEffect(() => {
+    if (!isWaiting) return undefined;
+    let timer = 0;
+    const fire = (): void => {
+      timer = 0;
+      reload();
+    };
+    // The listener also runs at once, which covers a block that arrived during the first call.
+    const unsubscribe = recentBlocks.subscribe(() => {
+      timer ||= window.setTimeout(fire, BLOCKS_CALM_MS);
+    });
+    return () => {
+      unsubscribe();
+      window.clearTimeout(timer);
+    };
+  }, [isWaiting, reload]);
+}
+
+/** A number that grows whenever the call's result may have changed. */
+const revisionOf = (name: CallName): number =>
+  (NEWS.has(name) ? tasksRevision.value : 0) +
+  (CHART.has(name) ? chartRevision.value : 0) +
+  (LIVE.has(name) ? recordsRevision.value : 0);

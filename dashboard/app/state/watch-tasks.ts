@@ -54,12 +54,16 @@ export async function refreshTaskCounts(): Promise<void> {
 
 let timer = 0;
 let isFollowed = false;
+let isCounting = false;
 
 /** A doctor's worklist is refreshed even in a hidden tab, because the tab's title shows the count. */
 function refreshAll(): void {
   timer = 0;
   void refreshWorklist();
-  void refreshTaskCounts();
+  // On a slow connection, overlapping counts would pile up and delay everything else.
+  if (isCounting) return soon();
+  isCounting = true;
+  void refreshTaskCounts().finally(() => (isCounting = false));
 }
 
 /** Do not reset a running timer, or it would never fire on a busy network. */

@@ -1,4 +1,3 @@
-import { useEffect } from 'preact/hooks';
 import {
   Button,
   CopyCode,
@@ -10,24 +9,19 @@ import {
   SummaryList,
 } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
-import { recentBlocks } from '../../state/network.ts';
 import { useAction } from '../../state/use-action.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, useReloadOnBlocks } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { AccountStatusTag } from './overview.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { homePath } from '../../state/session.ts';
 
-/** The status of the user's application, refreshed with every block. */
+/** The status of the user's application, refreshed until it is approved. */
 export function Page() {
   const application = useCall('account.getApplicationStatus', undefined);
   const refresh = useAction('account.refresh');
-  const newest = recentBlocks.value[0]?.height ?? 0;
-  const { reload } = application;
-  useEffect(() => {
-    if (newest > 0) reload();
-  }, [newest, reload]);
   const isActive = application.kind === 'ready' && application.value.state === 'active';
+  useReloadOnBlocks(application, !isActive);
   const go = async (): Promise<void> => {
     const result = await refresh.run(undefined);
     if (result?.kind === 'in') navigate(homePath(result.person), 'replace');

@@ -1,10 +1,9 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { CommitNotice, FocusOnMount, Literal, Notice, Panel } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { recentBlocks } from '../../state/network.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, useReloadOnBlocks } from '../../state/use-call.ts';
 import { useCommit } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -48,9 +47,8 @@ export function Registration({
   };
   const isWaiting =
     state.kind === 'ready' &&
-    !state.isReloading &&
     (state.value.isCardPending || state.value.card.state === 'unsealed' || state.value.stay?.isWakePending);
-  useEffect(() => (isWaiting ? state.reload() : undefined), [recentBlocks.value]);
+  useReloadOnBlocks(state, isWaiting === true);
   return (
     <CallResult state={state}>
       {(view) => (

@@ -15,10 +15,9 @@ import {
   Tag,
   Time,
 } from '../../design/index.ts';
-import { recentBlocks } from '../../state/network.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, useReloadOnBlocks } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyRow } from '../../worker/emergencies.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
@@ -45,7 +44,8 @@ export function Page() {
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
   const rows = state.kind === 'ready' ? state.value.rows : [];
-  useNewsOf(rows.some(isMoving), state.reload);
+  // Other people may countersign or end an access. One failed reload must not end the wait for them.
+  useReloadOnBlocks(state, state.kind === 'failed' || rows.some(isMoving));
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
   const mine = rows.filter(({ doctor }) => doctor === me);
   const [lastOpened, setOpened] = useState<{ id: string; content: EmergencyOpened }>();
@@ -130,17 +130,6 @@ export function Page() {
 
 const isOpen = ({ phase }: EmergencyRow): boolean => phase === 'open';
 const isMoving = (row: EmergencyRow): boolean => row.phase === 'waiting' || isOpen(row);
-
-/**
- * Reloads the list on every block while an access is pending or open, since other people may countersign, end
- * or review it.
- */
-function useNewsOf(isFollowed: boolean, reload: () => void): void {
-  const newest = recentBlocks.value[0]?.height;
-  useEffect(() => {
-    if (newest !== undefined && isFollowed) reload();
-  }, [newest]);
-}
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 

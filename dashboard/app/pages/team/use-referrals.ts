@@ -6,13 +6,12 @@ import type { ReferralRow } from '../../worker/team/referrals.ts';
 /** The referrals to the user's teams. They are read again after each refresh of the worklist, which follows the ledger. */
 export function useReferrals(): CallState<ReferralRow[]> {
   const state = useCall('team.listReferrals', undefined);
-  const isIdle = state.kind !== 'loading' && !(state.kind === 'ready' && state.isReloading);
   const refreshed = worklist.value;
   const seen = useRef(refreshed);
   useEffect(() => {
-    if (!isIdle || seen.current === refreshed) return;
+    if (seen.current === refreshed) return;
     seen.current = refreshed;
     state.reload();
-  }, [refreshed, isIdle]);
+  }, [refreshed]);
   return state;
 }
