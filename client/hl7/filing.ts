@@ -9,6 +9,7 @@ import {
   ChartDraft,
   contradicts,
   Hl7Conflict,
+  labelRestricted,
   type PatientMessage,
 } from '#client/clinical/hl7';
 import {
@@ -65,6 +66,7 @@ export class Filing {
       try {
         this.#identify(draft, message, decision);
         applyMessage(draft, message, decision?.overrule);
+        labelRestricted(draft);
       } catch (error) {
         if (count > 0 && (error instanceof Hold || error instanceof Hl7Conflict)) break;
         throw error;

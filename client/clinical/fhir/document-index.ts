@@ -4,6 +4,7 @@
  * it.
  */
 import { at, objectsOf, textOf } from '../resource.ts';
+import { RESTRICTED_LABEL } from '../withholding.ts';
 
 const TAG_SYSTEM = 'urn:phr-mesh:document';
 export const WORDS_EXTENSION = 'urn:phr-mesh:document-words';
@@ -21,19 +22,25 @@ export interface DocumentIndex {
   /** The document does not state its date: it was taken from the file's name or modification time. */
   readonly isDateEstimated?: boolean | undefined;
   readonly text?: DocumentText | undefined;
+  /** The document's source restricts it, which keeps it out of shares. */
+  readonly isRestricted?: boolean | undefined;
 }
 
 type DocumentTag = 'date-estimated' | `text-${TextCoverage}`;
 
 /** The members of a DocumentReference that hold an index. */
-export function documentIndexMembers({ isDateEstimated, text }: DocumentIndex) {
+export function documentIndexMembers({ isDateEstimated, text, isRestricted }: DocumentIndex) {
   const codes: DocumentTag[] = [
     ...(isDateEstimated === true ? (['date-estimated'] as const) : []),
     ...(text === undefined ? [] : ([`text-${text.coverage}`] as const)),
   ];
   const valueString = text?.words.join(' ') ?? '';
+  const meta = {
+ ...(isRestricted === true && { security: [RESTRICTED_LABEL] }),
+ ...(codes.length > 0 && { tag: codes.map((code) => ({ system: TAG_SYSTEM, code })) }),
+};
   return {
-    ...(codes.length > 0 && { meta: { tag: codes.map((code) => ({ system: TAG_SYSTEM, code })) } }),
+    ...(Object.keys(meta).length > 0 && { meta }),
     ...(valueString !== '' && { extension: [{ url: WORDS_EXTENSION, valueString } as const] }),
   };
 }

@@ -1,5 +1,6 @@
 /** Imports a file of HL7 v2 messages: bare, in batches (FHS, BHS), or with the MLLP framing of a captured feed. */
 import { utf8 } from '#crypto';
+import type { Origin } from '../identity/origin.ts';
 import type { ByteSource, ParsedItem } from '../import/import-item.ts';
 import type { OpenRecordsOptions } from '../import/parse-file.ts';
 import { readAllBytes, type ByteCounter } from '../import/streams/byte-reader.ts';
@@ -13,6 +14,7 @@ import { compact, derivedId, instant } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { parseMessage, type PatientMessage } from './message.ts';
 import { isOriginal } from './names.ts';
+import { findRestricted } from './restrictions.ts';
 import { stageOf } from './revision.ts';
 
 /** Maximum file size. The whole file is held in memory, because its last message may correct its first. */
@@ -104,6 +106,8 @@ class FileCharts {
   /** The resources that this file has changed, by `Type/id`. */
   readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
   readonly #digests = new Set<string>();
+  /** The restricted resources. They are marked in their origin, because a label would change their import ids. */
+  readonly #restricted = new Set<string>();
 
   /** @param charts the resources from earlier files, by subject; this file's changes are made in place */
   constructor(charts: Map<string, Map<string, Resource>>) {
@@ -143,6 +147,8 @@ class FileCharts {
       return yield refusal(line, error.message);
     }
     this.#digests.add(digest);
+    const original = draft.get(originalKey(draft, message));
+    for (const key of original ? findRestricted(original, draft) : []) this.#restricted.add(key);
     this.#charts.set(subject, chart);
     // A message already imported from an earlier file still identifies its patient, and its original is
     // counted as already stored.
@@ -168,7 +174,8 @@ class FileCharts {
       const versioned = compact({ ...resource, meta: laterMeta(versionMeta(resource, recorded), before) });
       chart?.set(key, versioned);
       const json = JSON.stringify(versioned);
-      yield { kind: 'record', line, bytes: utf8(json), resource: JSON.parse(json) as Resource, origin: {} };
+      const origin: Origin = this.#restricted.has(key) ? { restricted: 'true' } : {};
+      yield { kind: 'record', line, bytes: utf8(json), resource: JSON.parse(json) as Resource, origin };
     }
   }
 }

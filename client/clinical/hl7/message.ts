@@ -58,7 +58,7 @@ export interface PatientMessage {
   /** When the sender recorded the event. ADT messages take effect in this order. */
   readonly recorded: string;
   /**
-   * The bytes as received. For a message about several patients, only the MSH and EVN segments and this
+   * The bytes as received. For a message about several patients, only the MSH, EVN and leading ARV segments and this
    * patient's segments.
    */
   readonly original: Uint8Array;
@@ -115,6 +115,8 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
   if (sent === undefined) throw new Hl7Error('field-missing', 'MSH-7 has no valid time');
   const recorded = instant(dateTime(evn, 2, sender)) ?? sent;
   const occurred = dateTime(evn, 6, sender) ?? recorded;
+  // An ARV before the first PID restricts every patient's part (v2.9).
+  const leading = body.slice(0, body.findIndex(({ name }) => name === 'PID')).filter(({ name }) => name === 'ARV');
   const groups = groupByPatient(body.filter((segment) => segment !== evn));
   return groups.map((group) => ({
     ...header,
@@ -127,7 +129,7 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
     original:
       groups.length === 1
         ? bytes
-        : joinBytes([...shared, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)])),
+        : joinBytes([...shared, ...leading, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)])),
     ...readContent(group, { ...header, occurred }, { ...sender, problems: new Set(problems) }),
   }));
 }

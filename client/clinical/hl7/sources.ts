@@ -45,7 +45,7 @@ export function findHl7Sources(versions: readonly Resource[], others: readonly R
     // A message has no link to its allergies, and none to its results once their report is erased.
     const isNamed = (entry: Resource): boolean =>
       entry.resourceType === 'AllergyIntolerance'
-        ? names(resource, 'AL1', entry) || names(resource, 'IAM', entry)
+        ? namesAllergy(resource, entry)
         : parents.length === 0 && related.some((key) => !reports.has(key)) && names(resource, 'OBX', entry);
     if (!isLinked && !versions.some(isNamed)) return [];
     const hasAllergies = /^(?:AL1|IAM)/m.test(originalText(resource));
@@ -65,6 +65,9 @@ export function findHl7Sources(versions: readonly Resource[], others: readonly R
     ),
   ];
 }
+
+export const namesAllergy = (original: Resource, allergy: Resource): boolean =>
+  names(original, 'AL1', allergy) || names(original, 'IAM', allergy);
 
 const keyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${textOf(id) ?? ''}`;
 

@@ -68,8 +68,10 @@ export async function sortFolder<File extends FolderFile>(
   const described = await xdmEntries(files);
   const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
   const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
-  for (const file of files) {
-    const { name } = file;
+  for (const given of files) {
+    const { name } = given;
+    const stated = described.get(name.toLowerCase());
+    const file = stated?.isRestricted ? { ...given, isRestricted: true } : given;
     const disc = discs.find((root) => name.startsWith(root));
     const code = SYSTEM_FILE.test(name.slice(chosen.length))
       ? 'system-file'
@@ -82,7 +84,7 @@ export async function sortFolder<File extends FolderFile>(
     const study = typeof kind === 'string' ? undefined : kind;
     if (kind === 'data') data.push(file);
     else if (study === undefined && (kind === 'pdf' || disc === undefined))
-      documents.push(fileDocument(file, described.get(name.toLowerCase())));
+      documents.push(fileDocument(file, stated));
     else {
       // A DICOM disc is kept as one document, including its viewer. Loose images are grouped by study.
       const key = disc === undefined ? `study:${study?.uid || folderOf(name)}` : `disc:${disc}`;

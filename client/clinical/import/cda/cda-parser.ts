@@ -101,7 +101,9 @@ export async function* parseCda(
       },
     ],
   };
+  // A label in the resources would change their import ids.
+  const marked = narrative.isRestricted && { origin: { restricted: 'true' } as const };
   for (const resource of [reference, binary])
-    yield { kind: 'record', line: 1, bytes: encodeResource(resource), resource };
+    yield { kind: 'record', line: 1, bytes: encodeResource(resource), resource, ...marked };
   yield { kind: 'reject', line: 1, code: 'document-alone' };
 }

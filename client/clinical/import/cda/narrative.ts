@@ -1,5 +1,6 @@
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
+import { restricts } from '../confidentiality.ts';
 import { NarrativeLines } from './narrative-lines.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
@@ -25,6 +26,8 @@ export interface CdaNarrative {
   readonly people: readonly string[];
   readonly text: string;
   readonly sections: readonly CdaSection[];
+  /** Whether the document, its body, a section or an entry has a restricting confidentiality code. */
+  readonly isRestricted: boolean;
   /** The embedded file in base64, if the document only wraps a PDF or an image. */
   readonly file?: { readonly contentType: string; readonly data: string };
 }
@@ -38,6 +41,7 @@ const DEPTH_MAX = 256;
 const SECTIONS_MAX = 500;
 const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
+const CONFIDENTIALITY_OID = '2.16.840.1.113883.5.25';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
 /** A section that is being parsed. */
@@ -62,6 +66,7 @@ class NarrativeReader {
   readonly #people: string[] = [];
   #title = '';
   #made = '';
+  #isRestricted = false;
   #person = '';
   #file = { contentType: '', data: '' };
   /** The open section text or entry, and its depth. */
@@ -71,6 +76,9 @@ class NarrativeReader {
     const parent = this.#path.at(-1);
     if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
     const section = this.#sections.at(-1);
+    // An entry has no confidentialityCode, and is labelled by an observation's value instead (HL7 DS4P).
+    if (name === 'confidentialityCode' || said('codeSystem') === CONFIDENTIALITY_OID)
+      this.#isRestricted ||= restricts(said('code'));
     if (this.#block?.is === 'text') this.#lines.open(name, said);
     else if (this.#block !== undefined) this.#openInEntry(name, parent, said);
     else if (name === 'section') {
@@ -205,7 +213,7 @@ class NarrativeReader {
     if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
     const file = isWhole ? { file: this.#file } : {};
     const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
-    return { title, made, people, text: this.#lines.textFrom(0), sections: this.#closedSections, ...file };
+    return { title, made, people, text: this.#lines.textFrom(0), sections: this.#closedSections, isRestricted: this.#isRestricted, ...file };
   }
 }
 

@@ -22,6 +22,8 @@ export interface FolderFile {
   readonly open: () => ByteSource;
   /** Random access, where the file is not compressed. */
   readonly seekable?: SeekableFile;
+  /** Whether the metadata of its package restricts it. */
+  readonly isRestricted?: boolean;
 }
 
 export interface DocumentDetails extends DocumentIndex {
@@ -88,6 +90,7 @@ export function fileDocument(file: FolderFile, stated?: XdmEntry): ImportDocumen
       contentType: pdf === undefined ? mediaTypeFromPath(name) : 'application/pdf',
       person: fileTitle(stated?.person),
       text: pdf?.text,
+      ...(file.isRestricted && { isRestricted: true }),
     };
   };
   return { name, size, files: [file], open, describe };
@@ -119,6 +122,7 @@ export function dicomDocument(
     ),
     contentType: isOne ? 'application/dicom' : 'application/zip',
     person: fileTitle(distinct(studies.map(({ person }) => person))),
+    ...(files.some(({ isRestricted }) => isRestricted) && { isRestricted: true }),
   };
   return {
     name: isOne ? first.name : root || './',

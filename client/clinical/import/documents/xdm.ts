@@ -1,10 +1,12 @@
 /** METADATA.XML of an IHE XDM package (ITI TF-3, 4.2.3.2), in which portals describe the documents beside it. */
 import { SaxesParser } from 'saxes';
+import { restricts } from '../confidentiality.ts';
 import type { ByteSource } from '../import-item.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import { calendarDay } from './file-names.ts';
 
 const METADATA_BYTES_MAX = 16 * 1024 * 1024;
+const CONFIDENTIALITY_SCHEME = 'urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f';
 
 export interface XdmEntry {
   /** The document's path, relative to the metadata. */
@@ -12,11 +14,14 @@ export interface XdmEntry {
   readonly title: string | undefined;
   readonly day: string | undefined;
   readonly person: string | undefined;
+  readonly isRestricted: boolean;
 }
 
 /** Returns the entries before the first error. The documents are imported even without their entries. */
 export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
-  const entries: XdmEntry[] = [];
+  const entries: (Omit<XdmEntry, 'isRestricted'> & { id: string })[] = [];
+  const restricted = new Set<string | undefined>();
+  let id = '';
   const parser = new SaxesParser();
   const path: string[] = [];
   let slots = new Map<string, string[]>();
@@ -27,7 +32,10 @@ export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
   parser.on('error', () => void (isBroken = true));
   parser.on('opentag', ({ name, attributes }) => {
     path.push(name.slice(name.indexOf(':') + 1));
-    if (isAt('ExtrinsicObject')) [slots, title] = [new Map<string, string[]>(), undefined];
+    if (isAt('ExtrinsicObject')) [slots, title, id] = [new Map<string, string[]>(), undefined, attributes['id'] ?? `${entries.length}`];
+    // A classification is either inside its document's entry, or names it.
+    else if (attributes['classificationScheme']?.toLowerCase() === CONFIDENTIALITY_SCHEME && restricts(attributes['nodeRepresentation'] ?? ''))
+ restricted.add(path.includes('ExtrinsicObject') ? id : attributes['classifiedObject']);
     else if (isAt('ExtrinsicObject', 'Name', 'LocalizedString')) title ??= attributes['value'];
     else if (isAt('ExtrinsicObject', 'Slot')) slots.set(attributes['name'] ?? '', (values = []));
   });
@@ -39,6 +47,7 @@ export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
       const day = (slot: string): string | undefined => calendarDay(slots.get(slot)?.[0]);
       const name = slots.get('sourcePatientInfo')?.find((field) => field.startsWith('PID-5|'));
       entries.push({
+ id,
         // A long URI is split into numbered values.
         uri: (slots.get('URI') ?? []).map((part) => part.replace(/^\d+\|/, '')).join(''),
         title,
@@ -53,5 +62,5 @@ export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
     if (isBroken || counter.bytesRead > METADATA_BYTES_MAX) break;
     parser.write(text);
   }
-  return entries;
+  return entries.map(({ id: name, ...entry }) => ({ ...entry, isRestricted: restricted.has(name) }));
 }

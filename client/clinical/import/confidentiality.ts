@@ -1,0 +1,8 @@
+/**
+ * The confidentiality codes that restrict nothing: those of HL7 v3, of HL7 v2 tables 0177 and 0272, and "normal"
+ * in SNOMED CT, which Swiss documents use.
+ */
+const USUAL = /^(?:[ULMN]|UC|NO|NONE|NORMAL|USUAL(?: CONTROL)?|UNRESTRICTED|17621005|1051000195109|)$/i;
+
+/** Whether a source's confidentiality code is a restriction. An unknown code counts as one. */
+export const restricts = (code: string): boolean => !USUAL.test(code.trim());
