@@ -26,6 +26,7 @@ import {
 import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { choiceText, notesPhrase } from '../datatypes/value.ts';
+import { rowKeywordOf } from '../fhir/unread-columns.ts';
 
 const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
 
@@ -71,6 +72,12 @@ const remarksOf = ({ extension }: JsonObject, language: string): Phrase[] =>
   objectsOf(extension)
     .filter(({ url }) => REMARK.test(textOf(url) ?? ''))
     .map((one) => choiceText(one, 'value', language));
+
+/** The other cells of an imported reading's row, if the reader has them. */
+const unreadColumnsOf = (reading: JsonObject, context: RecordContext): string[] =>
+  reading['resourceType'] === 'Observation' && rowKeywordOf(reading) !== undefined
+    ? context.candidatesFor(`Basic/${String(reading['id'])}`, reading).map(({ text }) => narrativeText(text))
+    : [];
 
 /**
  * Labels that name a kind of resource. The statement may repeat such a label, as in `Consent: Consent
@@ -179,6 +186,7 @@ export function displayResource(
         [
           changePhrase(json),
           notesPhrase(json['note']),
+          ...unreadColumnsOf(json, context),
           ...remarksOf(json, context.language),
           isSaid ? '' : more,
         ],

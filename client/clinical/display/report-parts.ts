@@ -7,6 +7,7 @@ import { resourceKeyOf } from '../identity/reference.ts';
 import { at, objectsOf, type Resource } from '../resource.ts';
 import { isolateOf, parentsOf } from '../meaning/test-identity.ts';
 import { isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
+import { isUnreadColumns } from '../fhir/unread-columns.ts';
 
 const HOLDER_TYPES = ['DiagnosticReport', 'DocumentReference', 'Encounter'];
 
@@ -19,6 +20,8 @@ export const isReportHolder = (resource: Resource | undefined): boolean =>
 
 /** The entries that show a resource or link to it, nearest first. An original message may have several. */
 export function holdersOf(resource: Resource | undefined, context: RecordContext): Resource[] {
+  if (resource !== undefined && isUnreadColumns(resource))
+    return [...context.candidatesFor(`Observation/${String(resource['id'])}`, resource)];
   if (resource === undefined || !isFromMessage(resource)) return [];
   const isWithdrawn = (one: Resource): boolean => isEnteredInError(one) || one['status'] === 'cancelled';
   const find = (reference: unknown): Resource[] => [context.resolve(reference, resource) ?? []].flat();

@@ -120,6 +120,8 @@ interface RecordItem extends ItemPlace {
    * them.
    */
   readonly earlierForms?: readonly Uint8Array[];
+  /** The cells of the row that were not understood, to be stored beside the reading. */
+  readonly unread?: Resource;
   /** The full URL of a Patient in a Bundle, by which other resources may refer to it. */
   readonly url?: string;
   /** Where a FHIR resource came from; to be stored beside it. */

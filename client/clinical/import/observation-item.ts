@@ -1,4 +1,5 @@
 import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
+import { unreadColumns } from '../fhir/unread-columns.ts';
 import { RecordsError } from '../records-error.ts';
 import { equalBytes, utf8 } from '#crypto';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
@@ -6,10 +7,17 @@ import { digest64, digestHex } from './digest-set.ts';
 
 type Maker = (id: string) => Authored<'Observation'>;
 
+/** A cell that has no field in the reading. */
+export interface RowNote {
+  readonly text: string;
+  /** True unless the cell is known to be about the value, as a comment is. */
+  readonly isUnread: boolean;
+}
+
 /** Extra data that a table row adds to a reading. */
 export interface RowExtras {
   /** Called only if the reading is stored. */
-  readonly notes?: () => readonly string[];
+  readonly notes?: () => readonly RowNote[];
   /** The keys and resources that earlier releases may have generated for the row. */
   readonly earlier?: readonly { readonly key: string; readonly make: Maker }[];
 }
@@ -30,14 +38,18 @@ export function observationItem(
   try {
     const plain = make(idOf(key));
     const plainBytes = encodeResource(plain);
-    const resource = withNotes(plain, notes?.() ?? []);
+    const all = notes?.() ?? [];
+    const { unread = [], comments = [] } = Object.groupBy(all, ({ isUnread }) => isUnread ? 'unread' : 'comments');
+    const resource = withNotes(plain, comments);
     // The vital signs profile has no notes, so they are added after validation.
     const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
     const forms = [plainBytes, ...earlier.map((one) => encodeResource(one.make(idOf(one.key))))];
+    // Release 0.4.0 stored the unread cells as notes too.
+    if (unread.length > 0) forms.push(utf8(JSON.stringify(withNotes(plain, all))));
     const earlierForms = forms.filter(
       (form, i) => !equalBytes(form, bytes) && forms.findIndex((one) => equalBytes(one, form)) === i,
     );
-    return { kind: 'record', line, bytes, resource, key, ...(earlierForms.length > 0 && { earlierForms }) };
+    return { kind: 'record', line, bytes, resource, key, ...(earlierForms.length > 0 && { earlierForms }), ...(unread.length > 0 && { unread: unreadColumns(plain, unread.map(({ text }) => printable(text))) }) };
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
     const isTold = error.code === 'unit-unknown' || error.code === 'implausible';
@@ -45,10 +57,12 @@ export function observationItem(
   }
 }
 
-function withNotes(resource: Authored<'Observation'>, notes: readonly string[]): Authored<'Observation'> {
+const printable = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, ' ');
+
+function withNotes(resource: Authored<'Observation'>, notes: readonly RowNote[]): Authored<'Observation'> {
   const own = resource.note ?? [];
-  const added = [...new Set(notes)]
+  const added = [...new Set(notes.map(({ text }) => text))]
     .filter((text) => !own.some((note) => note.text === text))
-    .map((text) => ({ text: text.replaceAll(/[^\P{Cc}\n]/gu, ' ') }));
+    .map((text) => ({ text: printable(text) }));
   return added.length === 0 ? resource : { ...resource, note: [...own, ...added] };
 }

@@ -6,6 +6,7 @@ import { FINDING_KEYWORD, isUnclassifiedFinding } from '../meaning/sections.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
+import { isUnreadColumns, rowKeywordOf } from '../fhir/unread-columns.ts';
 
 /**
  * Maximum keywords per record. Each becomes a search tag, and an anchor allows 64 tags per record
@@ -168,6 +169,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
     ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),
+    ...objectsOf(resource).filter(isUnreadColumns).flatMap((one) => rowKeywordOf(one) ?? []),
     ...flagKeywords(display),
     ...found.codes,
   ];

@@ -140,6 +140,22 @@ export async function findUnanchored(
   };
 }
 
+/**
+ * Gives nonces to the unread columns of fresh readings, and drops those that an interrupted import has stored.
+ * A reading that is already present gets none: it may have them as notes.
+ */
+export async function withUnanchoredColumns(
+  connection: Connection,
+  keyrings: Keyrings,
+  { patient, records }: UnanchoredInit,
+  options: CallOptions,
+): Promise<UploadRecord[]> {
+  const columns = { patient, records: records.flatMap(({ unread }) => unread ?? []), isRestoring: true };
+  const { fresh } = await findUnanchored(connection, keyrings, columns, options);
+  const byBytes = new Map(fresh.map((one) => [one.resource, one]));
+  return records.map((one) => (one.unread ? { ...one, unread: byBytes.get(one.unread.resource) } : one));
+}
+
 const isSameContent = (
   stored: RecordContent,
   { resource, origin, earlierForms = [] }: UploadRecord,

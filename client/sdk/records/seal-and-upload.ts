@@ -70,6 +70,8 @@ export interface UploadRecord {
    * patient has one of them.
    */
   readonly earlierForms?: readonly Uint8Array[];
+  /** The unread columns of a table row. They are stored whenever this record is, and not counted. */
+  readonly unread?: UploadRecord | undefined;
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;

@@ -1,5 +1,6 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
 import { namesOtherSpecimen } from '../../meaning/test-identity.ts';
+import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { isBloodSpecimen } from './laboratory-result.ts';
@@ -9,7 +10,7 @@ import type { TableRow } from './table-row.ts';
 
 export interface RowContext {
   /** `Heading: cell` for each cell that has no field in the record. Comments are added without a heading. */
-  readonly notes: readonly string[];
+  readonly notes: readonly RowNote[];
   /** The cell or title that names a specimen other than blood; '' if there is none. */
   readonly specimen: string;
   /** Whether the row has words that we do not understand, which may change what the value means. */
@@ -53,6 +54,8 @@ export function contextColumns(
   );
 }
 
+const isUnread = ({ role }: ImportColumn): boolean => role === undefined || role === 'kind';
+
 /** @param titles the nearest first */
 export function readRowContext(
   row: TableRow,
@@ -65,14 +68,15 @@ export function readRowContext(
   const kept = cells.slice(0, NOTES_MAX);
   for (const { column } of kept) row.take(column);
   const unread = cells
-    .filter(({ column }) => column.role === undefined || column.role === 'kind')
+    .filter(({ column }) => isUnread(column))
     .map(({ text }) => text);
   const stated = cells.find(({ column }) => column.role === 'specimen')?.text;
   const specimen = stated ?? [...unread, ...titles].find(namesOtherSpecimen) ?? '';
   return {
-    notes: kept.map(({ column, text }) =>
-      column.role === 'note' || column.text === '' ? text : `${column.text}: ${text}`,
-    ),
+    notes: kept.map(({ column, text }) => ({
+      text: column.role === 'note' || column.text === '' ? text : `${column.text}: ${text}`,
+      isUnread: isUnread(column),
+    })),
     specimen: isBloodSpecimen(specimen) ? '' : specimen,
     hasUnreadWords: stated === undefined && unread.some((text) => /\p{L}/u.test(text)),
   };

@@ -276,7 +276,7 @@ export class ValueReader {
   #result(
     { row, column, effective }: ValueCell,
     result: LaboratoryResult,
-    notes: readonly string[],
+    notes: RowContext['notes'],
     earlier: readonly LaboratoryResult[] = [],
   ): ParsedItem {
     const formOf = (one: LaboratoryResult) => ({

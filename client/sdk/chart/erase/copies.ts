@@ -17,7 +17,8 @@ export interface EntryCopy {
   /**
    * - `version`: a version of the entry itself.
    * - `file`: a Binary, or a part of a stored file, that the entry has as an attachment.
-   * - `original`: an HL7 message that the entry came from, or the report that was made from that message.
+   * - `original`: an HL7 message that the entry came from, the report that was made from that message, or the
+   *   unread columns of the entry's row in a table.
    * - `summary`: an emergency summary that may quote the entry.
    * - `duplicate`: a closed duplicate from which the entry was copied. `id` is that patient's.
    */

@@ -11,6 +11,7 @@ import {
   isGloballyUnique,
   isObject,
   parseReference,
+  rowKeywordOf,
   textOf,
   type Resource,
 } from '#client/clinical';
@@ -113,6 +114,13 @@ export class CopyFinder {
     return sources.flatMap(({ resource, isShared }) =>
       copiesOf([hits.get(resource) ?? []].flat(), 'original', isShared || !isWholeEntry),
     );
+  }
+
+  /** The unread columns of imported readings. */
+  async columns(versions: readonly OpenedRecord[], isWholeEntry: boolean): Promise<FoundCopy[]> {
+    const anyOf = versions.flatMap((record) => rowKeywordOf(parseRecordResource(record)) ?? []);
+    if (anyOf.length === 0) return [];
+    return copiesOf(await this.find({ anyOf, isByPeople: true }), 'original', !isWholeEntry);
   }
 
   async #openOthers(

@@ -114,6 +114,7 @@ export async function planErasure(
   const found = [
     ...(await finder.files(opened)),
     ...(await finder.originals(opened, isWholeEntry || isAlone)),
+    ...(await finder.columns(opened, isWholeEntry || isAlone)),
   ];
   const isKept = ({ id, isShared }: FoundCopy): boolean => isShared && !includeShared && !ids.has(toHex(id));
   const kept = new Map(found.filter(isKept).map((copy) => [toHex(copy.id), copy]));

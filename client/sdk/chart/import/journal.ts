@@ -6,7 +6,7 @@
  * | --- | --- |
  * | `import <fingerprint>` | an import begins; releases up to 0.3.0 began with the first id |
  * | `<id>` | a record |
- * | `part <id>` | a record with the contents of a file |
+ * | `part <id>` | a record with the contents of a file, or with a reading's unread columns |
  * | `withdrawn <id>` | a version that marks an older record as entered in error |
  * | `done` | the import has read its whole file |
  * | `undoing`, `undone` | the last import is being undone, or has been |

@@ -156,8 +156,9 @@ export class ImportRun {
       ...one,
       nonce: one.nonce ?? client.backend.random(RECORD_NONCE_BYTES),
     }));
-    const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
-    await this.#journal(kind, ids);
+    const idOf = (nonce: Uint8Array): Uint8Array => recordIdOf(patient, client.keys.id, nonce);
+    await this.#journal('part', records.flatMap(({ unread }) => unread?.nonce ?? []).map(idOf));
+    await this.#journal(kind, records.map(({ nonce }) => idOf(nonce)));
     await client.records.upload({ patient, records, onUploaded }, options);
   }
 

@@ -20,7 +20,7 @@ import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation } from './key-information.ts';
 import { noteExcerpt } from './note-excerpt.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
-import { foldReports, withUnchecked } from './report-parts.ts';
+import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts';
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
@@ -139,6 +139,7 @@ export async function buildRecordList(
     records.push(...(await openExactMatches(chart, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
+  await openUnreadColumns(chart, records);
   if (parts.length === 1) await loadKeyInformation(chart, { isWhole: true });
   return { ...frame, ...(await listOf()), coming };
 }

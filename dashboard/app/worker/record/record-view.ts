@@ -18,13 +18,13 @@ import {
   type JsonObject,
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
-import { findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
+import { allowingGaps, findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
 import { entryRights, type EntryRights } from './authorship.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
 import { parseRecordJson, recordFacts, type RecordFacts } from './resource-view.ts';
-import { openReportParts } from './report-parts.ts';
+import { openReportParts, openUnreadColumns } from './report-parts.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
@@ -91,6 +91,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
     attachmentsOf(chart, opened),
     openReportParts(chart, opened),
     openCounterpart(chart, hit),
+    openUnreadColumns(allowingGaps(chart), [opened]),
   ]);
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   return {

@@ -3,7 +3,7 @@
  * under it.
  */
 import { currentRecords, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
-import { displayResource, holdersOf, isReportHolder, objectsOf, type RecordContext } from '#client/clinical';
+import { displayResource, holdersOf, isReportHolder, objectsOf, rowKeywordOf, type RecordContext } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { allowingGaps, findHits, openHits } from './find-and-open.ts';
@@ -28,6 +28,14 @@ export function foldReports(
     if (holder !== undefined) behind.push(record);
   }
   return entries;
+}
+
+/** Opens the unread columns of imported readings, so that the display context has them. No share includes them. */
+export async function openUnreadColumns(chart: ChartAccess, records: readonly OpenedRecord[]): Promise<void> {
+  const anyOf = records.flatMap((record) => rowKeywordOf(parseRecordResource(record)) ?? []);
+  if (chart.share !== undefined || anyOf.length === 0) return;
+  const { hits } = await findHits(chart, { categories: ['other'], anyOf, isByPeople: true });
+  await openHits(chart, hits);
 }
 
 /** A report's row must say if any of its results was not checked for urgent values. */
