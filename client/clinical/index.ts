@@ -130,6 +130,9 @@ export { openFolder, openRecords, type OpenedFile } from './import/open-records.
 export type { OpenRecordsOptions } from './import/parse-file.ts';
 export { seekable } from './import/streams/seekable-file.ts';
 export { sortFolder, type SortedFolder } from './import/archive/sort-folder.ts';
+export { isRestrictedCda, mayHaveSections } from './display/summary/document-sections.ts';
+export { extractResource, planExtracts } from './display/summary/extracts.ts';
+export { EXTRACT_CATEGORIES, extractSectionOf, extractSources, isNotice } from './fhir/extract.ts';
 export { rowKeywordOf } from './fhir/unread-columns.ts';
 export { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from './import/documents/file-names.ts';
 export {

@@ -26,6 +26,7 @@ import { Emergencies } from './emergency/emergency.ts';
 import { EmergencySummaryUpdater } from './emergency/summary-updater.ts';
 import { Erasure } from './records/erasure.ts';
 import type { SignInOptions } from './transport/session.ts';
+import { extractAfterUpload } from './extracts/after-upload.ts';
 import { Files } from './files/files.ts';
 import { Guardians } from './care/guardians.ts';
 import { Identities } from './people/identity-matching.ts';
@@ -363,6 +364,7 @@ function recordsWithUpkeep(
         );
         await upkeep.afterUpload(init, uploaded, options);
         if (isInTeam(init.patient)) await roster.afterUpload(init, options);
+        await extractAfterUpload({ client: client(), upkeep, now: () => connection.clock.now() }, init, options);
         return uploaded;
       },
     },

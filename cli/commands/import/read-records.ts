@@ -92,11 +92,12 @@ async function listingOf(document: ImportDocument): Promise<Resource> {
 }
 
 function take(item: ImportItem, { resources, deleted, leftOut, problems }: ReadRecords): void {
-  if (resources.length === RECORDS_MAX)
+  if (resources.length >= RECORDS_MAX)
     throw new UsageError(`it has more than ${RECORDS_MAX} records, and only these are shown`);
   if (item.kind === 'record') {
     const json = parseJsonKeepingDecimals(new TextDecoder().decode(item.bytes));
     if (isObject(json)) resources.push(withOrigin(json as Resource, item.origin));
+    if (item.unread) resources.push(item.unread);
   } else if (item.kind === 'reject' && ['hl7-refused', 'hl7-problem'].includes(item.code)) {
     problems.push(`line ${item.line}: ${rejectText(item.code, item.about)}`);
   } else if (item.kind === 'reject') {

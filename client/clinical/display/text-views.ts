@@ -1,4 +1,5 @@
 /** The views of a record (list and summaries) as lines of plain text. */
+import { isUnreadColumns } from '../fhir/unread-columns.ts';
 import type { Resource } from '../resource.ts';
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessages } from '../wording/english.ts';
@@ -27,7 +28,7 @@ export function resourceListLines(context: RecordContext, words: DisplayMessages
   };
   return [...Map.groupBy(current, holderOf)].flatMap(([entry, parts]) => [
     lineOf(entry),
-    ...parts.filter((part) => part !== entry).map((part) => `  ${lineOf(part)}`),
+    ...parts.filter((part) => part !== entry && !isUnreadColumns(part)).map((part) => `  ${lineOf(part)}`),
   ]);
 }
 

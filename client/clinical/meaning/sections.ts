@@ -51,6 +51,7 @@ export const OMISSION_REASONS = [
   'dispensed',
   'finding',
   'absence',
+  'not-shared',
 ] as const;
 export type OmissionReason = (typeof OMISSION_REASONS)[number];
 

@@ -379,6 +379,8 @@ export const ENGLISH_DISPLAY_MESSAGES = {
     one: '1 entry about somebody else',
     other: '{count} entries about somebody else',
   },
+  extract: 'Extract from a document',
+  'omitted.not-shared': 'contents of documents that are not shared with you',
   'omitted.unread-document': { one: 'contents of 1 document', other: 'contents of {count} documents' },
   'omitted.other-sections': {
     one: 'other sections of 1 document',

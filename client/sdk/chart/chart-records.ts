@@ -1,7 +1,7 @@
 /** The records behind a chart, and the chart's only cache of decrypted records. */
 import { SerialQueue } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { readRecord, stateKeys } from '#consensus/ledger';
+import { readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Checkpoint, Checkpoints, CheckpointState } from '../checkpoint/checkpoints.ts';
 import type { PhrClient } from '../client.ts';
@@ -205,6 +205,13 @@ export class ChartRecords {
   #revise(id: Uint8Array, { amendedBy, upheld }: Partial<Hit>): void {
     const known = this.#opened.get(toHex(id));
     if (known) this.remember([{ ...known, hit: { ...known.hit, ...(amendedBy && { amendedBy }), upheld } }]);
+  }
+
+  /** The ledger's entries of those records that belong to this chart, whether or not the reader can open them. */
+  async ledgerEntries(ids: readonly Uint8Array[], options: CallOptions = {}): Promise<RecordEntry[]> {
+    const patient = await this.source.patient(options);
+    const { get } = await this.#client.read(ids.map(stateKeys.record), options);
+    return ids.flatMap((id) => readRecord(get, id) ?? []).filter((one) => equalBytes(one.patient, patient));
   }
 
   /** See `Records.writerRoles`. */

@@ -108,6 +108,8 @@ export async function openKeyRecords(
   );
 }
 
+const loadExtracts = () => import('../extracts/read-extracts.ts').catch(throwUnreachable);
+
 /** Opens the hits with the XML originals from which summaries quote. */
 async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOptions): Promise<KeyRecords> {
   const { hits, height, gap, state } = search;
@@ -125,8 +127,10 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     chart.share === undefined &&
     hits.every(({ compartment }) => scopeOfCategory(compartment.category) === 'summary');
   const quotes = isSummaryOnly ? await readQuotesOutsideScope(chart, options) : { records: [] };
+  const extracts = chart.share && (await (await loadExtracts()).readExtracts(chart, entries.records, options));
   const completeness = completenessOf(
     searchGaps(search),
+    extracts?.gaps ?? [],
     recordGaps('unavailable', [...entries.unavailable, ...originals.unavailable]),
     await chart.replacedOutOfReach(hits, options),
   );
@@ -137,6 +141,7 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     records: [
       ...uniqueBy([...entries.records, ...originals.records], ({ hit }) => idOf(hit)),
       ...quotes.records,
+      ...(extracts?.records ?? []),
     ],
     height,
     state,

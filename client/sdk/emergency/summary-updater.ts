@@ -10,6 +10,7 @@ import { RecordsError } from '#client/clinical';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
+import { EXTRACT_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
@@ -40,6 +41,7 @@ interface Update {
   isCheckpointDue: boolean;
 }
 
+const DEFERRED_STEPS = ['erasure', 'extracts'] as const;
 type DeferredStep = (options: CallOptions) => Promise<void>;
 
 export class EmergencySummaryUpdater {
@@ -97,9 +99,11 @@ export class EmergencySummaryUpdater {
 
   /** See `Emergencies.refresh`. */
   async refresh(patient: Uint8Array, options: CallOptions): Promise<void> {
-    const step = this.#deferred.get(toHex(patient));
-    this.#deferred.delete(toHex(patient));
+    for (const kind of DEFERRED_STEPS) {
+    const step = this.#deferred.get(toHex(patient) + kind);
+    this.#deferred.delete(toHex(patient) + kind);
     await step?.(options);
+}
     if ((await this.#read(patient, options)) === undefined) return;
     await this.parts.keyrings.loadToSeal(patient, options);
     await this.#update(patient, options);
@@ -126,9 +130,9 @@ export class EmergencySummaryUpdater {
     await bestEffort(this.#update(patient, options, { uploaded, unrelated }));
   }
 
-  /** Defers the last step of a series of erasures to the next `refresh`. */
-  defer(patient: Uint8Array, step: DeferredStep): void {
-    this.#deferred.set(toHex(patient), step);
+  /** Defers the last step of a series of erasures or uploads to the next `refresh`. */
+  defer(patient: Uint8Array, kind: (typeof DEFERRED_STEPS)[number], step: DeferredStep): void {
+    this.#deferred.set(toHex(patient) + kind, step);
   }
 
   /** See `Emergencies.replaceSummary`. */
@@ -243,7 +247,7 @@ export class EmergencySummaryUpdater {
  * Whether a record is part of a file. The summary update can wait for the record that describes the file,
  * which is written last.
  */
-const isFilePart = ({ isUnlisted }: QueuedRecord): boolean => isUnlisted === true;
+const isFilePart = ({ isUnlisted, keywords }: QueuedRecord): boolean => isUnlisted === true && !keywords.includes(EXTRACT_KEYWORD);
 
 /**
  * Whether no summary can be written for this record or with the caller's keys, so that a retry would not

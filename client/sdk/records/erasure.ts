@@ -136,7 +136,7 @@ export class Erasure {
     const name = toHex(patient);
     const quotedSince = Math.min(height, this.#quotedSince.get(name) ?? height);
     this.#quotedSince.set(name, quotedSince);
-    this.#summaries.defer(patient, async (options) => {
+    this.#summaries.defer(patient, 'erasure', async (options) => {
       this.#quotedSince.delete(name);
       try {
         const { eraseSummariesSince } = await loadErasure();

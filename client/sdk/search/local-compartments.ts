@@ -1,8 +1,9 @@
 /** Finds, from the record log on the device, the compartments in which each writer has written. */
 import { equalBytes, type CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
-import { CATEGORIES } from '#client/clinical';
+import { CATEGORIES, LIST_CATEGORIES } from '#client/clinical';
 import {
+  EXTRACT_KEYWORD,
   FILE_PART_KEYWORD,
   findLaneMatches,
   LISTING_KEYWORD,
@@ -159,6 +160,7 @@ export class WrittenCompartments {
       // Devices of releases up to 0.3.0 can seal under an older generation than their anchors name.
       const older = lane.isDevice ? this.#seeds.filter((seed) => (seed.serial ?? serial) < serial) : [];
       const isAnyOpen = (): boolean => sequences.some((sequence) => open.has(sequence));
+      if (isAnyOpen()) this.#matchLane(lane, written, seeds, monthsAround(group), open, EXTRACT_KEYWORD);
       for (const year of yearsToTry(group)) {
         if (!isAnyOpen()) break;
         lookInYear(seeds, year);
@@ -225,6 +227,9 @@ export class WrittenCompartments {
     const { names, keys: indexKeys } = this.#periods.of(seeds, monthsAround(newest));
     const keys = laneIndexKeysOf(indexKeys, writer);
     const listed = keywordKeysOf(keys, LISTING_KEYWORD);
+    // Extracts have no listing tag, and would make every reader fetch the whole lane.
+    const lists = [...names.keys()].filter((lane) => LIST_CATEGORIES.includes(names[lane]?.category ?? ''));
+    const extracts = keywordKeysOf(selectLaneKeys(keys, lists), EXTRACT_KEYWORD);
     const lanes = new Set<number>();
     let positions = 0;
     const end = isFiledNow ? records.length : Math.min(RECENT_PROBES_MAX, records.length);
@@ -232,6 +237,8 @@ export class WrittenCompartments {
       const next = searchTagsOf(listed, positions);
       for (const lane of names.keys())
         if (open.delete(tags.find(next, lane * LANE_KEY_WORDS))) lanes.add(lane);
+      const extracted = searchTagsOf(extracts, positions);
+      for (const i of lists.keys()) open.delete(tags.find(extracted, i * LANE_KEY_WORDS));
     }
     return {
       ...window,
@@ -290,10 +297,11 @@ export class WrittenCompartments {
     seeds: readonly SearchSeed[],
     periods: readonly string[],
     open: Set<number>,
+    keyword = LISTING_KEYWORD,
   ): void {
     const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
     const keys = laneIndexKeysOf(indexKeys, writer);
-    const rows = lookUpTagRows(keywordKeysOf(keys, LISTING_KEYWORD), tags);
+    const rows = lookUpTagRows(keywordKeysOf(keys, keyword), tags);
     if (rows.size === 0) return;
     // A file's parts are in the compartment of the record that lists it.
     const markers = keywordKeysOf(selectLaneKeys(keys, [...rows.keys()]), FILE_PART_KEYWORD);

@@ -20,7 +20,7 @@ import { listWriters, lookStateKeys } from './lane-counter.ts';
 import { isLogUnavailable } from './record-log.ts';
 import type { Hit, SearchCompartment, SearchResult, SearchTask } from './search.ts';
 import { compartmentText, searchCompartmentsFor } from './search-compartments.ts';
-import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
+import { EXTRACT_KEYWORD, LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 
 const PAGE_FIRST = 4;
 const PAGE_MAX = 64;
@@ -148,7 +148,7 @@ function lanesOf(
         writer,
         keyword,
         key: keywordKey(ixLane, text),
-        isHidden: hidesWords && text !== LISTING_KEYWORD && !FILE_KEYWORD.test(text),
+        isHidden: hidesWords && text !== LISTING_KEYWORD && text !== EXTRACT_KEYWORD && !FILE_KEYWORD.test(text),
         next: 0,
         ended: false,
         found: [],

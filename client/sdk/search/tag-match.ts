@@ -6,6 +6,8 @@ import type { TagTable } from '#node/api';
 export const LISTING_KEYWORD = '*';
 /** Marks the parts and the manifest of a file, so that a search can tell them from listed records that it has not found yet. */
 export const FILE_PART_KEYWORD = '*part';
+/** Finds the extracts of documents, which are unlisted and may be alone in their compartment. */
+export const EXTRACT_KEYWORD = 'type:extract';
 
 /** Lanes of one writer in some compartments: a name and a search key (8 words) for each. */
 export interface SearchLanes {

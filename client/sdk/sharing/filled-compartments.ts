@@ -1,5 +1,5 @@
 /**
- * Finds the non-empty compartments by looking up each writer's first listing tag. Search hits cannot be used
+ * Finds the non-empty compartments by looking up each writer's first listing or extract tag. Search hits cannot be used
  * for this: a hit names only one of its record's compartments, and erased records have no hit. Tags survive
  * an erasure, so readers who create the parts of one grant at different times, with or without a log, get the
  * same result.
@@ -7,6 +7,7 @@
 import { concatBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
 import { keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf, wordsOf } from '#crypto/words';
 import { readWriters, stateKeys } from '#consensus/ledger';
+import { LIST_CATEGORIES } from '#client/clinical';
 import type { TagTable } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -14,7 +15,7 @@ import { RECORD_CATEGORIES } from '../search/local-compartments.ts';
 import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
 import { searchSeedsFor } from '../search/search-compartments.ts';
 import { search, type SearchCompartment } from '../search/search.ts';
-import { LISTING_KEYWORD } from '../search/tag-match.ts';
+import { EXTRACT_KEYWORD, LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 interface FilledQuery {
@@ -54,9 +55,11 @@ export async function findFilledCompartments(
         generations.has(generation) || generation < firstCommitted || !RECORD_CATEGORIES.has(category),
     );
     const laneKeys = laneIndexKeysOf(wordsOf(concatBytes(...possible.map(({ ix }) => ix))), writer);
-    const firstTags = searchTagsOf(keywordKeysOf(laneKeys, LISTING_KEYWORD), 0);
+for (const keyword of [LISTING_KEYWORD, EXTRACT_KEYWORD]) {
+    const firstTags = searchTagsOf(keywordKeysOf(laneKeys, keyword), 0);
     for (const [i, compartment] of possible.entries())
       if (tags.find(firstTags, i * LANE_KEY_WORDS) >= 0) filled.add(compartment);
+}
   }
   return { filled, height };
 }
@@ -106,7 +109,7 @@ async function listWritersOnly(
   return { height, lanes: [], others: readWriters(get, patient) };
 }
 
-/** Proves one key of the ledger's index for each compartment and writer. */
+/** Proves the first keys of the ledger's index for each compartment and writer. */
 async function proveFilled(
   { state }: Connection,
   { patient, compartments }: FilledQuery,
@@ -114,10 +117,10 @@ async function proveFilled(
   options: CallOptions,
 ): Promise<SearchCompartment[]> {
   if (writers.length === 0) return [];
-  const keys = compartments.map(({ ix }) =>
-    writers.map((writer) =>
-      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), LISTING_KEYWORD), 0)),
-    ),
+  const keys = compartments.map(({ ix, name }) =>
+    [LISTING_KEYWORD, ...(LIST_CATEGORIES.includes(name.category) ? [EXTRACT_KEYWORD] : [])].flatMap((keyword) => writers.map((writer) =>
+      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), keyword), 0)),
+    )),
   );
   const { get } = await state.read(keys.flat(), options);
   return compartments.filter((_, i) => keys[i]?.some((key) => get(key) !== undefined));

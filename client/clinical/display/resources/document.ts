@@ -1,4 +1,5 @@
 import { hasDocumentTag } from '../../fhir/document-index.ts';
+import { extractSectionOf } from '../../fhir/extract.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
@@ -114,6 +115,7 @@ const isSaidByEntries = (section: JsonObject, composition: JsonObject, context: 
 
 export const compositionRule: DisplayRule = (composition, context) => {
   const title = nonEmptyText(composition['title']);
+  const type = extractSectionOf(composition) ? keyedPhrase('extract') : conceptName(composition['type'], context.language);
   const sections = objectsOf(composition['section']);
   const texts = sectionTexts(sections, (section) => !isSaidByEntries(section, composition, context));
   const isSaid =
@@ -124,7 +126,7 @@ export const compositionRule: DisplayRule = (composition, context) => {
     ...statusFields(composition),
     statement:
       title === undefined
-        ? conceptName(composition['type'], context.language)
+        ? type
         : titleOf(title, composition['date']),
     qualifiers: authors.map((author) => (isEmptyPhrase(author) ? '' : keyedPhrase('by', { author }))),
     value: joinPhrases(isSaid ? texts : [narrativeText(composition['text'])], '; '),

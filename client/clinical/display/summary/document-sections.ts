@@ -2,10 +2,11 @@
  * The allergy, medication, problem, directive, alert and implant sections of CDA documents, FHIR Compositions and Lists. Sections are found by
  * their LOINC codes, or by their titles if they have none, and quoted with their titles and rows. Nothing in the text is interpreted, except a bare "none".
  */
-import { categoryOf } from '../../category.ts';
+import { categoryOf, isMedicationConfirmation } from '../../category.ts';
 import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
+import { extractSectionOf } from '../../fhir/extract.ts';
 import { isConvertedOriginal, isOriginal, originalText } from '../../hl7/names.ts';
-import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
+import { extractCdaNarrative, type CdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
@@ -47,6 +48,7 @@ export type DocumentSection = {
       readonly isFromCodes?: boolean;
     }
   | { readonly kind: 'unreadable' }
+  | { readonly kind: 'not-shared' }
   | { readonly kind: 'listed'; readonly resource: Resource }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
@@ -70,7 +72,7 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
 };
 const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = [
   [/all?[eé]rg|intol[eé]ran|unverträglich/i, 'allergies'],
-  [/m[eé]di[ck](a|ine)|\bdrugs\b/i, 'drugs'],
+  [/m[eé]di[ck](a(?!l|ux)|ine)|\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
 ];
@@ -139,6 +141,8 @@ export const isDocument = (resource: Resource): boolean =>
  * a PDF.
  */
 export function documentSections(document: Resource, context: RecordContext): DocumentSection[] | undefined {
+  const extracted = extractSectionOf(document);
+  if (extracted !== undefined) return objectsOf(document['section']).map((part) => extractPart(part, extracted));
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
@@ -161,6 +165,27 @@ export function documentSections(document: Resource, context: RecordContext): Do
   );
   return sections.length === 0 ? undefined : sections;
 }
+
+/** An extract's text was interpreted when it was written, and is only repeated here. */
+function extractPart(part: JsonObject, section: KeyInformationSectionId): DocumentSection {
+  const reason = firstConceptCode(part['emptyReason']);
+  if (reason === 'withheld') return { kind: 'not-shared', section };
+  const text = narrativeRows(divOf(part)).flatMap(({ cells }) => cells).join('\n');
+  const absence = isNilKnown(part) ? writtenAbsence(text, section) : undefined;
+  return absence
+    ? { kind: 'absence', section, absence }
+    : { kind: reason ? 'note' : 'text', section, text, title: textOf(part['title']) };
+}
+
+/** Whether a document or a Binary can hold sections, judged without reading its file. */
+export const mayHaveSections = (resource: Resource): boolean =>
+  resource.resourceType === 'List'
+    ? !isMedicationConfirmation(resource)
+    : hasKeySection(resource) || isXml(resource) || xmlAttachments(resource).length > 0;
+
+/** Whether a document's CDA has a restricting confidentiality code. The context must have its Binary. */
+export const isRestrictedCda = (document: Resource, context: RecordContext): boolean =>
+  cdasOf(document, context).some(({ isRestricted }) => isRestricted);
 
 /**
  * The whole text of a document that has no sections to quote; undefined if some of it is unreadable, like a
@@ -200,9 +225,12 @@ export const hasUnquotedSections = (document: Resource, context: RecordContext):
   );
 
 const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[] =>
+  cdasOf(document, context).flatMap(({ sections }) => sections);
+
+const cdasOf = (document: Resource, context: RecordContext): CdaNarrative[] =>
   xmlAttachments(document)
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
-    .flatMap((file) => (file === undefined ? [] : cdaSections(file)));
+    .flatMap((file) => (file === undefined ? [] : (readCda(file) ?? [])));
 
 /** The content of a List: its empty reason, and any entries that are missing from the record. */
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
@@ -248,7 +276,9 @@ const listedEntries = (
 const xmlAttachments = (reference: JsonObject): JsonObject[] =>
   objectsOf(reference['content'])
     .flatMap(({ attachment }) => objectsOf(attachment))
-    .filter(({ contentType }) => /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? ''));
+    .filter(isXml);
+
+const isXml = ({ contentType }: JsonObject): boolean => /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? '');
 
 /** References to the Binary resources that hold a document's XML, which must be loaded for its sections to be read. */
 export const xmlOriginalsOf = (resource: JsonObject): string[] =>
@@ -260,20 +290,19 @@ export const xmlOriginalsOf = (resource: JsonObject): string[] =>
  * A cache of parsed documents. Several views read the same document, and parsing is by far their largest
  * cost.
  */
-const parsed = new WeakMap<JsonObject, readonly CdaSection[]>();
+const parsed = new WeakMap<JsonObject, CdaNarrative | undefined>();
 
-function cdaSections(file: JsonObject): readonly CdaSection[] {
-  const sections = parsed.get(file) ?? parseSections(file);
-  parsed.set(file, sections);
-  return sections;
+function readCda(file: JsonObject): CdaNarrative | undefined {
+  if (!parsed.has(file)) parsed.set(file, parseCda(file));
+  return parsed.get(file);
 }
 
-function parseSections({ contentType, data }: JsonObject): readonly CdaSection[] {
+function parseCda({ contentType, data }: JsonObject): CdaNarrative | undefined {
   const xml = attachedText((textOf(contentType) ?? '').replace(/^[^;]*/, 'application/xml'), data);
   try {
-    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml).sections : [];
+    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml) : undefined;
   } catch (error) {
-    if (error instanceof RecordsError) return [];
+    if (error instanceof RecordsError) return undefined;
     throw error;
   }
 }

@@ -56,6 +56,8 @@ import { notesPhrase } from '../../datatypes/value.ts';
 export interface Quote extends Entry {
   /** The document, its date and the title of the section. */
   readonly source: Phrase;
+  /** The part of `source` that names the section. */
+  readonly title?: Phrase;
   readonly text: Phrase;
   /** The text without the rows that have their own line; set only if that makes it shorter. */
   readonly rest?: string | undefined;
@@ -94,7 +96,7 @@ const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'co
  */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
 const OLD_DOCUMENTS_MAX = 3;
-const RECENT_MS = 366 * DAY_MS;
+export const RECENT_MS = 366 * DAY_MS;
 
 interface StatedAbsence extends Entry {
   readonly absence: AbsenceStatement;
@@ -181,7 +183,7 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
     items.length + quotes.length > 0 ||
     absence !== null ||
     REQUIRED.has(section) ||
-    omitted.some(({ reason }) => reason === 'unreadable' || section === 'directives');
+    omitted.some((one) => mayBeCurrent(one) || section === 'directives');
   const rest = groups.filter((group) => group.section === 'other' || !isVisible(group));
   const omitted = rest.flatMap((group) => group.omitted);
   return groups.flatMap((group) => {
@@ -189,6 +191,8 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
     return omitted.length + group.quotes.length > 0 ? [{ ...group, omitted }] : [];
   });
 }
+
+const mayBeCurrent = ({ reason }: Omission): boolean => reason === 'unreadable' || reason === 'not-shared';
 
 function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials {
   const materials = Object.fromEntries(
@@ -293,23 +297,20 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
     materials.other.omitted.push(omit(entry, 'other-sections'));
   for (const part of sections) {
     const { quotes, absences, omitted } = materials[part.section];
-    const source = joinPhrases(
-      distinctPhrases([
-        display.statement,
-        dayPhrase(entry),
-        part.title ?? '',
-        'isFromCodes' in part ? keyedPhrase('from-codes') : '',
-      ]),
-    );
+    const titles = [part.title ?? '', 'isFromCodes' in part ? keyedPhrase('from-codes') : ''];
+    const source = joinPhrases(distinctPhrases([display.statement, dayPhrase(entry), ...titles]));
+    const title = joinPhrases(titles);
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));
     else if (display.standing === 'ended') omitted.push(omit(entry, 'earlier'));
+    else if (part.kind === 'not-shared') omitted.push(omit(entry, part.kind));
     else if (part.kind === 'absence') absences.push(statedAbsence(entry, part.absence, part.asOf));
     else if (part.kind !== 'listed') {
       const { kind, text, rest } = part;
       (kind === 'count' ? quotes : quotesFor(part.section, materials)).push({
         ...entry,
         source,
+        title,
         kind,
         text,
         rest,
@@ -323,6 +324,7 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
         quotesFor(part.section, materials).push({
           ...entry,
           source,
+          title,
           kind: 'text',
           text: contentPhrase(inner.display),
         });
@@ -393,7 +395,7 @@ function groupOf(
     (one) => !quoted.has(one),
   );
   const hasContent = items.length > 0 || quotes.some(({ kind }) => kind !== 'count');
-  const isDoubtful = hasContent || material.omitted.some(({ reason }) => reason === 'unreadable');
+  const isDoubtful = hasContent || material.omitted.some(mayBeCurrent);
   const dispensedMs = material.omitted
     .filter(({ reason }) => reason === 'dispensed')
     .map(({ resource }) => fhirDateStartMs(textOf(resource?.['whenHandedOver'])) ?? Infinity);

@@ -6,6 +6,7 @@ import type { PhrClient } from '../../client.ts';
 import { uniqueIds } from '../../collections.ts';
 import { EMERGENCY_COMPARTMENT } from '../../emergency/compartment.ts';
 import { SUMMARY_KEYWORD } from '../../emergency/summary-document.ts';
+import { findExtracts, openExtracts, type StoredExtract } from '../../extracts/find-extracts.ts';
 import type { Hit } from '../../search/search.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartRecords } from '../chart-records.ts';
@@ -19,10 +20,11 @@ export interface EntryCopy {
    * - `file`: a Binary, or a part of a stored file, that the entry has as an attachment.
    * - `original`: an HL7 message that the entry came from, the report that was made from that message, or the
    *   unread columns of the entry's row in a table.
+   * - `extract`: a section of the document that was stored separately for shares.
    * - `summary`: an emergency summary that may quote the entry.
    * - `duplicate`: a closed duplicate from which the entry was copied. `id` is that patient's.
    */
-  readonly kind: 'version' | 'file' | 'original' | 'summary' | 'duplicate';
+  readonly kind: 'version' | 'file' | 'original' | 'extract' | 'summary' | 'duplicate';
 }
 
 /**
@@ -97,4 +99,14 @@ export async function findSummaries(
     hits.filter(({ height }) => height >= sinceHeight),
     'summary',
   );
+}
+
+/** Finds the extracts that pass a test, including outdated ones. */
+export async function findExtractCopies(records: ChartRecords, isWanted: (extract: StoredExtract) => boolean, options: CallOptions): Promise<FoundCopy[]> {
+  const hits = await findExtracts(records, options).catch((error: unknown) => {
+    if (error instanceof ClientError && error.code === 'record-invalid') return [];
+    throw error;
+  });
+  const extracts = await openExtracts(records, hits, options);
+  return copiesOf(extracts.filter(isWanted).map(({ hit }) => hit), 'extract');
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the attachments and HL7 originals of some records, and determines which of them other entries still
+ * Finds the attachments, originals and extracts of some records, and determines which of them other entries still
  * need.
  */
 import { equalBytes, fromHex, toHex } from '#crypto';
@@ -25,7 +25,7 @@ import type { ChartRecords } from '../chart-records.ts';
 import { recordGaps, searchGaps, type ChartGap } from '../gaps.ts';
 import type { RecordQuery } from '../source.ts';
 import { correctionChains, oldestFirst, parseRecordResource } from '../versions.ts';
-import { copiesOf, findReadable, type FoundCopy } from './copies.ts';
+import { copiesOf, findExtractCopies, findReadable, type FoundCopy } from './copies.ts';
 
 /** The resource types that are searched for other references to a file. */
 const ATTACHING_TYPES = [
@@ -114,6 +114,11 @@ export class CopyFinder {
     return sources.flatMap(({ resource, isShared }) =>
       copiesOf([hits.get(resource) ?? []].flat(), 'original', isShared || !isWholeEntry),
     );
+  }
+
+  async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
+    const ids = new Set(versions.map(({ hit }) => toHex(hit.recordId)));
+    return await findExtractCopies(this.#records, ({ sources }) => sources.some(({ id }) => ids.has(toHex(id))), this.#options);
   }
 
   /** The unread columns of imported readings. */

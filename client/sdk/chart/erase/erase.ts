@@ -8,12 +8,14 @@ import { ERASE_RECORDS_MAX } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { chunks } from '../../collections.ts';
 import { bestEffort } from '../../emergency/summary-updater.ts';
+import { isOrphan } from '../../extracts/find-extracts.ts';
+import { updateExtracts } from '../../extracts/update-extracts.ts';
 import type { Submitted } from '../../ledger/submission.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../context.ts';
 import { completenessOf, type Completeness } from '../gaps.ts';
 import { clearRecordViews } from './cached-views.ts';
-import { findSummaries, type EntryCopy } from './copies.ts';
+import { findExtractCopies, findSummaries, type EntryCopy } from './copies.ts';
 import {
   planEntryErasure,
   type EraseOptions,
@@ -63,8 +65,17 @@ export async function eraseEntry(
     await records.open(unavailable, options);
     throw new ClientError('contended', { what: 'erasure' });
   }
-  return await carryOut(context, plan, options);
+  const result = await carryOut(context, plan, options);
+  // An older document may now be the one to quote.
+  if (result.erased.some(({ kind }) => kind === 'extract')) await bestEffort(updateExtracts(chart, options));
+  return result;
 }
+
+/** Finds the summaries from a block onwards and the extracts of erased documents, which `summary: 'later'` leaves behind. */
+export const findLeftovers = async ({ records }: ErasureContext, quotedSince: number, options: CallOptions): Promise<EntryCopy[]> => [
+  ...(await findSummaries(records, quotedSince, options)),
+  ...(await findExtractCopies(records, isOrphan, options)),
+];
 
 /** Replaces and erases the summaries from a block onwards, after their sources were erased with `summary: 'later'`. */
 export async function eraseSummariesSince(
@@ -72,8 +83,8 @@ export async function eraseSummariesSince(
   quotedSince: number,
   options: CallOptions,
 ): Promise<void> {
-  const summaries = await findSummaries(context.records, quotedSince, options);
-  const copies = await withRights(context.client, context.patient, summaries, options);
+  const leftovers = await findLeftovers(context, quotedSince, options);
+  const copies = await withRights(context.client, context.patient, leftovers, options);
   await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
 }
 

@@ -1,5 +1,5 @@
 /** The code that only erasure needs. It is loaded on demand, as one chunk. */
 export { readRemovedEntries } from '../removed.ts';
-export { findSummaries, readEntries } from './copies.ts';
-export { carryOut, eraseEntry, eraseSummariesSince } from './erase.ts';
+export { readEntries } from './copies.ts';
+export { carryOut, eraseEntry, eraseSummariesSince, findLeftovers } from './erase.ts';
 export { planErasure } from './plan.ts';

@@ -112,6 +112,7 @@ export async function planErasure(
   const opened = await finder.open(listed.filter(({ recordId }) => ids.has(toHex(recordId))));
   const isAlone = opened.every(({ hit, origin }) => !hit.previous && !hit.amendedBy && !origin);
   const found = [
+    ...(await finder.extracts(opened)),
     ...(await finder.files(opened)),
     ...(await finder.originals(opened, isWholeEntry || isAlone)),
     ...(await finder.columns(opened, isWholeEntry || isAlone)),

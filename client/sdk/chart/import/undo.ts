@@ -7,6 +7,8 @@ import { ERASE_RECORDS_MAX, readRecord, stateKeys, type RecordEntry } from '#con
 import { ClientError, errorFor } from '#node/api';
 import type { PhrClient } from '../../client.ts';
 import { chunks } from '../../collections.ts';
+import { bestEffort } from '../../emergency/summary-updater.ts';
+import { updateExtracts } from '../../extracts/update-extracts.ts';
 import { restoreWithdrawn } from '../../records/withdrawal.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../context.ts';
@@ -80,23 +82,24 @@ export async function undoImport(
   const restored = await restoreWithdrawn(client, patient, Array.from(last.withdrawn, fromHex), options);
   await erase(last.withdrawn);
   await eraseSummaries({ client, patient, records: context.records }, firstHeight, given);
+  await bestEffort(updateExtracts(context, given));
   const { height } = await client.head(options);
   await journal.append(['undone']);
   return { erased, restored: restored.length, changedSince, earlierImports: last.earlierImports, height };
 }
 
-/** Replaces the emergency summary, and erases those that may quote the import. */
+/** Replaces the emergency summary, and erases the summaries and extracts that may quote the import. */
 async function eraseSummaries(
   context: ErasureContext,
   quotedSince: number,
   options: CallOptions,
 ): Promise<void> {
-  const { client, patient, records } = context;
-  const { carryOut, findSummaries } = await loadErasure();
-  const summaries = await findSummaries(records, quotedSince, options);
+  const { client, patient } = context;
+  const { carryOut, findLeftovers } = await loadErasure();
+  const leftovers = await findLeftovers(context, quotedSince, options);
   // This refresh also erases the old summaries, unless the records were erased by an earlier process.
   await client.emergencies.refresh(patient, options);
-  const copies = await withRights(client, patient, summaries, options);
+  const copies = await withRights(client, patient, leftovers, options);
   const { waiting, kept } = await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
   if (waiting.length + kept.length > 0) throw errorFor('summary-remains');
 }

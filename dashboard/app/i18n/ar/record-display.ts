@@ -362,6 +362,8 @@ export const recordDisplayAr: DisplayMessages = {
   'not-shown': 'غير معروض: {counts}',
   'omitted.unreadable': 'بنود لا يمكن قراءتها بأمان ({count})',
   'omitted.other-person': 'بنود عن شخص آخر ({count})',
+  extract: 'مقتطف من وثيقة',
+  'omitted.not-shared': 'محتوى وثائق لم تُشارَك معك',
   'omitted.unread-document': 'محتوى وثائق عددها {count}',
   'omitted.other-sections': 'وثائق فيها أقسام أخرى ({count})',
   'omitted.more-documents': 'وثائق أخرى ({count})',

@@ -26,7 +26,7 @@ async function recordsOf(name: string, text: string) {
 }
 
 async function linesOf(...rows: string[]): Promise<string[]> {
-  const resources = (await recordsOf('table.csv', rows.join('\n'))).map(({ resource }) => resource);
+  const resources = (await recordsOf('table.csv', rows.join('\n'))).flatMap(({ resource, unread }) => unread ? [resource, unread] : [resource]);
   return resourceListLines(createRecordContext(resources, { nowMs: NOW_MS }), ENGLISH_DISPLAY_MESSAGES);
 }
 
@@ -62,7 +62,7 @@ describe('a table', () => {
     const table =
       'Date,Test,Result,Unit,Method\n2026-07-14,Potassium,7.4,mmol/L,ISE\n2026-07-15,Potassium,4,mmol/L,';
     const [unread, plain] = await recordsOf('table.csv', table);
-    expect(unread?.resource).toMatchObject({ note: [{ text: 'Method: ISE' }] });
+    expect((await linesOf(table))[0]).toContain('Method: ISE');
     expect(unread?.resource['code']).toEqual({ text: 'Potassium' });
     expect(plain?.resource['code']).toHaveProperty('coding');
     expect((await linesOf(table))[0]).toContain('critical');
