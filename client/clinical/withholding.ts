@@ -2,12 +2,18 @@
  * Which resources stay out of shares without anybody's asking. It goes only by what a resource is and how its source
  * labelled it, and never guesses sensitivity from words or codes.
  */
-import { isOriginal } from './hl7/names.ts';
+import { isOriginal, originalText } from './hl7/names.ts';
 import { originOf } from './identity/origin.ts';
+import { ALLERGY_NAME } from './meaning/sections.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
 
 /** The `meta.tag` of raw material that an import keeps beside its entries. */
 export const EVIDENCE_TAG = { system: 'urn:phr-mesh:tag', code: 'evidence' } as const;
+
+export const RESTRICTED_LABEL = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality',
+  code: 'R',
+} as const;
 
 /** HL7's code system for confidentiality, under its R4, STU3 and OID names. */
 const CONFIDENTIALITY = /v3[-/]Confidentiality$|2\.16\.840\.1\.113883\.5\.25$/i;
@@ -54,5 +60,15 @@ const isEvidence = (resource: JsonObject): boolean =>
     ({ system, code }) => system === EVIDENCE_TAG.system && code === EVIDENCE_TAG.code,
   );
 
-const hasUnconvertedAllergy = ({ description }: JsonObject): boolean =>
-  /Not added to the record: [^.]*\b(?:AL1|IAM)\b/.test(textOf(description) ?? '');
+/** A mention is enough, because it only tells a delegate that his list may be incomplete. */
+function hasUnconvertedAllergy(original: JsonObject): boolean {
+  const omitted = /Not added to the record: ([^.]*)/.exec(textOf(original['description']) ?? '')?.[1] ?? '';
+  const text = originalText(original);
+  // Notes are shared only as part of an order or a document, and local segments are never read.
+  const [ofPatient = ''] = text.split(/^(?:ORC|OBR|TXA)/m);
+  const unread = [
+    ...(ofPatient.match(/^NTE.*/gm) ?? []),
+    ...text.split(/[\r\n]+/).filter((line) => line.startsWith('Z') || omitted.includes(line.slice(0, 3))),
+  ];
+  return /AL1|IAM/.test(omitted) || unread.some((line) => ALLERGY_NAME.test(line));
+}

@@ -364,7 +364,11 @@ function recordsWithUpkeep(
         );
         await upkeep.afterUpload(init, uploaded, options);
         if (isInTeam(init.patient)) await roster.afterUpload(init, options);
-        await extractAfterUpload({ client: client(), upkeep, now: () => connection.clock.now() }, init, options);
+        await extractAfterUpload(
+          { client: client(), upkeep, now: () => connection.clock.now() },
+          init,
+          options,
+        );
         return uploaded;
       },
     },

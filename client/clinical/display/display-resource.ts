@@ -185,8 +185,8 @@ export function displayResource(
       joinPhrases(
         [
           changePhrase(json),
-          notesPhrase(json['note']),
           ...unreadColumnsOf(json, context),
+          notesPhrase(json['note']),
           ...remarksOf(json, context.language),
           isSaid ? '' : more,
         ],

@@ -36,9 +36,9 @@ export function documentIndexMembers({ isDateEstimated, text, isRestricted }: Do
   ];
   const valueString = text?.words.join(' ') ?? '';
   const meta = {
- ...(isRestricted === true && { security: [RESTRICTED_LABEL] }),
- ...(codes.length > 0 && { tag: codes.map((code) => ({ system: TAG_SYSTEM, code })) }),
-};
+    ...(isRestricted === true && { security: [RESTRICTED_LABEL] }),
+    ...(codes.length > 0 && { tag: codes.map((code) => ({ system: TAG_SYSTEM, code })) }),
+  };
   return {
     ...(Object.keys(meta).length > 0 && { meta }),
     ...(valueString !== '' && { extension: [{ url: WORDS_EXTENSION, valueString } as const] }),

@@ -17,7 +17,10 @@ export function rowKeywordOf(resource: JsonObject | undefined): string | undefin
 export const isUnreadColumns = (resource: JsonObject): boolean =>
   resource['resourceType'] === 'Basic' && rowKeywordOf(resource) !== undefined;
 
-export function unreadColumns({ id, subject, effectiveDateTime }: JsonObject, cells: readonly string[]): Resource {
+export function unreadColumns(
+  { id, subject, effectiveDateTime }: JsonObject,
+  cells: readonly string[],
+): Resource {
   const rows = cells.map((cell) => `<p>${escapeMarkup(cell)}</p>`).join('');
   return {
     resourceType: 'Basic',

@@ -116,7 +116,12 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
   const recorded = instant(dateTime(evn, 2, sender)) ?? sent;
   const occurred = dateTime(evn, 6, sender) ?? recorded;
   // An ARV before the first PID restricts every patient's part (v2.9).
-  const leading = body.slice(0, body.findIndex(({ name }) => name === 'PID')).filter(({ name }) => name === 'ARV');
+  const leading = body
+    .slice(
+      0,
+      body.findIndex(({ name }) => name === 'PID'),
+    )
+    .filter(({ name }) => name === 'ARV');
   const groups = groupByPatient(body.filter((segment) => segment !== evn));
   return groups.map((group) => ({
     ...header,
@@ -129,7 +134,9 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
     original:
       groups.length === 1
         ? bytes
-        : joinBytes([...shared, ...leading, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)])),
+        : joinBytes(
+            [...shared, ...leading, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)]),
+          ),
     ...readContent(group, { ...header, occurred }, { ...sender, problems: new Set(problems) }),
   }));
 }

@@ -113,8 +113,13 @@ function accessRestriction(segment: Segment): string[] {
 }
 
 /** A restricted result takes its report along, because the report's comment and files may repeat it. */
-function restrictedResults(orders: readonly OrderGroup[], reports: readonly Resource[], chart: Chart): Resource[] {
-  const numberOf = ({ obr, orc }: OrderGroup): string => obr.at(3) || orc?.at(3) || obr.at(2) || (orc?.at(2) ?? '');
+function restrictedResults(
+  orders: readonly OrderGroup[],
+  reports: readonly Resource[],
+  chart: Chart,
+): Resource[] {
+  const numberOf = ({ obr, orc }: OrderGroup): string =>
+    obr.at(3) || orc?.at(3) || obr.at(2) || (orc?.at(2) ?? '');
   return orders.flatMap((order) => {
     // Some senders send one ORC for all the tests of an order.
     const orc = order.orc ?? orders.find((one) => one.orc && numberOf(one) === numberOf(order))?.orc;

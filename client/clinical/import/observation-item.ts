@@ -39,7 +39,9 @@ export function observationItem(
     const plain = make(idOf(key));
     const plainBytes = encodeResource(plain);
     const all = notes?.() ?? [];
-    const { unread = [], comments = [] } = Object.groupBy(all, ({ isUnread }) => isUnread ? 'unread' : 'comments');
+    const { unread = [], comments = [] } = Object.groupBy(all, ({ isUnread }) =>
+      isUnread ? 'unread' : 'comments',
+    );
     const resource = withNotes(plain, comments);
     // The vital signs profile has no notes, so they are added after validation.
     const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
@@ -49,7 +51,20 @@ export function observationItem(
     const earlierForms = forms.filter(
       (form, i) => !equalBytes(form, bytes) && forms.findIndex((one) => equalBytes(one, form)) === i,
     );
-    return { kind: 'record', line, bytes, resource, key, ...(earlierForms.length > 0 && { earlierForms }), ...(unread.length > 0 && { unread: unreadColumns(plain, unread.map(({ text }) => printable(text))) }) };
+    return {
+      kind: 'record',
+      line,
+      bytes,
+      resource,
+      key,
+      ...(earlierForms.length > 0 && { earlierForms }),
+      ...(unread.length > 0 && {
+        unread: unreadColumns(
+          plain,
+          unread.map(({ text }) => printable(text)),
+        ),
+      }),
+    };
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
     const isTold = error.code === 'unit-unknown' || error.code === 'implausible';

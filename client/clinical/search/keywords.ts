@@ -169,7 +169,9 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
     ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),
-    ...objectsOf(resource).filter(isUnreadColumns).flatMap((one) => rowKeywordOf(one) ?? []),
+    ...objectsOf(resource)
+      .filter(isUnreadColumns)
+      .flatMap((one) => rowKeywordOf(one) ?? []),
     ...flagKeywords(display),
     ...found.codes,
   ];

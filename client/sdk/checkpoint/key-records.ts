@@ -127,7 +127,8 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     chart.share === undefined &&
     hits.every(({ compartment }) => scopeOfCategory(compartment.category) === 'summary');
   const quotes = isSummaryOnly ? await readQuotesOutsideScope(chart, options) : { records: [] };
-  const extracts = chart.share && (await (await loadExtracts()).readExtracts(chart, entries.records, options));
+  const extracts =
+    chart.share && (await (await loadExtracts()).readExtracts(chart, entries.records, options));
   const completeness = completenessOf(
     searchGaps(search),
     extracts?.gaps ?? [],

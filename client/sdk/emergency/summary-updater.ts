@@ -100,10 +100,10 @@ export class EmergencySummaryUpdater {
   /** See `Emergencies.refresh`. */
   async refresh(patient: Uint8Array, options: CallOptions): Promise<void> {
     for (const kind of DEFERRED_STEPS) {
-    const step = this.#deferred.get(toHex(patient) + kind);
-    this.#deferred.delete(toHex(patient) + kind);
-    await step?.(options);
-}
+      const step = this.#deferred.get(toHex(patient) + kind);
+      this.#deferred.delete(toHex(patient) + kind);
+      await step?.(options);
+    }
     if ((await this.#read(patient, options)) === undefined) return;
     await this.parts.keyrings.loadToSeal(patient, options);
     await this.#update(patient, options);
@@ -247,7 +247,8 @@ export class EmergencySummaryUpdater {
  * Whether a record is part of a file. The summary update can wait for the record that describes the file,
  * which is written last.
  */
-const isFilePart = ({ isUnlisted, keywords }: QueuedRecord): boolean => isUnlisted === true && !keywords.includes(EXTRACT_KEYWORD);
+const isFilePart = ({ isUnlisted, keywords }: QueuedRecord): boolean =>
+  isUnlisted === true && !keywords.includes(EXTRACT_KEYWORD);
 
 /**
  * Whether no summary can be written for this record or with the caller's keys, so that a retry would not

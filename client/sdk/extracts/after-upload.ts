@@ -23,7 +23,10 @@ export async function extractAfterUpload(
   const update = async (given: CallOptions): Promise<void> => {
     const { updateExtracts } = await import('./update-extracts.ts').catch(throwUnreachable);
     // The writer is shown nothing of what this opens.
-    await updateExtracts({ client, now, records: client.chart({ patient }).records }, { ...given, reports: 'on-disclosure' });
+    await updateExtracts(
+      { client, now, records: client.chart({ patient }).records },
+      { ...given, reports: 'on-disclosure' },
+    );
   };
   if (options.summary === 'later') upkeep.defer(patient, 'extracts', (later) => bestEffort(update(later)));
   else await bestEffort(update(options));
@@ -32,7 +35,8 @@ export async function extractAfterUpload(
 const DOCUMENT_KEYWORD = /^type:(?:documentreference|composition|list|binary)$/i;
 
 function mayChangeExtracts({ resource: bytes, keywords, amends, origin }: QueuedRecord): boolean {
-  if (!(bytes instanceof Uint8Array) || !keywords.some((keyword) => DOCUMENT_KEYWORD.test(keyword))) return false;
+  if (!(bytes instanceof Uint8Array) || !keywords.some((keyword) => DOCUMENT_KEYWORD.test(keyword)))
+    return false;
   const resource = toR4(tryParseResource({ resource: bytes }));
   if (resource === undefined || isHl7Original(resource)) return false;
   // A correction or an import may replace a document that had sections.

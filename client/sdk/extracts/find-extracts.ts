@@ -57,12 +57,18 @@ export async function withSources(
   const idsOf = (extract: OpenedRecord): string[] => extractSources(parseRecordResource(extract));
   const entries = await chart.ledgerEntries([...new Set(extracts.flatMap(idsOf))].map(fromHex), options);
   const byId = new Map(entries.map((entry) => [toHex(entry.id), entry]));
-  return extracts.map((extract) => ({ ...extract, sources: idsOf(extract).flatMap((id) => byId.get(id) ?? []) }));
+  return extracts.map((extract) => ({
+    ...extract,
+    sources: idsOf(extract).flatMap((id) => byId.get(id) ?? []),
+  }));
 }
 
 /** Whether a record whose content the extract repeats was erased. Its later versions do not count. */
 export const isOrphan = ({ sources }: StoredExtract): boolean =>
-  sources.some(({ id, erasedHeight }) => erasedHeight !== null && !sources.some(({ amendedBy }) => amendedBy && equalBytes(amendedBy, id)));
+  sources.some(
+    ({ id, erasedHeight }) =>
+      erasedHeight !== null && !sources.some(({ amendedBy }) => amendedBy && equalBytes(amendedBy, id)),
+  );
 
 /** Whether the ledger shows a change to a source. Programs of earlier releases make such changes unaware of extracts. */
 export function isOutdated(extract: StoredExtract): boolean {

@@ -1,9 +1,9 @@
 /** Adds the extracts of the documents that a delegate cannot open to the sources of his key information. */
-import { equalBytes, toHex } from '#crypto';
-import { extractSectionOf, isClinicianKind, isNotice } from '#client/clinical';
+import { toHex } from '#crypto';
+import { extractSectionOf, isNotice } from '#client/clinical';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import { recordGaps, type ChartGap } from '../chart/gaps.ts';
-import { authorKindOf, oldestFirst, parseRecordResource } from '../chart/versions.ts';
+import { oldestFirst, parseRecordResource } from '../chart/versions.ts';
 import { uniqueBy } from '../collections.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -22,13 +22,18 @@ export async function readExtracts(
   const needed = (await withSources(chart, records, options)).filter(
     ({ sources: [document] }) => document === undefined || !held.has(toHex(document.id)),
   );
-  const { current = [], outdated = [] } = Object.groupBy(needed, (one) => (isOutdated(one) ? 'outdated' : 'current'));
+  const { current = [], outdated = [] } = Object.groupBy(needed, (one) =>
+    isOutdated(one) ? 'outdated' : 'current',
+  );
   const hasNotice = current.some((one) => isNotice(parseRecordResource(one)));
   return {
     records: uniqueBy(current, topicOf),
     gaps: [
       ...recordGaps('unavailable', unavailable),
-      ...recordGaps('replaced', outdated.map(({ hit }) => hit)),
+      ...recordGaps(
+        'replaced',
+        outdated.map(({ hit }) => hit),
+      ),
       ...(hasNotice ? [{ reason: 'not-shared' as const, records: [] }] : []),
     ],
   };
@@ -37,5 +42,8 @@ export async function readExtracts(
 /** The same for the copies of one extract in several months. */
 function topicOf(extract: StoredExtract): string {
   const resource = parseRecordResource(extract) ?? {};
-  return [extractSectionOf(resource), isNotice(resource) || extract.sources.map(({ id }) => toHex(id))].join();
+  return [
+    extractSectionOf(resource),
+    isNotice(resource) || extract.sources.map(({ id }) => toHex(id)),
+  ].join();
 }

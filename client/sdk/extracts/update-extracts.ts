@@ -4,7 +4,16 @@
  */
 import { equalBytes, RECORD_NONCE_BYTES, recordIdOf, sha256, toHex, utf8 } from '#crypto';
 import { ERASE_RECORDS_MAX } from '#consensus/ledger';
-import { EXTRACT_CATEGORIES, extractResource, isRestrictedCda, monthAt, planExtracts, purposeOf, withholdingOf, type Resource } from '#client/clinical';
+import {
+  EXTRACT_CATEGORIES,
+  extractResource,
+  isRestrictedCda,
+  monthAt,
+  planExtracts,
+  purposeOf,
+  withholdingOf,
+  type Resource,
+} from '#client/clinical';
 import type { ChartContext } from '../chart/context.ts';
 import { isQuoted } from '../chart/emergency-reading.ts';
 import { readChains } from '../chart/erase/copies.ts';
@@ -62,11 +71,14 @@ export async function updateExtracts(
     reading.complete || isOutdated(one) || one.sources.every(({ id }) => read.has(toHex(id)));
   const { kept = [], obsolete = [] } = Object.groupBy(
     stored.filter(({ hit }) => !isWithheld(marks, hit.recordId)),
-    (one) => one.hit.amendedBy === null && (digests.has(digestOf(one)) || !isKnown(one)) ? 'kept' : 'obsolete',
+    (one) =>
+      one.hit.amendedBy === null && (digests.has(digestOf(one)) || !isKnown(one)) ? 'kept' : 'obsolete',
   );
   // Adding an extract's month to the share would open that month's other entries, so it gets a copy instead.
   const months = next?.months?.includes(monthAt(now())) ? next.months : next && [monthAt(now())];
-  const present = new Set(kept.filter(({ hit }) => months?.includes(hit.compartment.period) ?? true).map(digestOf));
+  const present = new Set(
+    kept.filter(({ hit }) => months?.includes(hit.compartment.period) ?? true).map(digestOf),
+  );
   const missing = wanted.filter((record) => !present.has(digestOf(record)));
   if (missing.length + obsolete.length > 0) {
     const mayShare = (await client.care.standing(patient, options)).acts.has('share');
@@ -74,7 +86,11 @@ export async function updateExtracts(
     const hasColleague = next !== undefined || studies.length < live.length;
     // Only somebody who may share can keep a record out of one share.
     if (hasColleague && (mayShare || studies.length === 0)) await write(update, missing, studies);
-    await retire(update, obsolete.map(({ hit }) => hit), mayShare);
+    await retire(
+      update,
+      obsolete.map(({ hit }) => hit),
+      mayShare,
+    );
   }
   if (equalBytes(patient, client.keys.id)) await erase(client, stored.filter(isOrphan), options);
 }
@@ -105,22 +121,39 @@ async function wantedRecords(
       ? isWithheld(marks, id)
       : withholdingOf(resource) !== undefined || isRestrictedCda(resource, display);
   });
-  const idsOf = (sources: readonly Resource[]): Uint8Array[] => sources.flatMap((one) => byResource.get(one)?.hit.recordId ?? []);
+  const idsOf = (sources: readonly Resource[]): Uint8Array[] =>
+    sources.flatMap((one) => byResource.get(one)?.hit.recordId ?? []);
   const chains = await readChains(client, idsOf(extracts.flatMap(({ sources }) => sources)), options);
   const successors = new Map(chains.map(({ id, amendedBy }) => [toHex(id), amendedBy]));
   // A current record can have versions that do not outdate it, such as the patient's correction of a doctor's.
-  const withSuccessors = (id: Uint8Array | null | undefined): string[] => id ? [toHex(id), ...withSuccessors(successors.get(toHex(id)))] : [];
+  const withSuccessors = (id: Uint8Array | null | undefined): string[] =>
+    id ? [toHex(id), ...withSuccessors(successors.get(toHex(id)))] : [];
   return extracts.map((extract) =>
-    unlisted(extractResource(extract, idsOf(extract.sources).flatMap(withSuccessors)), EXTRACT_CATEGORIES[extract.section], now()));
+    unlisted(
+      extractResource(extract, idsOf(extract.sources).flatMap(withSuccessors)),
+      EXTRACT_CATEGORIES[extract.section],
+      now(),
+    ),
+  );
 }
 
 /** The grants of the running studies. */
 async function findStudies({ client, patient, options }: Update): Promise<Uint8Array[]> {
   const shares = (await client.sharing.given(patient, options)).filter(({ state }) => state === 'running');
-  const roles = await client.records.writerRoles(shares.map(({ delegate }) => ({ writer: delegate })), options);
+  const roles = await client.records.writerRoles(
+    shares.map(({ delegate }) => ({ writer: delegate })),
+    options,
+  );
   return shares
-    .filter(({ delegate, terms }) => roles.get(toHex(delegate)) === 'researcher' || purposeOf(terms?.purpose ?? '')?.code === 'HRESCH')
-    .filter(({ terms }) => terms === undefined || Object.values(EXTRACT_CATEGORIES).some((name) => terms.categories.includes(name)))
+    .filter(
+      ({ delegate, terms }) =>
+        roles.get(toHex(delegate)) === 'researcher' || purposeOf(terms?.purpose ?? '')?.code === 'HRESCH',
+    )
+    .filter(
+      ({ terms }) =>
+        terms === undefined ||
+        Object.values(EXTRACT_CATEGORIES).some((name) => terms.categories.includes(name)),
+    )
     .flatMap(({ parts }) => parts.map(({ id }) => id));
 }
 
@@ -137,11 +170,19 @@ async function write(
 }
 
 /** A writer who may not withhold another's extract replaces it with an empty one, so that it is no longer shown. */
-async function retire({ client, patient, now, options }: Update, hits: readonly Hit[], mayShare: boolean): Promise<void> {
+async function retire(
+  { client, patient, now, options }: Update,
+  hits: readonly Hit[],
+  mayShare: boolean,
+): Promise<void> {
   const { markable = [], others = [] } = Object.groupBy(hits, ({ writer }) =>
     mayShare || equalBytes(writer, client.keys.id) ? 'markable' : 'others',
   );
-  await setMarks(client, { patient, records: markable.map(({ recordId }) => recordId), mark: 'evidence' }, options);
+  await setMarks(
+    client,
+    { patient, records: markable.map(({ recordId }) => recordId), mark: 'evidence' },
+    options,
+  );
   const records = others
     .filter(({ amendedBy }) => amendedBy === null)
     .map(({ recordId, header, compartment }) => ({
@@ -153,7 +194,14 @@ async function retire({ client, patient, now, options }: Update, hits: readonly 
 }
 
 /** Completes the patient's erasure of a document by a program that does not know extracts. */
-async function erase(client: PhrClient, orphans: readonly StoredExtract[], options: CallOptions): Promise<void> {
-  for (const records of chunks(orphans.map(({ hit }) => hit.recordId), ERASE_RECORDS_MAX))
+async function erase(
+  client: PhrClient,
+  orphans: readonly StoredExtract[],
+  options: CallOptions,
+): Promise<void> {
+  for (const records of chunks(
+    orphans.map(({ hit }) => hit.recordId),
+    ERASE_RECORDS_MAX,
+  ))
     await client.submit('record.erase', { patient: client.keys.id, records }, options);
 }

@@ -104,7 +104,10 @@ export class Records {
     // The columns go first, because a repeated import skips those of a reading that is already stored.
     const columns = init.records.flatMap(({ unread }) => unread ?? []);
     if (columns.length > 0)
-      await this.upload({ patient: init.patient, records: columns }, { ...options, onProgress: () => undefined });
+      await this.upload(
+        { patient: init.patient, records: columns },
+        { ...options, onProgress: () => undefined },
+      );
     const records = await this.#filing.place(init, options);
     return await this.#prefetcher.run(init.patient, options, async (ownKeyring, prefetched) => {
       if (equalBytes(init.patient, this.#connection.keys.id)) {
@@ -164,7 +167,9 @@ export class Records {
     const { patient, records } = init;
     await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id))
-      this.#keyrings.ensureSeeds(patient, [...new Set(records.flatMap((one) => [one, one.unread ?? one]).map(({ category }) => category))]);
+      this.#keyrings.ensureSeeds(patient, [
+        ...new Set(records.flatMap((one) => [one, one.unread ?? one]).map(({ category }) => category)),
+      ]);
     const unnamed = { ...init, records: await withoutNamedCopies(this, init, options) };
     const { opened, fresh: left } = await findUnanchored(this.#connection, this.#keyrings, unnamed, options);
     await this.#reports.opened(opened, options);
@@ -172,7 +177,15 @@ export class Records {
       left.length > 0 && namesAccount(records, patient)
         ? await withoutEqualContent(this, { patient, records: left }, options)
         : left;
-    return { fresh: await withUnanchoredColumns(this.#connection, this.#keyrings, { patient, records: fresh }, options), anchored: records.length - fresh.length };
+    return {
+      fresh: await withUnanchoredColumns(
+        this.#connection,
+        this.#keyrings,
+        { patient, records: fresh },
+        options,
+      ),
+      anchored: records.length - fresh.length,
+    };
   }
 
   /**

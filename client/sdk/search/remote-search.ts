@@ -148,7 +148,8 @@ function lanesOf(
         writer,
         keyword,
         key: keywordKey(ixLane, text),
-        isHidden: hidesWords && text !== LISTING_KEYWORD && text !== EXTRACT_KEYWORD && !FILE_KEYWORD.test(text),
+        isHidden:
+          hidesWords && text !== LISTING_KEYWORD && text !== EXTRACT_KEYWORD && !FILE_KEYWORD.test(text),
         next: 0,
         ended: false,
         found: [],

@@ -55,11 +55,11 @@ export async function findFilledCompartments(
         generations.has(generation) || generation < firstCommitted || !RECORD_CATEGORIES.has(category),
     );
     const laneKeys = laneIndexKeysOf(wordsOf(concatBytes(...possible.map(({ ix }) => ix))), writer);
-for (const keyword of [LISTING_KEYWORD, EXTRACT_KEYWORD]) {
-    const firstTags = searchTagsOf(keywordKeysOf(laneKeys, keyword), 0);
-    for (const [i, compartment] of possible.entries())
-      if (tags.find(firstTags, i * LANE_KEY_WORDS) >= 0) filled.add(compartment);
-}
+    for (const keyword of [LISTING_KEYWORD, EXTRACT_KEYWORD]) {
+      const firstTags = searchTagsOf(keywordKeysOf(laneKeys, keyword), 0);
+      for (const [i, compartment] of possible.entries())
+        if (tags.find(firstTags, i * LANE_KEY_WORDS) >= 0) filled.add(compartment);
+    }
   }
   return { filled, height };
 }
@@ -118,9 +118,12 @@ async function proveFilled(
 ): Promise<SearchCompartment[]> {
   if (writers.length === 0) return [];
   const keys = compartments.map(({ ix, name }) =>
-    [LISTING_KEYWORD, ...(LIST_CATEGORIES.includes(name.category) ? [EXTRACT_KEYWORD] : [])].flatMap((keyword) => writers.map((writer) =>
-      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), keyword), 0)),
-    )),
+    [LISTING_KEYWORD, ...(LIST_CATEGORIES.includes(name.category) ? [EXTRACT_KEYWORD] : [])].flatMap(
+      (keyword) =>
+        writers.map((writer) =>
+          stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), keyword), 0)),
+        ),
+    ),
   );
   const { get } = await state.read(keys.flat(), options);
   return compartments.filter((_, i) => keys[i]?.some((key) => get(key) !== undefined));

@@ -12,7 +12,7 @@ import { sampleCodes } from '../clinical/results.ts';
 import { startMockSource } from '../fhir/exchange/mock-source.ts';
 import { responseResources } from '../fhir/router-fixture.ts';
 import { mrn, openWard, person, type Ward } from '../fhir/ward.ts';
-import { adt, hl7Time, hour, message, msh, obr, obx, pid, potassium } from './messages.ts';
+import { adt, hl7Time, hour, message, msh, obr, obx, pid, potassium, segment } from './messages.ts';
 
 const TOKEN = 't'.repeat(32);
 const scratch = mkdtempSync(join(tmpdir(), 'phr-hl7-'));
@@ -313,4 +313,43 @@ it('discards only the held and parked messages of a patient who erases her accou
   expect(events).toContainEqual(
     expect.objectContaining({ event: 'hl7-discarded', reason: 'patient-erased' }),
   );
+});
+
+it('shares results without the rest of their message, and no document that its sender restricts', async () => {
+  const patient = fromHex((await ward.create(person('Ida'))).replace('Patient/', ''));
+  const ida = pid('Ida', { 11: '4 Mill Lane', 19: '000-12-3456' });
+  const note = (number: string, text: string, marks = {}): string =>
+    message(
+      msh({ 9: 'MDM^T02', 10: number }),
+      ida,
+      segment('TXA', { 2: 'PC', 12: number, ...marks }),
+      `OBX|1|TX|N^Note||${text}||||||F`,
+    );
+  const result = message(msh(), ida, 'DG1|1||B20^HIV disease^I10', obr(), obx());
+  expect(await deliver(result, note('D1', 'afraid', { 18: 'V', 19: 'UN' }), note('D2', 'recovered'))).toEqual(
+    [],
+  );
+  const chart = ward.alice.chart({ patient });
+  const { grant } = await chart.share({
+    delegate: ward.bob.keys.id,
+    categories: ['laboratory', 'document'],
+    expiresAtMs: ward.network.timeMs + 86_400_000,
+  });
+  const words = [
+    'Potassium',
+    'recovered',
+    'afraid',
+    'Lind',
+    '20200202',
+    'Mill Lane',
+    '000-12-3456',
+    'HIV disease',
+  ];
+  const seenIn = async (one: typeof chart): Promise<string[]> => {
+    const resources = (await one.search()).entries.map(({ resource }) => resource);
+    const text = JSON.stringify(resources, (name, value) => (name === 'data' ? atob(value) : value));
+    return words.filter((word) => text.includes(word));
+  };
+  expect(await seenIn(chart)).toEqual(words);
+  expect(await seenIn(ward.bob.chart({ grant }))).toEqual(['Potassium', 'recovered']);
 });

@@ -115,7 +115,9 @@ const isSaidByEntries = (section: JsonObject, composition: JsonObject, context: 
 
 export const compositionRule: DisplayRule = (composition, context) => {
   const title = nonEmptyText(composition['title']);
-  const type = extractSectionOf(composition) ? keyedPhrase('extract') : conceptName(composition['type'], context.language);
+  const type = extractSectionOf(composition)
+    ? keyedPhrase('extract')
+    : conceptName(composition['type'], context.language);
   const sections = objectsOf(composition['section']);
   const texts = sectionTexts(sections, (section) => !isSaidByEntries(section, composition, context));
   const isSaid =
@@ -124,10 +126,7 @@ export const compositionRule: DisplayRule = (composition, context) => {
   return {
     kind: 'document',
     ...statusFields(composition),
-    statement:
-      title === undefined
-        ? type
-        : titleOf(title, composition['date']),
+    statement: title === undefined ? type : titleOf(title, composition['date']),
     qualifiers: authors.map((author) => (isEmptyPhrase(author) ? '' : keyedPhrase('by', { author }))),
     value: joinPhrases(isSaid ? texts : [narrativeText(composition['text'])], '; '),
     time: displayTimeAt(composition, ['date'], context.language),

@@ -142,7 +142,8 @@ export const isDocument = (resource: Resource): boolean =>
  */
 export function documentSections(document: Resource, context: RecordContext): DocumentSection[] | undefined {
   const extracted = extractSectionOf(document);
-  if (extracted !== undefined) return objectsOf(document['section']).map((part) => extractPart(part, extracted));
+  if (extracted !== undefined)
+    return objectsOf(document['section']).map((part) => extractPart(part, extracted));
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
@@ -170,7 +171,9 @@ export function documentSections(document: Resource, context: RecordContext): Do
 function extractPart(part: JsonObject, section: KeyInformationSectionId): DocumentSection {
   const reason = firstConceptCode(part['emptyReason']);
   if (reason === 'withheld') return { kind: 'not-shared', section };
-  const text = narrativeRows(divOf(part)).flatMap(({ cells }) => cells).join('\n');
+  const text = narrativeRows(divOf(part))
+    .flatMap(({ cells }) => cells)
+    .join('\n');
   const absence = isNilKnown(part) ? writtenAbsence(text, section) : undefined;
   return absence
     ? { kind: 'absence', section, absence }
@@ -278,7 +281,8 @@ const xmlAttachments = (reference: JsonObject): JsonObject[] =>
     .flatMap(({ attachment }) => objectsOf(attachment))
     .filter(isXml);
 
-const isXml = ({ contentType }: JsonObject): boolean => /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? '');
+const isXml = ({ contentType }: JsonObject): boolean =>
+  /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? '');
 
 /** References to the Binary resources that hold a document's XML, which must be loaded for its sections to be read. */
 export const xmlOriginalsOf = (resource: JsonObject): string[] =>

@@ -54,7 +54,9 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
     const untold = new Set(
       groupsOf(section, all).flatMap(({ quotes, omitted }) =>
         [
-          ...quotes.filter(({ kind, text, rest }) => kind !== 'note' && rest !== '' && !texts.has(comparable(text))),
+          ...quotes.filter(
+            ({ kind, text, rest }) => kind !== 'note' && rest !== '' && !texts.has(comparable(text)),
+          ),
           ...omitted.filter(({ reason }) => UNREAD.has(reason)),
         ].map(({ resource }) => resource),
       ),
@@ -131,9 +133,11 @@ function extractsOf(
   const denied = new Set<string>();
   return newest.flatMap(({ resource, display: { time } }) => {
     let date = (time?.start ?? time?.end)?.slice(0, DAY_LENGTH);
-    const parts = (quotes.get(resource) ?? []).map(
-      ({ title, text, kind }): Part => ({ title, text, emptyReason: kind === 'note' ? 'unavailable' : undefined }),
-    );
+    const parts = (quotes.get(resource) ?? []).map(({ title, text, kind }): Part => ({
+      title,
+      text,
+      emptyReason: kind === 'note' ? 'unavailable' : undefined,
+    }));
     for (const part of denying.has(resource) ? partsOf(resource, section, context) : []) {
       if (part.kind !== 'absence' || part.absence.kind !== 'none') continue;
       const { text } = part.absence;

@@ -58,13 +58,20 @@ export async function openSortedFolder(
 const sizeOf = (files: readonly FolderFile[]): number => files.reduce((sum, { size }) => sum + size, 0);
 
 /** Classifies the members of an archive, and verifies the checksum of each member that is used. */
-async function unzipFolder(file: SeekableFile, prefix: string, budget: UnpackBudget, isRestricted = false): Promise<SortedFolder> {
+async function unzipFolder(
+  file: SeekableFile,
+  prefix: string,
+  budget: UnpackBudget,
+  isRestricted = false,
+): Promise<SortedFolder> {
   const members = await listZip(file, budget);
   if (members.length > 0 && !members.some(({ isSupported }) => isSupported))
     throw new RecordsError('format-unknown', {
       is: 'an archive with a password or a rare compression: unpack it first',
     });
-  const folder = await sortFolder(members.map((member) => ({ ...member, name: prefix + member.name, isRestricted })));
+  const folder = await sortFolder(
+    members.map((member) => ({ ...member, name: prefix + member.name, isRestricted })),
+  );
   const used = new Set([...folder.data, ...folder.documents.flatMap(({ files }) => files)]);
   for (const member of used) await verifyMember(member);
   return folder;
@@ -105,7 +112,8 @@ async function unpack(
   const format = detectFormat(head, isWhole, file.name);
   if (format !== 'zip' && format !== 'gzip') return undefined;
   if (depth >= NESTING_MAX) throw new RecordsError('too-large', { depthMax: NESTING_MAX });
-  if (format === 'zip') return await unzipFolder(await openFolderFile(file), `${file.name}/`, budget, file.isRestricted);
+  if (format === 'zip')
+    return await unzipFolder(await openFolderFile(file), `${file.name}/`, budget, file.isRestricted);
   const open = (): ByteSource => gunzip(file.open());
   let size = 0;
   for await (const { length } of open()) {
@@ -171,7 +179,11 @@ async function* parseFiles(
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
       for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
-        yield { ...item, part: name, ...(isRestricted && item.kind === 'record' && { origin: { ...item.origin, restricted: 'true' } }) };
+        yield {
+          ...item,
+          part: name,
+          ...(isRestricted && item.kind === 'record' && { origin: { ...item.origin, restricted: 'true' } }),
+        };
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       if (error.code === 'breaks-off') failure ??= error;

@@ -213,7 +213,15 @@ class NarrativeReader {
     if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
     const file = isWhole ? { file: this.#file } : {};
     const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
-    return { title, made, people, text: this.#lines.textFrom(0), sections: this.#closedSections, isRestricted: this.#isRestricted, ...file };
+    return {
+      title,
+      made,
+      people,
+      text: this.#lines.textFrom(0),
+      sections: this.#closedSections,
+      isRestricted: this.#isRestricted,
+      ...file,
+    };
   }
 }
 

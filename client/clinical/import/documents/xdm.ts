@@ -32,10 +32,14 @@ export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
   parser.on('error', () => void (isBroken = true));
   parser.on('opentag', ({ name, attributes }) => {
     path.push(name.slice(name.indexOf(':') + 1));
-    if (isAt('ExtrinsicObject')) [slots, title, id] = [new Map<string, string[]>(), undefined, attributes['id'] ?? `${entries.length}`];
+    if (isAt('ExtrinsicObject'))
+      [slots, title, id] = [new Map<string, string[]>(), undefined, attributes['id'] ?? `${entries.length}`];
     // A classification is either inside its document's entry, or names it.
-    else if (attributes['classificationScheme']?.toLowerCase() === CONFIDENTIALITY_SCHEME && restricts(attributes['nodeRepresentation'] ?? ''))
- restricted.add(path.includes('ExtrinsicObject') ? id : attributes['classifiedObject']);
+    else if (
+      attributes['classificationScheme']?.toLowerCase() === CONFIDENTIALITY_SCHEME &&
+      restricts(attributes['nodeRepresentation'] ?? '')
+    )
+      restricted.add(path.includes('ExtrinsicObject') ? id : attributes['classifiedObject']);
     else if (isAt('ExtrinsicObject', 'Name', 'LocalizedString')) title ??= attributes['value'];
     else if (isAt('ExtrinsicObject', 'Slot')) slots.set(attributes['name'] ?? '', (values = []));
   });
@@ -47,7 +51,7 @@ export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
       const day = (slot: string): string | undefined => calendarDay(slots.get(slot)?.[0]);
       const name = slots.get('sourcePatientInfo')?.find((field) => field.startsWith('PID-5|'));
       entries.push({
- id,
+        id,
         // A long URI is split into numbered values.
         uri: (slots.get('URI') ?? []).map((part) => part.replace(/^\d+\|/, '')).join(''),
         title,

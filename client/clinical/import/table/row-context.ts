@@ -67,9 +67,7 @@ export function readRowContext(
     .filter(({ text }) => !isBlankCell(text));
   const kept = cells.slice(0, NOTES_MAX);
   for (const { column } of kept) row.take(column);
-  const unread = cells
-    .filter(({ column }) => isUnread(column))
-    .map(({ text }) => text);
+  const unread = cells.filter(({ column }) => isUnread(column)).map(({ text }) => text);
   const stated = cells.find(({ column }) => column.role === 'specimen')?.text;
   const specimen = stated ?? [...unread, ...titles].find(namesOtherSpecimen) ?? '';
   return {

@@ -102,11 +102,18 @@ export async function findSummaries(
 }
 
 /** Finds the extracts that pass a test, including outdated ones. */
-export async function findExtractCopies(records: ChartRecords, isWanted: (extract: StoredExtract) => boolean, options: CallOptions): Promise<FoundCopy[]> {
+export async function findExtractCopies(
+  records: ChartRecords,
+  isWanted: (extract: StoredExtract) => boolean,
+  options: CallOptions,
+): Promise<FoundCopy[]> {
   const hits = await findExtracts(records, options).catch((error: unknown) => {
     if (error instanceof ClientError && error.code === 'record-invalid') return [];
     throw error;
   });
   const extracts = await openExtracts(records, hits, options);
-  return copiesOf(extracts.filter(isWanted).map(({ hit }) => hit), 'extract');
+  return copiesOf(
+    extracts.filter(isWanted).map(({ hit }) => hit),
+    'extract',
+  );
 }

@@ -118,7 +118,11 @@ export class CopyFinder {
 
   async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
     const ids = new Set(versions.map(({ hit }) => toHex(hit.recordId)));
-    return await findExtractCopies(this.#records, ({ sources }) => sources.some(({ id }) => ids.has(toHex(id))), this.#options);
+    return await findExtractCopies(
+      this.#records,
+      ({ sources }) => sources.some(({ id }) => ids.has(toHex(id))),
+      this.#options,
+    );
   }
 
   /** The unread columns of imported readings. */

@@ -72,7 +72,11 @@ export async function eraseEntry(
 }
 
 /** Finds the summaries from a block onwards and the extracts of erased documents, which `summary: 'later'` leaves behind. */
-export const findLeftovers = async ({ records }: ErasureContext, quotedSince: number, options: CallOptions): Promise<EntryCopy[]> => [
+export const findLeftovers = async (
+  { records }: ErasureContext,
+  quotedSince: number,
+  options: CallOptions,
+): Promise<EntryCopy[]> => [
   ...(await findSummaries(records, quotedSince, options)),
   ...(await findExtractCopies(records, isOrphan, options)),
 ];

@@ -158,7 +158,10 @@ export class ImportRun {
     }));
     const idOf = (nonce: Uint8Array): Uint8Array => recordIdOf(patient, client.keys.id, nonce);
     await this.#journal('part', records.flatMap(({ unread }) => unread?.nonce ?? []).map(idOf));
-    await this.#journal(kind, records.map(({ nonce }) => idOf(nonce)));
+    await this.#journal(
+      kind,
+      records.map(({ nonce }) => idOf(nonce)),
+    );
     await client.records.upload({ patient, records, onUploaded }, options);
   }
 

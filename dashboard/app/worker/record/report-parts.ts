@@ -3,7 +3,14 @@
  * under it.
  */
 import { currentRecords, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
-import { displayResource, holdersOf, isReportHolder, objectsOf, rowKeywordOf, type RecordContext } from '#client/clinical';
+import {
+  displayResource,
+  holdersOf,
+  isReportHolder,
+  objectsOf,
+  rowKeywordOf,
+  type RecordContext,
+} from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { allowingGaps, findHits, openHits } from './find-and-open.ts';

@@ -26,7 +26,9 @@ async function recordsOf(name: string, text: string) {
 }
 
 async function linesOf(...rows: string[]): Promise<string[]> {
-  const resources = (await recordsOf('table.csv', rows.join('\n'))).flatMap(({ resource, unread }) => unread ? [resource, unread] : [resource]);
+  const resources = (await recordsOf('table.csv', rows.join('\n'))).flatMap(({ resource, unread }) =>
+    unread ? [resource, unread] : [resource],
+  );
   return resourceListLines(createRecordContext(resources, { nowMs: NOW_MS }), ENGLISH_DISPLAY_MESSAGES);
 }
 

@@ -134,7 +134,7 @@ it('accounts for every cell of a generated table', async () => {
         JSON.stringify(
           outcome.items
             .filter(({ kind }) => kind !== 'reject')
-            .map((item) => item.kind === 'record' && item.resource),
+            .map((item) => item.kind === 'record' && [item.resource, item.unread]),
         );
       for (const [i, row] of rows.entries())
         for (const [k, cell] of row.entries()) {

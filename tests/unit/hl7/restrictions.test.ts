@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest';
+import { at, openRecords, textOf, withholdingOf, withOrigin, type ImportItem } from '#client/clinical';
+import { adt, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
+
+async function recordsOf(...messages: string[]) {
+  const options = { name: 'feed.hl7', subject: 'Patient/p', zone: 'UTC' };
+  const { items } = await openRecords([Buffer.from(`${message(...messages)}\r`)], options);
+  const records: Extract<ImportItem, { kind: 'record' }>[] = [];
+  for await (const item of items) if (item.kind === 'record') records.push(item);
+  expect(records).not.toEqual([]);
+  return records;
+}
+
+const restrictedIn = async (...messages: string[]): Promise<string> =>
+  (await recordsOf(...messages))
+    .filter(({ resource, origin }) => withholdingOf(withOrigin(resource, origin)) === 'restricted')
+    .map(({ resource }) => textOf(at(resource, 'code', 'text')) ?? resource.resourceType)
+    .toSorted()
+    .join(' ');
+
+const results = ({ header = {}, patient = [pid()], order = {}, result = {} }): string =>
+  message(
+    msh(header),
+    ...patient,
+    obr(),
+    obx(),
+    segment('ORC', { 1: 'RE', ...order }),
+    obr({ 3: 'A2', 4: 'S^Serology' }),
+    obx({ 3: 'H^HIV', ...result }),
+    obx({ 3: 'M^Measles' }),
+  );
+const ALL = 'Electrolytes HIV Measles Potassium Serology';
+
+it.each([
+  ['no mark', {}, ''],
+  ['usual control', { order: { 28: 'U' }, header: { 26: 'N' }, result: { 26: 'SIMM' } }, ''],
+  ['a password in MSH-8', { header: { 8: 'RSMITH' } }, ''],
+  ['a deleted ARV', { patient: [pid(), 'ARV|1|D|ALL'] }, ''],
+  ['ORC-28', { order: { 28: 'V^Very restricted' } }, 'HIV Measles Serology'],
+  ['a local code in ORC-28', { order: { 28: 'SEALED' } }, 'HIV Measles Serology'],
+  ['OBX-26', { result: { 26: 'SWTH' } }, 'HIV Serology'],
+  ['MSH-8', { header: { 8: 'R' } }, ALL],
+  ['MSH-26', { header: { 26: 'V' } }, ALL],
+  ['PD1-12', { patient: [pid(), segment('PD1', { 12: 'Y' })] }, ALL],
+  ['an ARV', { patient: [pid(), 'ARV|1|A|HIV'] }, ALL],
+  [
+    'an ARV before two patients',
+    { patient: ['ARV|1|A|ALL', pid('Ben'), obr({ 4: 'Z' }), pid()] },
+    `${ALL} Z`,
+  ],
+  ['an ARV of the birth date', { patient: [pid(), 'ARV|1|A|PID-7'] }, 'Patient'],
+  ['a note about the patient', { patient: [pid(), 'NTE|1||Frau Lind trinkt täglich'] }, 'Electrolytes'],
+])('restricts the right results for %s', async (_, parts, restricted) => {
+  expect(await restrictedIn(results(parts))).toBe(restricted);
+});
+
+it.each<[Fields, string]>([
+  [{ 18: 'U', 19: 'AV' }, ''],
+  [{ 18: 'R' }, 'DocumentReference'],
+  [{ 19: 'UN' }, 'DocumentReference'],
+])('goes by the marks %o of a psychiatric note, and not by its type', async (marks, restricted) => {
+  const txa = segment('TXA', { 2: 'PC', 12: 'D1', ...marks });
+  expect(await restrictedIn(msh({ 9: 'MDM^T02' }), pid(), txa, 'OBX|1|TX|N||Text||||||F')).toBe(restricted);
+});
+
+it('does not restrict an allergy that a restricted admission only repeats', async () => {
+  const [latex, abacavir] = ['AL1|1||Latex', 'AL1|2||Abacavir'];
+  const second = adt(2, 'A01', pid(), 'ARV|1|A|ALL', 'PV1||I|||||||||||||||||V1', latex, abacavir);
+  expect(await restrictedIn(adt(1, 'A28', pid(), latex), second)).toBe('Abacavir Encounter');
+});
+
+it('leaves the bytes of restricted results as they were, and so their import ids', async () => {
+  const [plain, marked] = await Promise.all(
+    [{}, { 28: 'R' }].map(async (order) =>
+      (await recordsOf(results({ order }))).flatMap(({ resource, bytes }) =>
+        resource['code'] ? [bytes] : [],
+      ),
+    ),
+  );
+  expect(plain).toHaveLength(5);
+  expect(marked).toEqual(plain);
+});
+
+it.each([
+  ['AL1|1||Latex allergy', 'evidence'],
+  ['DG1|1||J45^Asthma', 'evidence'],
+  ['AL1|1|DA||SV|Rash', 'unconverted'],
+  ['DG1|1||Z88.0^Allergy to penicillin', 'unconverted'],
+  ['NTE|1||Anaphylaxis after penicillin', 'unconverted'],
+  ['ZAL|Allergic to latex', 'unconverted'],
+])('marks an original with %s as %s', async (line, mark) => {
+  const records = await recordsOf(adt(1, 'A08', pid(), line));
+  expect(records.flatMap(({ resource }) => withholdingOf(resource) ?? [])).toEqual([mark]);
+});
