@@ -198,4 +198,5 @@ export type { AwaitedConsent, CardStatus } from './teams/card-status.ts';
 export type { HomeTeamNotice } from './teams/home-team-notices.ts';
 export { detailsOf as patientDetailsOf, type PatientDetails } from './teams/patient-details.ts';
 export type { CareTeam, PendingAct } from './teams/teams.ts';
-export { isWithheld } from './withholding/marks.ts';
+export type { ShareCoverage } from './chart/share-source.ts';
+export { hidesEntry, isWithheld } from './withholding/marks.ts';

@@ -1,6 +1,7 @@
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   createRecordContext,
+  type RecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   patientSummarySections,
   type HistoryCount,
@@ -127,7 +128,7 @@ function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
   };
 }
 
-export interface SummaryInit {
+export interface SummaryInit extends Pick<RecordContext, 'share'> {
   /** `urn:uuid:` of the document itself, and of its Composition. */
   readonly documentId: string;
   readonly compositionId: string;
@@ -159,6 +160,7 @@ export function composeSummary(init: SummaryInit): {
     urls,
     known: init.patient.resource,
     history: init.history,
+    share: init.share,
   });
   const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
     (section) => ({

@@ -29,6 +29,16 @@ export interface RecordContext {
   readonly resources: readonly Resource[];
   /** Counts of further entries that are not among `resources`, because the key information only counts them. */
   readonly history?: readonly HistoryCount[] | undefined;
+  /** Set if the record is read through a share. */
+  readonly share?:
+    | {
+        /** The list categories in the share, and those of them that may lack an entry. */
+        readonly shared: readonly string[];
+        readonly incomplete: readonly string[];
+        /** Whether any record in the shared categories and months is out of the reader's reach. */
+        readonly hasGaps: boolean;
+      }
+    | undefined;
   /** The patient's own urgent limits. */
   readonly limits: PatientLimits;
   /**
@@ -58,7 +68,7 @@ export interface RecordContext {
   doubtsAbout(resource: JsonObject): IdentityDoubts;
 }
 
-export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'history'> {
+export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'history' | 'share'> {
   readonly nowMs: number;
   readonly language?: string;
   /** Resources by the full URL that a document gives them, in addition to the URL in their origin. */
@@ -89,6 +99,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     patient: subjects.patient,
     resources: all,
     history: init.history,
+    share: init.share,
     limits: patientLimitsIn(all),
     birthDate: textOf(subjects.patient?.['birthDate']),
     language: init.language ?? 'en',

@@ -234,7 +234,8 @@ export class ChartRecords {
     // The ledger does not store a record's compartment, so it has to be found by a search.
     const search = async (query: RecordQuery): Promise<Hit[]> =>
       (await this.find(query, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
-    if (!known && (this.share || this.#hasWholeLog)) return await search({});
+    // A record may have been withheld from a share since it was cached.
+    if (this.share || (!known && this.#hasWholeLog)) return await search({});
     const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
     if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
     // Only a search shows whether a newer version replaces the record or is shown alongside it.

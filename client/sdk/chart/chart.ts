@@ -323,6 +323,20 @@ export class Chart {
   }
 
   /**
+   * Returns the read-only chart that a share's delegate sees, opened with the caller's own keys. Give the grant of a
+   * running share, or the argument of `share` to look before sharing. That grants nothing, but first repairs the filing
+   * of stored records as `share` does.
+   *
+   * @example
+   * const { sections } = await (await chart.viewShare(grant)).keyInformation();
+   * @throws ClientError `input-invalid`; `no-access` once the share has ended; `not-found` unless its terms are exact
+   */
+  async viewShare(share: Uint8Array | ShareInit, options: CallOptions = {}): Promise<Chart> {
+    const { previewContext } = await import('./preview-source.ts').catch(throwUnreachable);
+    return new Chart(await previewContext(this.#context, share, options));
+  }
+
+  /**
    * Lists everybody who can read or write this record, what each can read, and who can end that access: doctors in charge,
    * cover, guardians, teams with their members, shares, emergencies and devices. It is computed from the table of rights and
    * the proven state. People whose access has ended are not listed, and may keep what they read.
@@ -394,7 +408,7 @@ export class Chart {
   }
 
   async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {
-    const entries = await entriesOf(this.#context.client, records, options);
+    const entries = await entriesOf(this.#context, records, options);
     return { entries: [...entries.values()], complete, missing };
   }
 }

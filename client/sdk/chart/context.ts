@@ -9,7 +9,7 @@ import type { Hit } from '../search/search.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { ChartRecords, type ChartBorrower } from './chart-records.ts';
-import { ShareSource } from './share-source.ts';
+import { DelegateSource } from './delegate-source.ts';
 import { keyHolderSource, type ChartSource } from './source.ts';
 
 /** The argument of `client.chart`. Give at most one field; without any it is the signed-in patient's own chart. */
@@ -56,7 +56,7 @@ function sourceOf(
   { patient, grant, emergency }: ChartTarget,
   now: () => number,
 ): ChartSource {
-  if (grant !== undefined) return new ShareSource(client, grant, now);
+  if (grant !== undefined) return new DelegateSource(client, grant, now);
   return keyHolderSource(client, async (options) => {
     if (emergency === undefined) return await resolvePatient(client, patient, options);
     const found = await client.emergencies.find(emergency, options);
@@ -70,13 +70,11 @@ function sourceOf(
  * @throws ClientError `no-access` once the share has ended; the cache is then cleared
  */
 export async function checkShare(
-  { records, now }: ChartContext,
+  { records }: ChartContext,
   options: CallOptions,
 ): Promise<ReceivedShare | undefined> {
   const share = await records.share?.refresh(options);
-  if (
-    share?.parts.every(({ revokedHeight, expiresAtMs }) => revokedHeight !== null || expiresAtMs <= now())
-  ) {
+  if ((await records.share?.coverage(options))?.isOver) {
     records.clear();
     throw errorFor('share-over');
   }

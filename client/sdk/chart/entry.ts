@@ -2,13 +2,13 @@
 import { toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import { authorshipOf, type AuthorKind, type Resource } from '#client/clinical';
-import type { PhrClient } from '../client.ts';
 import { uniqueIds } from '../collections.ts';
 import { readableProfile } from '../people/readable-profile.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
+import type { ChartContext } from './context.ts';
 import { isQuoted } from './emergency-reading.ts';
 import { authorKindOf, findCorrections, parseRecordResource } from './versions.ts';
 
@@ -48,7 +48,7 @@ export interface ChartEntry {
 
 /** Returns a function that looks up the author of any of these records. */
 export async function readAuthors(
-  client: PhrClient,
+  { client, records: { share } }: Pick<ChartContext, 'client' | 'records'>,
   hits: readonly Hit[],
   options: CallOptions,
 ): Promise<(hit: Hit) => ChartAuthor | undefined> {
@@ -58,7 +58,9 @@ export async function readAuthors(
   const authors = new Map(
     await mapConcurrently(people, async (person) => {
       const { id, role } = person;
-      const profile = await readableProfile(client, person, options);
+      // A delegate cannot open these profiles, although the viewer of a preview may.
+      const isPrivate = share?.isPreview === true && (role === 'patient' || role === 'device');
+      const profile = isPrivate ? null : await readableProfile(client, person, options);
       return [
         toHex(id),
         { id, role, name: profile ? `${profile.given} ${profile.family}` : undefined },
@@ -73,12 +75,12 @@ export async function readAuthors(
 
 /** Makes an entry of each record that holds a FHIR resource, keyed by the resource that `parseRecordResource` returns. */
 export async function entriesOf(
-  client: PhrClient,
+  context: Pick<ChartContext, 'client' | 'records'>,
   records: readonly OpenedRecord[],
   options: CallOptions,
 ): Promise<Map<Resource, ChartEntry>> {
   const authorOf = await readAuthors(
-    client,
+    context,
     records.map(({ hit }) => hit),
     options,
   );

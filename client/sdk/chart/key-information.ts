@@ -80,10 +80,11 @@ export async function readKeyInformation(
   if (!emergency && records.length === 0 && checkpoint === undefined)
     await chart.source.search(KEY_INFORMATION_QUERY, options);
   const patient = await chart.source.patient(options);
-  const entries = await entriesOf(client, records, options);
+  const entries = await entriesOf(context, records, options);
   const owner = [...entries.keys()].find((resource) => isOwner(resource, patient));
+  const share = await chart.share?.lists(missing, options);
   const groups = buildKeyInformation(
-    buildDisplayContext(records, owner, { nowMs: now(), history, ...(urls && { urls }) }),
+    buildDisplayContext(records, owner, { nowMs: now(), history, share, ...(urls && { urls }) }),
   );
   const entriesIn = (items: KeyInformationGroup['items']): ChartEntry[] =>
     items.flatMap((item) => item.entries.flatMap(({ resource }) => entries.get(resource) ?? []));

@@ -23,6 +23,6 @@ export async function openChartFile(
   const { compartment, patient } = manifest;
   const location = { file, category: compartment.category, month: compartment.period };
   return records.share
-    ? await client.files.openShared({ ...location, grant: records.share.grantOf(manifest) }, options)
+    ? await records.share.openFile(manifest, location, options)
     : await client.files.open({ ...location, patient }, options);
 }

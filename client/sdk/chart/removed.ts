@@ -78,7 +78,7 @@ export async function readRemovedEntries(
     return !unlisted.has(idOf(hit)) && !(revision && ids.has(idOf(revision)));
   });
   const [authorOf, erasedMsOf] = await Promise.all([
-    readAuthors(client, last, options),
+    readAuthors({ client, records: chart }, last, options),
     readErasureTimes(client, last, options),
   ]);
   const entries = last.map((hit) => ({

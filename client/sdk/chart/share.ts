@@ -51,6 +51,12 @@ export interface ShareResult extends Submitted {
   readonly incompleteLists: readonly string[];
 }
 
+interface SharePlan extends GrantInit, Pick<ShareResult, 'incompleteLists'> {
+  readonly letter: Partial<CoveringLetter>;
+  /** The records to withhold from this share alone. */
+  readonly withheld?: readonly Uint8Array[];
+}
+
 const FLAGS = ['includeEarlier', 'includeCurrent', 'includeNew'] as const;
 const FIELDS = new Set([
   ...FLAGS,
@@ -67,6 +73,16 @@ export async function shareChart(
   init: ShareInit,
   options: CallOptions,
 ): Promise<ShareResult> {
+  const { incompleteLists, ...plan } = await planShare(context, init, options);
+  return { ...(await context.client.sharing.grantInParts(plan, options)), incompleteLists };
+}
+
+/** Everything that `shareChart` decides before it signs. A preview shows the same plan. */
+export async function planShare(
+  context: ChartContext,
+  init: ShareInit,
+  options: CallOptions,
+): Promise<SharePlan> {
   checkInit(init, context.now());
   const patient = await patientToChange(context, options);
   const { months, purpose = TREATMENT } = init;
@@ -78,8 +94,7 @@ export async function shareChart(
     reduced: _reduced,
     ...scope
   } = await (await loadScope()).planScope(context, wanted, options);
-  const granted = await context.client.sharing.grantInParts({ ...wanted, ...scope, letter }, options);
-  return { ...granted, incompleteLists };
+  return { ...wanted, ...scope, letter, incompleteLists };
 }
 
 /** See `Chart.previewShare`. */
@@ -113,7 +128,7 @@ function checkInit(init: ShareInit, nowMs: number): void {
 }
 
 /** The patient's details for the covering letter. A doctor needs them, and a study must not get them. */
-async function patientInLetter(
+export async function patientInLetter(
   { client, records: chart }: ChartContext,
   { patient, delegate, purpose }: Pick<GrantInit, 'patient' | 'delegate' | 'purpose'>,
   options: CallOptions,

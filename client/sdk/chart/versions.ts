@@ -150,7 +150,7 @@ export function buildDisplayContext(
   known: Resource | undefined,
   init: { readonly nowMs?: number; readonly urls?: ReadonlyMap<string, Resource> } & Pick<
     RecordContext,
-    'history'
+    'history' | 'share'
   > = {},
 ): RecordContext {
   return createRecordContext(unreplacedResources(records), {

@@ -1,6 +1,6 @@
 /** Reasons why a search can miss records however often it is repeated. */
 import { readLane, readRecord, readWriters, stateKeys } from '#consensus/ledger';
-import type { Connection } from '../connection.ts';
+import type { StateReader } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { SearchResult } from './search.ts';
 
@@ -21,7 +21,7 @@ export const withGap = (found: SearchResult, gap: SearchGap): SearchResult => ({
 
 /** Whether anybody has anchored a record for the patient in or after the block `height`. */
 export async function isWrittenSince(
-  { state }: Connection,
+  { state }: { readonly state: StateReader },
   patient: Uint8Array,
   height: number,
   options: CallOptions,

@@ -5,7 +5,7 @@
  */
 import { LIST_CATEGORIES, monthAt } from '#client/clinical';
 import type { ReceivedShare } from './received-shares.ts';
-import { isAllShared } from './scope.ts';
+import { isAllShared, type CategoryMonth } from './scope.ts';
 
 const NOTE = /^lists:(\d{4}-(?:0[1-9]|1[0-2])):(.*)$/;
 
@@ -15,11 +15,20 @@ export const encodeCompleteLists = (lists: readonly string[], nowMs: number): st
 /** The list categories that a share covers, but of which it may lack a current entry. */
 export function incompleteLists({ terms, parts, letter }: ReceivedShare, nowMs: number): string[] {
   const shared = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
-  const lists = LIST_CATEGORIES.filter((name) => shared.some(({ category }) => category === name));
-  const [, checked, noted = ''] = terms?.keywords.map((keyword) => NOTE.exec(keyword)).find(Boolean) ?? [];
   // The note applies only to all parts of the share together.
   const isWhole = letter.partOf === '' && parts.every(({ revokedHeight }) => revokedHeight === null);
-  if (checked === undefined || !isWhole) return lists;
+  return unvouchedLists(shared, isWhole ? (terms?.keywords ?? []) : [], nowMs);
+}
+
+/** Like `incompleteLists`, from a share's scope and the keywords that may hold its note. */
+export function unvouchedLists(
+  shared: readonly CategoryMonth[],
+  keywords: readonly string[],
+  nowMs: number,
+): string[] {
+  const lists = LIST_CATEGORIES.filter((name) => shared.some(({ category }) => category === name));
+  const [, checked, noted = ''] = keywords.map((keyword) => NOTE.exec(keyword)).find(Boolean) ?? [];
+  if (checked === undefined) return lists;
   // New entries are filed under the month of entry.
   const months = [checked];
   const date = new Date(checked);

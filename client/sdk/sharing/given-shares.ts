@@ -11,6 +11,7 @@ import type { Records } from '../records/records.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
+import { unvouchedLists } from './complete-lists.ts';
 import { openPatientCopy, type PatientCopy } from './patient-copy.ts';
 import { expandScope, scopeOf } from './scope.ts';
 
@@ -43,6 +44,8 @@ export interface GivenShare extends Pick<
   readonly state: ShareState;
   /** Whether it covers the months until it ends, and follows the patient's keys. */
   readonly includesNew: boolean;
+  /** The shared lists that may have a current entry in other months. For a share of 0.4.0 or earlier, all of them. */
+  readonly incompleteLists: readonly string[];
   /** Undefined if the issuer recorded none, or if the caller cannot open them now. */
   readonly terms: ShareTerms | undefined;
 }
@@ -127,7 +130,21 @@ export class GivenShares {
       const terms = this.#termsOf(parts);
       const includesNew =
         running.some((one) => equalBytes(one, id)) && (!terms || reaches(terms.scope, expiresAtMs));
-      return { grant: id, parts, issuer, delegate, timeMs, expiresAtMs, request, state, includesNew, terms };
+      const notes = parts.flatMap((part) => this.#terms.get(toHex(part.id))?.lists ?? []);
+      const incompleteLists = unvouchedLists(expandScope(terms?.scope ?? []), notes, clock.now());
+      return {
+        grant: id,
+        parts,
+        issuer,
+        delegate,
+        timeMs,
+        expiresAtMs,
+        request,
+        state,
+        includesNew,
+        incompleteLists,
+        terms,
+      };
     });
   }
 

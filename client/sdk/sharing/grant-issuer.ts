@@ -141,10 +141,8 @@ export class GrantIssuer {
     const { backend, clock, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
     const lacksKeys = await this.#lacksKeys(init, options);
-    const keywords = [
-      ...encodeCoveringLetter(letter),
-      ...(lacksKeys ? [LACKS_KEYS] : encodeCompleteLists(completeLists, clock.now())),
-    ];
+    const lists = lacksKeys ? [] : encodeCompleteLists(completeLists, clock.now());
+    const keywords = [...encodeCoveringLetter(letter), ...(lacksKeys ? [LACKS_KEYS] : lists)];
     const delegate = await this.#keyrings.person(init.delegate, options);
     const serial = this.#keyrings.kitSerial(patient);
     const found =
@@ -183,7 +181,7 @@ export class GrantIssuer {
       options,
     );
     const seed = conditionSeed(this.#keyrings.remembered(patient));
-    const copy = { condition, isRunning, purpose, partOf: letter.partOf ?? '' };
+    const copy = { condition, isRunning, purpose, partOf: letter.partOf ?? '', lists: lists.join() };
     const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
     const link = box && isRunning ? await this.#connection.blocks.putRaw(box, options) : undefined;
     if (box && !isRunning) await this.#recordCopy(patient, grant, box, options);

@@ -9,7 +9,7 @@ import { newestSeed } from '../keyring/seeds.ts';
 
 /** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
 const CONDITION_CATEGORY = 'administrative';
-const NOTES = ['purpose', 'partOf'] as const;
+const NOTES = ['purpose', 'partOf', 'lists'] as const;
 /** With its prefix, a piece fits the 64 UTF-16 units of a category's name. */
 const PIECE = /.{1,28}/gsu;
 
@@ -19,6 +19,8 @@ export interface PatientCopy {
   readonly purpose: string;
   /** The hex id of the share's first grant, or empty. */
   readonly partOf: string;
+  /** The note of `encodeCompleteLists` in the delegate's terms. Releases up to 0.4.0 did not copy it. */
+  readonly lists?: string;
 }
 
 export const conditionSeed = ({ seeds }: VaultKeyring): Uint8Array | undefined =>
@@ -33,7 +35,7 @@ export function sealPatientCopy(
   key: { readonly seed: Uint8Array; readonly grantId: Uint8Array },
   copy: PatientCopy & { readonly isRunning: boolean },
 ): Uint8Array {
-  const notes = NOTES.flatMap((name) => copy[name].match(PIECE)?.map((piece) => `${name}:${piece}`) ?? []);
+  const notes = NOTES.flatMap((name) => copy[name]?.match(PIECE)?.map((piece) => `${name}:${piece}`) ?? []);
   const selections = [...copy.condition, { categories: notes, months: [] }];
   return sealCondition(backend, key, selections, { isShort: !copy.isRunning });
 }
@@ -50,8 +52,13 @@ export function openPatientCopy(
     .find((opened) => opened !== undefined);
   if (selections === undefined) return undefined;
   const notes = selections.flatMap(({ categories, months }) => (months.length === 0 ? categories : []));
-  const [purpose = '', partOf = ''] = NOTES.map((name) =>
+  const [purpose = '', partOf = '', lists = ''] = NOTES.map((name) =>
     notes.flatMap((note) => (note.startsWith(`${name}:`) ? note.slice(name.length + 1) : [])).join(''),
   );
-  return { condition: selections.filter(({ months }) => months.length > 0), purpose, partOf };
+  return {
+    condition: selections.filter(({ months }) => months.length > 0),
+    purpose,
+    partOf,
+    ...(lists && { lists }),
+  };
 }

@@ -40,6 +40,7 @@ import {
   type Omission,
 } from './entry.ts';
 import { bloodGroupsDisagree, buildFindingList } from './finding-list.ts';
+import { asShared } from './shared-lists.ts';
 import { buildMedicationList } from './medication-list.ts';
 import {
   ALLERGY_NAME,
@@ -171,7 +172,8 @@ function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext)
       hasLists: section === 'drugs' && materials['drugs-quoted'].quotes.length > 0,
     });
     const history = context.history?.filter((one) => one.section === section) ?? [];
-    return { ...group, omitted: [...group.omitted, ...history] };
+    const counted = { ...group, omitted: [...group.omitted, ...history] };
+    return context.share ? asShared(counted, context.share) : counted;
   });
 }
 

@@ -9,6 +9,7 @@ import {
   type KeyInformationGroup,
   type Quote,
 } from './key-information.ts';
+import { dayOrUndated } from './shared-lists.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../../datatypes/person.ts';
 import {
@@ -30,8 +31,8 @@ export interface PatientBannerData {
   /** Directives with the refused treatment, e.g. `Do not: resuscitation`. */
   readonly directives: readonly Phrase[];
   /**
-   * The text of any directive section that is coded as empty, followed by a count of the directives that are
-   * not shown; '' if there are none.
+   * A share's warning, the text of any directive section that is coded as empty, and a count of the directives
+   * that are not shown; '' if there are none.
    */
   readonly omittedDirectives: Phrase;
   /**
@@ -77,11 +78,15 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     directives: [
       ...(directives?.items ?? [])
         .flatMap((item) => [item, ...(item.corrections ?? [])])
-        .map(({ display }) => joinPhrases([headPhrase(display), valuePhrase(display)], ': ')),
+        .map((entry) => {
+          const text = joinPhrases([headPhrase(entry.display), valuePhrase(entry.display)], ': ');
+          return context.share ? joinPhrases([text, dayOrUndated(entry)]) : text;
+        }),
       ...quotesIn(directives, 'text').map((quote) => [keyedPhrase('section.directives'), ': ', quote]),
     ],
     omittedDirectives: joinPhrases(
       [
+        directives?.warning ?? '',
         ...quotesIn(directives, 'note'),
         omissionPhrase(directives?.omitted ?? []),
         ...quotesIn(directives, 'count'),

@@ -134,8 +134,9 @@ export class ChartExport implements Completeness {
     });
     const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
+    const share = await records.share?.lists(this.missing, options);
     return {
-      bytes: encodeSummary({ ...ids, timeMs, ...content }),
+      bytes: encodeSummary({ ...ids, timeMs, share, ...content }),
       ...completenessOf(this.missing, unshared ?? []),
     };
   }

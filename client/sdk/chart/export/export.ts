@@ -55,7 +55,7 @@ async function reportExport(
   options: CallOptions,
 ): Promise<void> {
   const patient = await records.source.patient(options);
-  if (records.share || equalBytes(patient, client.keys.id)) return;
+  if (records.share?.isPreview === false || equalBytes(patient, client.keys.id)) return;
   const ids = hits.map(({ recordId }) => recordId);
   try {
     for (const some of chunks(ids, REPORTED_TOGETHER))
