@@ -74,6 +74,8 @@ export class PackOffloader {
   }
 
   get status(): Pick<NodeStatus, 'bucket' | 'isErasureLate'> {
+    // Compaction runs on its own schedule, and the alarm must end as soon as it has caught up.
+    if (this.#status.isErasureLate) this.#status.isErasureLate = this.#isErasureLate();
     return this.#status;
   }
 
@@ -244,20 +246,28 @@ export class PackOffloader {
   }
 
   #publish(error: string | undefined): void {
-    const { blockstore, bucket, clock } = this.#init;
+    const { blockstore, bucket } = this.#init;
     const packs = blockstore.packs();
     const remote = packs.filter(({ place }) => place === 'remote');
-    const orphans = bucket ? Object.values(this.#notes.orphans) : [];
-    const pendingSinceMs = [...orphans, blockstore.compactionPendingSinceMs ?? Infinity];
-    this.#status = { isErasureLate: pendingSinceMs.some((sinceMs) => clock.now() - sinceMs > DAY_MS) };
+    this.#status = { isErasureLate: this.#isErasureLate() };
     if (bucket === undefined && remote.length === 0) return;
     this.#status.bucket = {
       packs: remote.length,
       bytes: remote.reduce((sum, { bytes }) => sum + bytes, 0),
       waiting: this.#duePacks(packs).length,
-      orphans: orphans.length,
+      orphans: this.#orphanTimes().length,
       ...(error !== undefined && { error }),
     };
+  }
+
+  #isErasureLate(): boolean {
+    const { blockstore, clock } = this.#init;
+    const pendingSinceMs = [...this.#orphanTimes(), blockstore.compactionPendingSinceMs ?? Infinity];
+    return pendingSinceMs.some((sinceMs) => clock.now() - sinceMs > DAY_MS);
+  }
+
+  #orphanTimes(): number[] {
+    return this.#init.bucket ? Object.values(this.#notes.orphans) : [];
   }
 
   #remotePacks(): Packs {

@@ -154,6 +154,7 @@ function outages(newBucket: NewBucket): void {
     expect(await node.check()).toBe('skipped');
     s3.link.fault = undefined;
     await node.store.compact();
+    expect(node.offloader.status.isErasureLate, 'before the next round').toBe(false);
     const { error, isErasureLate } = await node.round();
     expect([error, isErasureLate, await node.readable(), node.store.quarantined]).toEqual([
       undefined,
