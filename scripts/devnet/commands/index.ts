@@ -1,4 +1,4 @@
-import { EXIT, type CommandLine } from '#cli';
+import { createProcessIo, EXIT, runCommandLine, type CommandLine } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { DEVNET_COMMAND } from '../entry-points.ts';
 import { addNodeCommand } from './add-node.ts';
@@ -30,3 +30,19 @@ export const DEVNET_COMMAND_LINE: CommandLine = {
     exitCode: EXIT.error,
   }),
 };
+
+/** Runs the command line as this process, until it ends or a signal arrives. */
+export async function runDevnetCommandLine(
+  args: string[],
+  overrides: Partial<CommandLine> = {},
+): Promise<void> {
+  const stop = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
+  const commandLine: CommandLine = {
+    ...DEVNET_COMMAND_LINE,
+    ...overrides,
+    // After a signal, the operation in progress fails, and the error details are not useful.
+    describeError: (error) => DEVNET_COMMAND_LINE.describeError(stop.signal.aborted ? 'interrupted' : error),
+  };
+  process.exitCode = await runCommandLine(commandLine, args, createProcessIo(stop));
+}

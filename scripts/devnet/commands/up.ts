@@ -18,6 +18,7 @@ import {
   SCENARIOS,
   SEED_DEFAULT,
   type DevnetPlan,
+  type Scenario,
 } from '../plan.ts';
 import { requireFreePorts } from '../ports.ts';
 import { genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
@@ -29,6 +30,13 @@ import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
 export const DATA_DEFAULT = '.devnet';
 export const DATA_OPTION = { '--data <directory>': `the devnet's directory (default: ${DATA_DEFAULT})` };
+export const NETWORK_OPTIONS = {
+  '--nodes <n>': `number of institutions: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
+  '--seed <text>': `seed for all keys (default: ${SEED_DEFAULT})`,
+  ...DATA_OPTION,
+  '--port <port>': `first port (default: ${BASE_PORT_DEFAULT})`,
+  '--fresh': "delete an earlier devnet's data first",
+};
 const WATCH_MS = 250;
 
 export const upCommand: Command = {
@@ -46,29 +54,12 @@ HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes a
       description: 'sample data to load; empty by default',
       choices: SCENARIOS,
     },
-    '--nodes <n>': `number of institutions: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
-    '--seed <text>': `seed for all keys (default: ${SEED_DEFAULT})`,
-    ...DATA_OPTION,
-    '--port <port>': `first port (default: ${BASE_PORT_DEFAULT})`,
-    '--fresh': "delete an earlier devnet's data first",
+    ...NETWORK_OPTIONS,
     '--detach': 'return when the network is ready; stop it with "down"',
   },
   async run({ options, io }) {
-    const dataDir = dataDirOption(options, io);
-    const fresh = options.flag('fresh');
     const scenario = scenarioNamed(options.text('scenario'));
-    const existing = fresh ? undefined : readDevnetState(dataDir);
-    const plan = planFromOptions(options, existing?.plan);
-    const hasHospital = scenario === 'clinic' || existing?.scenario === 'clinic';
-    requireHomes(scenario, plan);
-    await startDevnet(dataDir, plan, { fresh, io, hasHospital });
-    try {
-      await playScenario(scenario, { dataDir, plan, io, nowMs: Date.now() });
-      if (hasHospital) await startFhirServers({ dataDir, plan, io });
-    } catch (error) {
-      await stopNodes(dataDir);
-      throw error;
-    }
+    const { dataDir, plan, hasHospital } = await startScenario(scenario, options, io);
     const data = options.text('data');
     const place = data === undefined ? '' : ` --data ${data}`;
     if (hasHospital)
@@ -79,10 +70,32 @@ HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes a
       io.out(`running in the background; stop it with "${DEVNET_COMMAND} down${place}"\n`);
       return EXIT.ok;
     }
-    io.out('Ctrl-C ends it\n');
     return await watch(dataDir, io);
   },
 };
+
+/** Starts the devnet that `NETWORK_OPTIONS` describe, and loads the scenario unless it is already there. */
+export async function startScenario(
+  scenario: Scenario,
+  options: Options,
+  io: CliIo,
+): Promise<{ dataDir: string; plan: DevnetPlan; hasHospital: boolean }> {
+  const dataDir = dataDirOption(options, io);
+  const fresh = options.flag('fresh');
+  const existing = fresh ? undefined : readDevnetState(dataDir);
+  const plan = planFromOptions(options, existing?.plan);
+  const hasHospital = scenario === 'clinic' || existing?.scenario === 'clinic';
+  requireHomes(scenario, plan);
+  await startDevnet(dataDir, plan, { fresh, io, hasHospital });
+  try {
+    await playScenario(scenario, { dataDir, plan, io, nowMs: Date.now() });
+    if (hasHospital) await startFhirServers({ dataDir, plan, io });
+  } catch (error) {
+    await stopNodes(dataDir);
+    throw error;
+  }
+  return { dataDir, plan, hasHospital };
+}
 
 export function dataDirOption(options: Options, io: CliIo): string {
   return resolve(io.cwd, options.text('data') ?? DATA_DEFAULT);
@@ -156,7 +169,8 @@ async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
 }
 
 /** Reports nodes that start and stop, until the operator ends the devnet. */
-async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
+export async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
+  io.out('Ctrl-C ends it\n');
   const seen = new Map<string, string>();
   while (!io.signal.aborted) {
     const state = readDevnetState(dataDir);

@@ -16,7 +16,7 @@ export const WARD = {
 export const PROGRAM_ACCOUNT = 'north-fhir';
 export const OPENID_CLIENTS = { pages: 'phr-pages', fhir: 'phr-fhir' } as const;
 
-/** Port offsets within the home node's port range. They follow its peer port and its API port. */
+/** Port offsets within the home node's port range. They follow its peer port and its API port; `npm run dev` uses 7. */
 const PORTS = { 'doctor-fhir': 2, 'hospital-fhir': 3, mllp: 4, openid: 5, 'bulk-source': 6 } as const;
 type Service = keyof typeof PORTS;
 
