@@ -29,6 +29,7 @@ export type { ChartAuthor, ChartEntry } from './sdk/chart/entry.ts';
 export type { EntryCopy } from './sdk/chart/erase/copies.ts';
 export type { ErasureResult } from './sdk/chart/erase/erase.ts';
 export type { EraseOptions } from './sdk/chart/erase/plan.ts';
+export type { WithholdOptions, WithholdResult } from './sdk/withholding/withhold-entry.ts';
 export type { BundleAdditions, ChartExport, ExportedBundle } from './sdk/chart/export/chart-export.ts';
 export type { ExportOptions } from './sdk/chart/export/export.ts';
 export type { ExportScope } from './sdk/chart/export/select.ts';

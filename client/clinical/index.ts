@@ -15,7 +15,13 @@ export {
   type Category,
 } from './category.ts';
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
-export { correctionOrigin, findVersions, isBareWithdrawal, versionKeyOf } from './identity/versions.ts';
+export {
+  correctionOrigin,
+  findVersions,
+  isBareWithdrawal,
+  versionKeyOf,
+  topicOf,
+} from './identity/versions.ts';
 export {
   authorshipOf,
   isByClinician,
@@ -39,7 +45,7 @@ export {
 export { isOpenMedication } from './display/summary/medication-list.ts';
 export { ownEntries } from './display/summary/entry.ts';
 export { EarlierRecords } from './hl7/earlier-records.ts';
-export { HL7_ID_PREFIX, isOriginal as isHl7Original } from './hl7/names.ts';
+export { HL7_ID_PREFIX, isFromMessage, isOriginal as isHl7Original } from './hl7/names.ts';
 export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';
@@ -146,7 +152,12 @@ export {
 export { readPdf } from './import/documents/pdf.ts';
 export { exceededLimit, limitText, type ImportLimit } from './import/limits.ts';
 export type { DocumentText, TextCoverage } from './fhir/document-index.ts';
-export { documentMatches, MORE_WORDS_KEYWORD, withDocumentWords } from './search/document-search.ts';
+export {
+  documentMatches,
+  MORE_WORDS_KEYWORD,
+  withDocumentWords,
+  documentWords,
+} from './search/document-search.ts';
 export { convertFhirXml } from './import/fhir/xml-parser.ts';
 export {
   buildImportOverview,
@@ -163,7 +174,7 @@ export {
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
-export { originOf, parseOrigin, soleNameOf, withOrigin, type Origin } from './identity/origin.ts';
+export { originOf, parseOrigin, soleNameOf, withOrigin, type Origin, isSameFile } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { readByteLines } from './import/streams/byte-lines.ts';
 export { shareBirthDate } from './identity/people.ts';
@@ -225,4 +236,7 @@ export { addedSearchNames, searchTermsOf, splitQueryWords } from './search/searc
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';
 export { isStaffEntry, markStaffEntry } from './staff-entry.ts';
-export { withholdingOf } from './withholding.ts';
+export { withholdingOf, isRestrictedBundle, takesBundleLabel, RESTRICTED_LABEL } from './withholding.ts';
+export { findEnded, isClosed, mayEnd } from './display/summary/endings.ts';
+export { isDirective } from './meaning/directive.ts';
+export { isDocument } from './display/summary/document-sections.ts';

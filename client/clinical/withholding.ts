@@ -32,7 +32,15 @@ export function withholdingOf(resource: unknown): 'restricted' | 'evidence' | 'u
     : undefined;
 }
 
-export function hasRestrictingLabel(resource: JsonObject): boolean {
+/** Whether a label applies to all entries of a Bundle: its own, or that of a document's Composition. */
+export const isRestrictedBundle = (bundle: JsonObject): boolean =>
+  hasRestrictingLabel(bundle) ||
+  (bundle['type'] === 'document' && objectsOf(at(bundle, 'entry', 'resource')).some(hasRestrictingLabel));
+
+/** A Bundle repeats the patient's details, which other entries need too, so its label does not apply to them. */
+export const takesBundleLabel = ({ resourceType }: JsonObject): boolean => resourceType !== 'Patient';
+
+function hasRestrictingLabel(resource: JsonObject): boolean {
   const labels: JsonObject[] = [
     ...objectsOf(at(resource, 'meta', 'security')),
     ...objectsOf(resource['securityLabel']).flatMap(({ coding }) => objectsOf(coding)),

@@ -71,6 +71,14 @@ function refusesTreatment(consent: JsonObject): boolean {
   return denies(consent) && !isCoded([scope, category].flat(), NOT_TREATMENT);
 }
 
+/** Whether a directive is about resuscitation, by its words or by the SNOMED CT and LOINC codes for that. */
+export const mentionsResuscitation = (directive: Resource): boolean =>
+  [
+    RESUSCITATION,
+    CODE_STATUS,
+    /\b(dna?r|dnacpr|full code|z66|304252001|304253006|439569004|100822-6)\b/i,
+  ].some((pattern) => pattern.test(JSON.stringify(directive)));
+
 export function isDirective(resource: Resource): boolean {
   const { code, category, type, scope, provision, valueCodeableConcept } = resource;
   switch (resource.resourceType) {

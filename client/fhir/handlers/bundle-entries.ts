@@ -1,5 +1,13 @@
 /** The entries of a batch or transaction, and of its response. */
-import { isObject, textOf } from '#client/clinical';
+import {
+  isObject,
+  isRestrictedBundle,
+  objectsOf,
+  RESTRICTED_LABEL,
+  takesBundleLabel,
+  withholdingOf,
+  textOf,
+} from '#client/clinical';
 import type { RecordSet } from '../account/record-set.ts';
 import { ClientError } from '#client/sdk';
 import { FhirError, fhirError, operationOutcome, toFhirError } from '../fhir-error.ts';
@@ -34,7 +42,8 @@ export function parseRequestBundle({ body }: FhirRequest): {
   type: (typeof BUNDLE_TYPES)[number];
   sent: readonly unknown[];
 } {
-  const { resourceType, type: asked, entry = [] } = parseObjectBody(body);
+  const bundle = parseObjectBody(body);
+  const { resourceType, type: asked, entry = [] } = bundle;
   const type = BUNDLE_TYPES.find((one) => one === asked);
   if (resourceType !== 'Bundle' || type === undefined || !Array.isArray(entry))
     throw fhirError(
@@ -45,7 +54,17 @@ export function parseRequestBundle({ body }: FhirRequest): {
     );
   if (entry.length > ENTRIES_MAX)
     throw fhirError(413, 'too-costly', `a Bundle can have at most ${ENTRIES_MAX} entries`);
-  return { type, sent: entry };
+  return { type, sent: isRestrictedBundle(bundle) ? entry.map(withBundleLabel) : entry };
+}
+
+/** The Bundle is not stored, so its resources take its label. */
+function withBundleLabel(entry: unknown): unknown {
+  if (!isObject(entry) || !isObject(entry['resource'])) return entry;
+  const { resource } = entry;
+  const { meta = {} } = resource;
+  if (!isObject(meta) || !takesBundleLabel(resource) || withholdingOf(resource) !== undefined) return entry;
+  const security = [...objectsOf(meta['security']), RESTRICTED_LABEL];
+  return { ...entry, resource: { ...resource, meta: { ...meta, security } } };
 }
 
 export function parseEntries({ records, request }: BundleContext, sent: readonly unknown[]): BundleEntry[] {

@@ -8,6 +8,7 @@ import type { GivenShare } from '../sharing/given-shares.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
+import type { WithholdOptions, WithholdResult } from '../withholding/withhold-entry.ts';
 import type { FileInput } from '../files/file-input.ts';
 import type { AccessList } from './access/access-list.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
@@ -300,6 +301,26 @@ export class Chart {
   }
 
   /**
+   * Keeps an entry out of all running and future shares, with its versions, files and copies, and with whatever it stops or
+   * revokes. Delegates are told that the list is incomplete. The patient's doctors, teams and emergencies still see it.
+   *
+   * @example
+   * const { entries } = await chart.withhold(entry);
+   * @throws ClientError `not-found`; `no-access` without the right to share; `input-invalid` (`withholding-needs-vote`)
+   */
+  async withhold(entry: EntryRef, options: WithholdOptions = {}): Promise<WithholdResult> {
+    return await (await loadWithholding()).markEntry(this.#context, recordIdOf(entry), 'chosen', options);
+  }
+
+  /**
+   * Lets a withheld entry into shares again, together with any stop that ends it.
+   * @throws ClientError as `withhold` does; `no-access` (`withheld-by-patient`) for a doctor if the patient withheld it
+   */
+  async stopWithholding(entry: EntryRef, options: WithholdOptions = {}): Promise<WithholdResult> {
+    return await (await loadWithholding()).markEntry(this.#context, recordIdOf(entry), 'lifted', options);
+  }
+
+  /**
    * Shares categories with a doctor or a researcher. By default it is a treatment share of everything in those categories,
    * including new records until it ends. If a large share is interrupted, repeat the call to finish it.
    *
@@ -413,6 +434,7 @@ export class Chart {
   }
 }
 
+const loadWithholding = () => import('../withholding/withhold-entry.ts').catch(throwUnreachable);
 const loadActions = () => import('./actions.ts').catch(throwUnreachable);
 
 function recordIdOf(entry: EntryRef): Uint8Array {

@@ -1,13 +1,14 @@
 /** Entries as a chart returns them: a resource with its author and time. */
 import { toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { authorshipOf, type AuthorKind, type Resource } from '#client/clinical';
+import { authorshipOf, withholdingOf, type AuthorKind, type Resource } from '#client/clinical';
 import { uniqueIds } from '../collections.ts';
 import { readableProfile } from '../people/readable-profile.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
+import { isWithheld } from '../withholding/marks.ts';
 import type { ChartContext } from './context.ts';
 import { isQuoted } from './emergency-reading.ts';
 import { authorKindOf, findCorrections, parseRecordResource } from './versions.ts';
@@ -35,6 +36,8 @@ export interface ChartEntry {
   readonly author: ChartAuthor | undefined;
   /** Whether the author imported the entry from a file or another server. */
   readonly isImported: boolean;
+  /** Whether the entry is kept out of all shares; see `chart.withhold`. */
+  readonly isWithheld: boolean;
   /**
    * For the patient's or a guardian's correction: the id of the clinician's entry that it corrects. Both
    * entries stay current.
@@ -79,11 +82,12 @@ export async function entriesOf(
   records: readonly OpenedRecord[],
   options: CallOptions,
 ): Promise<Map<Resource, ChartEntry>> {
-  const authorOf = await readAuthors(
-    context,
-    records.map(({ hit }) => hit),
-    options,
-  );
+  const hits = records.map(({ hit }) => hit);
+  const withEvidence = records.some((record) => withholdingOf(parseRecordResource(record)) === 'evidence');
+  const [authorOf, marks] = await Promise.all([
+    readAuthors(context, hits, options),
+    hits[0] && context.client.records.marks({ patient: hits[0].patient, withEvidence }, options),
+  ]);
   const corrections = findCorrections(records);
   return new Map(
     records.flatMap((record) => {
@@ -95,6 +99,7 @@ export async function entriesOf(
         resource: structuredClone(resource),
         author: isQuoted(record) ? undefined : authorOf(hit),
         isImported: authorshipOf(resource)?.isImported ?? false,
+        isWithheld: marks !== undefined && !isQuoted(record) && isWithheld(marks, hit.recordId),
         ...(corrects && { corrects }),
         timeMs: hit.timeMs,
         hit,

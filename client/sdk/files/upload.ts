@@ -26,6 +26,7 @@ import type { Sharing } from '../sharing/sharing.ts';
 import type { QueuedRecord, UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
 import { FILE_PART_KEYWORD } from '../search/tag-match.ts';
+import { ownMarkOf } from '../withholding/mark-upload.ts';
 import { chunks } from '../collections.ts';
 
 /** The number of parts per batch. The client's other uploads can run between batches. */
@@ -310,13 +311,14 @@ export class FileUploadTask {
   }
 
   /** The fields of an unlisted record that is filed in the same compartments as the file's listed record. */
-  #siblingFields({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
+  #siblingFields(shown: UploadRecord, mediaType: string, keyword: string) {
+    const { category, month, labels } = shown;
     const used = labels === undefined ? {} : { labels };
     // The marker must fit into the tag padding, because readers treat a record with more tags as a listed
     // one.
     const lanes = 1 + (labels?.length ?? 0);
     const keywords = 2 * lanes <= TAG_PADDING ? [keyword, FILE_PART_KEYWORD] : [keyword];
-    return { category, month, mediaType, keywords, isUnlisted: true, ...used };
+    return { category, month, mediaType, keywords, isUnlisted: true, mark: ownMarkOf(shown), ...used };
   }
 
   async #send(

@@ -13,7 +13,7 @@ import {
 import { ClientError, watchedSchema } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
-import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import { throwIfAborted, unlogged, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { generationKeys } from '../keyring/generation-loader.ts';
 import { keyringKeys } from '../keyring/key-store.ts';
@@ -45,6 +45,7 @@ import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 import { Filing, placed } from './filing.ts';
 import { MarkReader, type MarkQuery, type Marks } from '../withholding/marks.ts';
+import { asksAboutContent, withUntagged } from '../withholding/untagged.ts';
 
 /** The number of attempts at a batch that another import by the same writer is storing concurrently. */
 const IMPORT_ATTEMPTS_MAX = 4;
@@ -251,8 +252,7 @@ export class Records {
     // generation is missing or the query names a category outside that scope.
     const isPartial =
       isSummaryOnly && (hasGap || categories.some((name) => scopeOfCategory(name) === 'full'));
-    const searched = await search(
-      this.#connection,
+    const searched = await this.#searchAll(
       { ...wanted, ...where, ...(!isSummaryOnly && { held: held(all) }) },
       options,
     );
@@ -260,6 +260,21 @@ export class Records {
       isPartial || (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
     if (options.reports !== 'openings') await this.#reports.searched(patient, options);
     return found;
+  }
+
+  /** Searches by tags, and also matches the restricted entries, which have no tags for their content. */
+  async #searchAll(init: SearchInit, options: CallOptions): Promise<SearchResult> {
+    const [marks, found] = await Promise.all([
+      asksAboutContent(init)
+        ? this.marks({ patient: init.patient, withEvidence: false }, options)
+        : undefined,
+      search(this.#connection, init, options),
+    ]);
+    if (!marks?.all.size) return found;
+    return await withUntagged(found, init, {
+      search: (query) => search(this.#connection, query, options),
+      open: async (hits) => (await this.openAvailable(hits, unlogged(options))).records,
+    });
   }
 
   /** Whether records were written in a generation that this person was not given. */

@@ -31,7 +31,7 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
-import { setMarks } from '../withholding/marks.ts';
+import { CHECKED_KEYWORD, setMarks } from '../withholding/marks.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { LaneKeywords, type LaneKeyword } from './lane-keywords.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
@@ -129,6 +129,8 @@ export interface UploadInit {
    * ones stay.
    */
   readonly isReplacing?: boolean;
+  /** Set by the SDK when the records have all the marks that they need, so that the repair step need not open them. */
+  readonly isChecked?: boolean;
   /** Called for each record as soon as it is committed. */
   readonly onUploaded?: (record: UploadedRecord) => void;
 }
@@ -209,7 +211,7 @@ export class Uploader {
   }
 
   async #uploadNow(
-    { patient, records, onUploaded, isProvisional = false, isReplacing = false }: UploadInit,
+    { patient, records, onUploaded, isProvisional = false, isReplacing = false, isChecked }: UploadInit,
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     await this.#keyrings.load(patient, options);
@@ -218,7 +220,9 @@ export class Uploader {
     const kitSerial = this.#keyrings.kitSerial(patient);
     const wanted = new LaneKeywords((category, month) => this.#keyrings.kit(patient, category, month));
     const prepared = records.map((record) => this.#prepare(wanted, record));
-    const batches = [...batchesOf(prepared)];
+    const batches = [...batchesOf(prepared)].map((batch) =>
+      isChecked ? withCheckedTag(batch, wanted) : batch,
+    );
     const uploaded: UploadedRecord[] = [];
     let [anchored, attempts] = [0, 0];
     while (anchored < batches.length) {
@@ -330,10 +334,12 @@ export class Uploader {
       return { name, keyword, n, tag: searchTag(key, n) };
     });
     const { resource } = record;
+    // A program that copies a record's keywords must not copy this one.
+    const own = taken.filter(({ keyword }) => keyword !== CHECKED_KEYWORD);
     const pieces = encodeContentPieces({
       mediaType: record.mediaType ?? 'application/fhir+json',
       resource: resource instanceof Uint8Array ? resource : await resource.read(),
-      keywords: taken.slice(0, taken.length / kits.length).map(({ keyword, n }) => ({ keyword, n })),
+      keywords: own.slice(0, own.length / kits.length).map(({ keyword, n }) => ({ keyword, n })),
       ...(record.origin && { origin: record.origin }),
     });
     const { sequence } = positions;
@@ -464,6 +470,18 @@ async function* piecesOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
 
 /** Whether this names a label: `study-` and up to 58 lower-case letters, digits and hyphens. */
 export const isLabel = (name: string): boolean => /^study-[a-z0-9-]{1,58}$/.test(name);
+
+/** Adds the tag to one record, in place of padding if possible. A gateway's segments are never repaired, and need none. */
+function withCheckedTag(batch: PreparedRecord[], wanted: LaneKeywords): PreparedRecord[] {
+  const able = batch.filter(
+    ({ record, keywords }) =>
+      !record.isUnlisted && record.urgent === undefined && keywords.length < RECORD_TAGS_MAX,
+  );
+  const one = able.find(({ keywords }) => keywords.length % TAG_PADDING > 0) ?? able[0];
+  if (one === undefined) return batch;
+  const { keywords } = wanted.add(one.record.category, one.record.month, [CHECKED_KEYWORD]);
+  return batch.with(batch.indexOf(one), { ...one, keywords: [...one.keywords, ...keywords] });
+}
 
 function* batchesOf(prepared: readonly PreparedRecord[]): Generator<PreparedRecord[]> {
   let batch: PreparedRecord[] = [];

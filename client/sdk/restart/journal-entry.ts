@@ -44,6 +44,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
   'records',
   'isOn',
   'isWithheld',
+  'automatic',
   'team',
   'bar',
   'card',
@@ -52,7 +53,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
 
 /** Transaction kinds that clients send automatically, and that a user could not be asked to enter again. */
 const AUTOMATIC_KINDS =
-  /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|network\.|roster\.)/;
+  /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|record\.checked|network\.|roster\.)/;
 
 const TITLE_LENGTH_MAX = 120;
 /** Larger resources are not parsed for a title. */
@@ -64,10 +65,15 @@ export function journalBody(
   body: object,
   sender: Uint8Array,
 ): JournalEntry['body'] | undefined {
-  if (AUTOMATIC_KINDS.test(kind) || 'renewsFor' in body || 'automatic' in body) return undefined;
+  if (AUTOMATIC_KINDS.test(kind) || 'renewsFor' in body) return undefined;
   if (kind === 'grant.create') {
     const { patient, delegate, nonce } = body as Bodies['grant.create'];
     return { patient, delegate, grant: grantIdOf(sender, patient, nonce) };
+  }
+  if (kind === 'record.withhold') {
+    const { grant, automatic } = body as Bodies['record.withhold'];
+    // Such a mark precedes its record or grant, so a restart that undoes the mark undoes those too.
+    if (grant !== null || automatic?.nonces.length) return undefined;
   }
   if (kind === 'team.change') {
     const { team, members } = body as Bodies['team.change'];

@@ -221,7 +221,12 @@ export class Restarts {
       );
     const isUnreadable = (await allRows(journal)).some((row) => isUndone(row) && row.open() === undefined);
     return {
-      erased: new Set(revocations.flatMap(({ body }) => (body['records'] ?? []) as Uint8Array[]).map(toHex)),
+      erased: new Set(
+        revocations
+          .filter(({ kind }) => kind === 'record.erase')
+          .flatMap(({ body }) => (body['records'] ?? []) as Uint8Array[])
+          .map(toHex),
+      ),
       repeated: await describe(revocations.filter(({ isRepeated }) => isRepeated)),
       toRedo: await describe([...changes, ...unrepeated, ...unanswered]),
       isTruncated: isUnreadable || isUndone(await journal.mark('pruned')),

@@ -22,6 +22,7 @@ import {
   STATE,
   stateKeys,
   wasGivenKeys,
+  WITHHOLD_RECORDS_MAX,
   type Bodies,
   type Get,
   type TeamJob,
@@ -224,6 +225,12 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
       return left.length > 0 ? 'superseded' : 'in-force';
     },
   },
+  'record.withhold': {
+    opposites: ['record.withhold'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      return await followState(state, (get) => inspectMarks(get, body, keptHeight), options);
+    },
+  },
   'person.erase': {
     opposites: [],
     async inspect(body, { connection, keptHeight, options }) {
@@ -235,6 +242,32 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     },
   },
 };
+
+/** Also marks the corrections that were written since the restart, and the lost records that an import may store again. */
+function inspectMarks(
+  get: Get,
+  body: Bodies['record.withhold'],
+  keptHeight: number,
+): Verdict<Bodies['record.withhold']> {
+  const { patient, automatic } = body;
+  const versions = [...body.records];
+  for (const id of versions) {
+    const next = STATE.record.read(get, id)?.amendedBy;
+    if (next && !versions.some((one) => equalBytes(one, next))) versions.push(next);
+  }
+  const open = versions
+    .map((id) => ({ id, ...STATE.mark.read(get, patient, patient, id) }))
+    .filter(
+      ({ id, mark }) =>
+        !STATE.record.read(get, id)?.erasedHeight && (automatic ? mark === undefined : mark !== 'chosen'),
+    );
+  const decided = open.map(({ mark, height = 0 }) => (mark === 'lifted' ? height : 0));
+  return verdictOn(
+    { ...body, records: open.slice(0, WITHHOLD_RECORDS_MAX).map(({ id }) => id) },
+    decided,
+    keptHeight,
+  );
+}
 
 /** The journalled fields of `team.assign`. */
 interface JobChange {
@@ -275,7 +308,7 @@ export const isJobChange = ({ kind }: Pick<JournalEntry, 'kind'>): boolean => ki
 export const isRevocation = (entry: Pick<JournalEntry, 'kind' | 'body'>): boolean =>
   isJobChange(entry)
     ? entry.body['job'] === 'receptionist' || entry.body['job'] === 'program'
-    : entry.kind in REVOCATIONS && entry.body['isOn'] !== true;
+    : entry.kind in REVOCATIONS && entry.body['isOn'] !== true && entry.body['isWithheld'] !== false;
 
 export async function inspectRevocation(
   { kind, body }: JournalEntry,

@@ -193,7 +193,10 @@ const LISTING = /^(?:\*|type:[a-z]+)$/i;
 const KEYWORD = /^(?:[a-z]+:[\w.-]+|\p{L}[\p{L}\p{M}]+)$/u;
 
 /** @throws ClientError `input-invalid` */
-function parseTerms({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
+export function parseTerms({
+  keywords,
+  anyOf = [],
+}: Pick<SearchInit, 'keywords' | 'anyOf'>): SearchTask['terms'] {
   const texts = [keywords].flat();
   const isListing = texts.length > 0 && texts.every((text) => LISTING.test(text));
   if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) return parseTypedTerms(texts, anyOf);

@@ -22,6 +22,7 @@ import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { hidesEntry } from '../withholding/marks.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
 
 const BATCH_RECORDS = 32;
@@ -58,6 +59,7 @@ export async function copyDuplicate(
   const found = await records.search({ patient: duplicate, categories: CATEGORIES, keywords: '*' }, options);
   const previousOf = new Map(found.hits.map(({ recordId, previous }) => [toHex(recordId), previous]));
   const current = found.hits.filter((hit) => !isReplaced(hit)).toSorted((a, b) => a.height - b.height);
+  const marks = await records.marks({ patient: duplicate, withEvidence: false }, options);
   const result = { copied: 0, present: 0, complete: found.complete };
   for (const [i, batch] of chunks(current, BATCH_RECORDS).entries()) {
     onProgress?.({ what: 'opened', done: i * BATCH_RECORDS, total: current.length });
@@ -67,8 +69,10 @@ export async function copyDuplicate(
     const copies: UploadRecord[] = [];
     for (const original of originals) {
       const { corrects } = original.hit;
-      const copy = copyOf(corrects ? separateCorrection(original, corrects) : original, survivor);
-      if (copy === undefined) continue;
+      const plain = copyOf(corrects ? separateCorrection(original, corrects) : original, survivor);
+      if (plain === undefined) continue;
+      const mark = marks.all.get(toHex(original.hit.recordId));
+      const copy: UploadRecord = hidesEntry(mark) ? { ...plain, mark: 'restricted' } : plain;
       if (await copyAttachment(client.files, original, { survivor, copy }, options))
         copies.push({ ...copy, ...places.get(toHex(original.hit.recordId)) });
       else result.complete = false;

@@ -89,3 +89,10 @@ export function toNetworkError(
     return new ClientError('timed-out', { timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS }, { cause });
   return new ClientError('unreachable', hint, { cause });
 }
+
+/** Options for opening records without an audit line, because none of their content reaches the caller. */
+export const unlogged = (options: CallOptions): CallOptions => ({
+  ...options,
+  reports: 'on-disclosure',
+  onProgress: () => undefined,
+});

@@ -1,11 +1,21 @@
 /** Decides which records of an upload are withheld. Every writer passes through here. */
-import { withholdingOf } from '#client/clinical';
+import { toHex } from '#crypto';
+import { withholdingOf, type Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { QueuedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import { hidesEntry } from './marks.ts';
+import { withoutContentKeywords } from './untagged.ts';
+
+const parse = ({ resource, ...rest }: QueuedRecord): Resource | undefined =>
+  resource instanceof Uint8Array ? tryParseResource({ ...rest, resource }) : undefined;
+
+/** The mark that a record gets whatever else the chart has. */
+export const ownMarkOf = (record: QueuedRecord, resource = parse(record)): QueuedRecord['mark'] =>
+  record.mark ?? withholdingOf(resource);
 
 /** Sets each record's `mark`, which the uploader commits before the anchor. Before the vote, no record gets one. */
 export async function markUpload(
@@ -14,16 +24,37 @@ export async function markUpload(
   options: CallOptions,
 ): Promise<UploadInit> {
   const marks = await client.records.marks({ patient: init.patient, withEvidence: false }, options);
-  const markOf = (record: QueuedRecord): QueuedRecord['mark'] => {
-    const { resource, keywords } = record;
-    if (!marks.isInForce) return undefined;
+  if (!marks.isInForce)
+    return { ...init, records: init.records.map((record) => ({ ...record, mark: undefined })) };
+  const hasHidden = [...marks.all.values()].some(hidesEntry);
+  const resources = init.records.map(parse);
+  const records = init.records.map((record, i): QueuedRecord => {
     // A summary does not list its sources, so it is assumed to quote every entry.
-    if (keywords.includes(SUMMARY_KEYWORD))
-      return [...marks.all.values()].some(hidesEntry) ? 'restricted' : undefined;
-    return (
-      record.mark ??
-      (resource instanceof Uint8Array ? withholdingOf(tryParseResource({ ...record, resource })) : undefined)
-    );
+    if (isSummary(record)) return { ...record, mark: hasHidden ? 'restricted' : undefined };
+    return { ...record, mark: ownMarkOf(record, resources[i]) };
+  });
+  const dependsOnChart = records.some((record, i) => {
+    const { mark, amends, origin, isUnlisted } = record;
+    if (isSummary(record) || isUnlisted) return false;
+    if (mark === 'restricted' || (amends && hidesEntry(marks.all.get(toHex(amends.recordId))))) return true;
+    return hasHidden && (resources[i]?.['id'] ?? origin?.fullUrl) !== undefined;
+  });
+  if (!dependsOnChart) return { ...init, records, isChecked: true };
+  const { deriveUploadMarks } = await import('./derive-marks.ts').catch(throwUnreachable);
+  const derived = await deriveUploadMarks(client, { ...init, records }, marks, options);
+  return {
+    ...init,
+    isChecked: derived.isChecked,
+    records: records.map((record, i) => {
+      const [resource, mark] = [resources[i], init.records[i]?.mark ?? derived.marks[i]];
+      const isUntagged = resource && mark === 'restricted' && withholdingOf(resource) === mark;
+      return {
+        ...record,
+        mark,
+        ...(isUntagged && { keywords: withoutContentKeywords(resource, record.keywords) }),
+      };
+    }),
   };
-  return { ...init, records: init.records.map((record) => ({ ...record, mark: markOf(record) })) };
 }
+
+const isSummary = ({ keywords }: QueuedRecord): boolean => keywords.includes(SUMMARY_KEYWORD);

@@ -19,6 +19,8 @@ import { chunks, uniqueIds } from '../collections.ts';
 import type { StateReader } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
+/** The tag by which one record vouches that all records of its anchor have the marks that they need. */
+export const CHECKED_KEYWORD = 'marks:checked';
 const CACHED_LOGS_MAX = 256;
 
 export interface MarkQuery {

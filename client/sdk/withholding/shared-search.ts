@@ -5,6 +5,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import { withGap } from '../search/search-gaps.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import { hidesEntry, isWithheld, type Marks } from './marks.ts';
+import { asksAboutContent, withUntagged } from './untagged.ts';
 
 export interface SharedQuery extends Pick<
   SearchInit,
@@ -33,6 +34,16 @@ export async function searchShared(share: SharedCompartments, query: SharedQuery
   const { limit } = query;
   if (limit !== undefined && !found.hits.every(isShared))
     found = await share.search({ ...query, limit: limit + marks.all.size + marks.ofShare.size });
+  if ([...marks.all.values()].includes('lifted') && asksAboutContent(query)) {
+    const search = async (asked: SharedQuery): Promise<SearchResult> => {
+      const untagged = await share.search(asked);
+      return { ...untagged, hits: untagged.hits.filter(isShared) };
+    };
+    found = await withUntagged({ ...found, hits: found.hits.filter(isShared) }, query, {
+      search,
+      open: (hits) => share.open(hits),
+    });
+  }
   const shared = found.hits.filter(isShared);
   const hits = shared.slice(0, limit);
   const result = { ...found, hits, complete: found.complete && hits.length === shared.length };

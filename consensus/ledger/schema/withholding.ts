@@ -41,6 +41,13 @@ export const WITHHOLDING_KINDS = {
       }),
     },
   }),
+  /** Says that the records up to this block have the marks that they need, so that nobody has to open them again. */
+  'record.checked': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.withholding,
+    shownAs: 'emergency.confirm',
+    body: { patient: idShape, height: heightShape },
+  }),
 };
 
 /** `scope` is a root grant, or the patient for all grants. */
@@ -58,6 +65,7 @@ export const WITHHOLDING_STATE = {
     isByPatient: oneOf([true, false]),
     height: heightShape,
   }),
+  marksChecked: at<[patient: Id]>('marks-checked', 1).holds(16, { height: heightShape }),
   /** The length of each log. */
   markCounts: at<OfScope>('mark-counts', 2).holds(32, { entries: countShape, evidence: countShape }),
   markPage: at<[...OfScope, page: number, log: MarkLog]>('mark-page', 4).holds(MARKS_PER_PAGE * 40, {

@@ -190,6 +190,28 @@ export function isFinishedCourse(entry: Entry, nowMs: number): boolean {
 export const isOpenMedication = (entry: Entry, nowMs: number): boolean =>
   ['taken', 'paused', 'planned', 'supply', 'proposed'].includes(medicationEntry(entry, nowMs).state);
 
+/** The open entries on which the list shows this stop or pause. */
+export function findStopped(entry: Entry, others: readonly Entry[], context: RecordContext): Entry[] {
+  const [stop, linksOf] = [medicationEntry(entry, context.nowMs), linkReader(others, context)];
+  if (stop.state !== 'stopped' && stop.state !== 'paused') return [];
+  return others
+    .map((one) => medicationEntry(one, context.nowMs))
+    .filter((open) => bearsOn(stop, open, { context, linksOf }));
+}
+
+function bearsOn(
+  stop: MedicationEntry,
+  open: MedicationEntry,
+  { context, linksOf }: Pick<ListReader, 'context' | 'linksOf'>,
+): boolean {
+  if (OMITTED_AS[open.state] !== undefined || !contradicts(stop, open, linksOf)) return false;
+  const codes = codeKeys(conceptOf(stop, context));
+  return (
+    codeKeys(conceptOf(open, context)).some((code) => codes.includes(code)) ||
+    mayBeSameDrug(stop, open, linksOf)
+  );
+}
+
 type DrugItem = MedicationList['items'][number];
 
 /** The line for one name, from its entries, newest first; undefined if all of them are closed. */
@@ -231,17 +253,9 @@ function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugIte
 
 /** The line for a drug whose entries are all closed; undefined if they are old and no longer relevant. */
 function closedItem(drug: readonly MedicationEntry[], reader: ListReader): DrugItem | undefined {
-  const { context, linksOf } = reader;
-  const bearsOnOpenEntry = (stop: MedicationEntry): boolean => {
-    const codes = codeKeys(conceptOf(stop, context));
-    return reader.entries.some(
-      (open) =>
-        OMITTED_AS[open.state] === undefined &&
-        contradicts(stop, open, linksOf) &&
-        (codeKeys(conceptOf(open, context)).some((code) => codes.includes(code)) ||
-          mayBeSameDrug(stop, open, linksOf)),
-    );
-  };
+  const { context } = reader;
+  const bearsOnOpenEntry = (stop: MedicationEntry): boolean =>
+    reader.entries.some((open) => bearsOn(stop, open, reader));
   const listed = drug.filter(
     (entry) =>
       isRecent(entry, context.nowMs) ||

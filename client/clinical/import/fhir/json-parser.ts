@@ -1,3 +1,4 @@
+import { concatBytes, utf8 } from '#crypto';
 import {
   BUNDLE_BYTES_MAX,
   BUNDLE_ENTRIES_MAX,
@@ -16,6 +17,7 @@ import {
 import { exportDigestOf, readEntryOrigin } from '../../identity/entry-origin.ts';
 import { RecordsError } from '../../records-error.ts';
 import { isObject, type JsonObject, type Resource } from '../../resource.ts';
+import { isRestrictedBundle, takesBundleLabel } from '../../withholding.ts';
 import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
 import { exportedEntries, isExportedBundle } from './exported-bundle.ts';
 import { attachExportedFiles, binaryContents, FILE_URL_PREFIX } from './exported-files.ts';
@@ -119,6 +121,7 @@ interface JsonOutline {
   /** For a Bundle: the reason, if any, why each entry is not a record. */
   readonly standings: readonly (RejectCode | undefined)[];
   readonly hasNextPage: boolean;
+  readonly isRestricted?: boolean;
 }
 
 /**
@@ -133,13 +136,18 @@ function outlineJson(bytes: Uint8Array): JsonOutline | undefined {
   const type = isObject(value) && typeof value['resourceType'] === 'string' ? value['resourceType'] : '';
   if (!isObject(value) || type !== 'Bundle') return { type, standings: [], hasNextPage: false };
   if (value['entry'] !== undefined && !Array.isArray(value['entry'])) throw new RecordsError('not-a-bundle');
-  return { type, standings: bundleEntryRejections(value), hasNextPage: hasNextPage(value) };
+  return {
+    type,
+    standings: bundleEntryRejections(value),
+    hasNextPage: hasNextPage(value),
+    isRestricted: isRestrictedBundle(value),
+  };
 }
 
 /** The entries of a Bundle. @throws RecordsError `ambiguous`, `too-large` */
 function* parseBundleEntries(
   bytes: Uint8Array,
-  { standings, hasNextPage: hasNext }: JsonOutline,
+  { standings, hasNextPage: hasNext, isRestricted }: JsonOutline,
   lineAt: LineAt,
   depth: number,
 ): Generator<ParsedItem> {
@@ -149,10 +157,17 @@ function* parseBundleEntries(
   const list = findJsonMember(bytes, jsonValueSpan(bytes, 0), 'entry');
   let i = 0;
   for (const element of list ? jsonElements(bytes, list) : []) {
-    yield* parseBundleEntry(bytes, element, { lineAt, depth, standing: standings[i] });
+    for (const one of parseBundleEntry(bytes, element, { lineAt, depth, standing: standings[i] }))
+      yield isRestricted ? asRestricted(one) : one;
     i += 1;
   }
 }
+
+/** The label goes into the origin, because a record's id depends on its bytes. */
+const asRestricted = (item: ParsedItem): ParsedItem =>
+  item.kind === 'record' && takesBundleLabel(item.resource)
+    ? { ...item, origin: { ...item.origin, restricted: 'true' } }
+    : item;
 
 function* parseBundleEntry(
   bytes: Uint8Array,
@@ -320,6 +335,8 @@ function startOfEntries(bytes: Uint8Array): number | undefined {
 
 function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt): Generator<ParsedItem> {
   const elements = jsonElements(bytes, { start, end: bytes.length });
+  const head = tryParseJson(concatBytes(bytes.subarray(0, start), utf8('[]}')));
+  const isRestricted = isObject(head) && isRestrictedBundle(head);
   for (;;) {
     let element: JsonSpan;
     try {
@@ -330,8 +347,11 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
     } catch {
       return;
     }
-    if (start > 0) yield* parseBundleEntry(bytes, element, { lineAt, depth: 0 });
-    else yield* parseResourceAt(bytes, element, lineAt, 0);
+    const items =
+      start > 0
+        ? parseBundleEntry(bytes, element, { lineAt, depth: 0 })
+        : parseResourceAt(bytes, element, lineAt, 0);
+    for (const one of items) yield isRestricted ? asRestricted(one) : one;
   }
 }
 

@@ -198,7 +198,7 @@ export class CopyFinder {
 }
 
 /** The attachments of a record whose contents may be in other records. */
-function attachmentsOf(record: OpenedRecord): Attachment[] {
+export function attachmentsOf(record: OpenedRecord): Attachment[] {
   const resource = parseRecordResource(record);
   // Skip Bundles: an emergency summary only refers to attachments that belong to other entries.
   const pending: unknown[] = resource?.resourceType === 'Bundle' ? [] : [resource];

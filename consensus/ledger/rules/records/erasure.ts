@@ -20,6 +20,7 @@ import { dropIdentifiers, putPerson } from '../people/person.ts';
 import { requireNotErased } from './record.ts';
 import { isReaderOf, isReaderSince, may, objectors, requireRight } from '../rights.ts';
 import { allDistinct, includesId, refuse, require, requirePatient, type Rule, type Run } from '../rule.ts';
+import { silenceMarks } from '../sharing/withholding.ts';
 
 /**
  * Marks records as erased. Each entry stays as a tombstone, so that lanes, version chains and search proofs remain
@@ -42,6 +43,7 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   }
   for (const record of found)
     STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
+  silenceMarks(run, patient, records);
   // Invalidate the summary's confirmation and the checkpoint. Either may refer to an erased record, and the
   // summary itself may have been erased.
   if (readSummaryCoverage(state.get, patient) !== undefined) state.remove(STATE.summaryCoverage.key(patient));

@@ -100,6 +100,16 @@ export function inheritMarks(
       setMark(run, [patient, patient, record], inherited);
 }
 
+/** Makes the marks of erased records silent, since no list lacks anything because of them. */
+export function silenceMarks(run: Run, patient: Uint8Array, erased: readonly Uint8Array[]): void {
+  if (run.rules < RULES.withholding) return;
+  for (const record of erased) {
+    const mark = STATE.mark.read(run.state.get, patient, patient, record)?.mark;
+    if (withholds(mark) && mark !== 'evidence')
+      setMark(run, [patient, patient, record], { mark: 'evidence', isByPatient: false });
+  }
+}
+
 /** Where two marks meet, the one with the higher rank stays. */
 function rankOf(entry: MarkEntry | undefined): number {
   if (entry === undefined) return 0;
@@ -125,6 +135,15 @@ function setMark(
   STATE.markCounts.write(state, patient, scope, { ...counts, [log]: counts[log] + 1 });
 }
 
+const noteChecked: Rule<'record.checked'> = (run, { body: { patient, height } }) => {
+  requirePatient(run, patient);
+  requireRight(run, patient, 'share');
+  require(height < run.context.height, 'malformed', { field: 'height' });
+  STATE.marksChecked.write(run.state, patient, { height });
+  return { patient, audit: null };
+};
+
 export const WITHHOLDING_RULES = {
+  'record.checked': noteChecked,
   'record.withhold': withhold,
 };

@@ -107,3 +107,20 @@ export async function openScene(rules?: number) {
     [Symbol.dispose]: () => world[Symbol.dispose](),
   };
 }
+
+/** A CDA letter with one section of medicines. */
+export const letter = (text: string): File =>
+  new File(
+    [
+      `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Letter zqletter</title><effectiveTime value="${now().slice(0, 10).replaceAll('-', '')}"/>`,
+      '<component><structuredBody><component><section><code code="10160-0" codeSystem="2.16.840.1.113883.6.1"/>',
+      `<title>Medications</title><text>${text}</text></section></component></structuredBody></component></ClinicalDocument>`,
+    ],
+    'letter.xml',
+  );
+
+/** One version of a resource at its source. */
+export const version = (id: string, year: number, meta: object = {}) => ({
+  id,
+  meta: { lastUpdated: `${year}-01-01T00:00:00Z`, ...meta },
+});

@@ -1,0 +1,186 @@
+/** Derives the marks that follow from new records: from their labels, and from the withheld entries that they belong to. */
+import { fromHex, linkOf, RECORD_NONCE_BYTES, toHex } from '#crypto';
+import type { AutomaticMark } from '#consensus/ledger';
+import { isClosed, isFromMessage, withholdingOf } from '#client/clinical';
+import { readEntries } from '../chart/erase/copies.ts';
+import type { PhrClient } from '../client.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { UploadInit } from '../records/seal-and-upload.ts';
+import { unlogged, type CallOptions } from '../transport/call-options.ts';
+import { hidesEntry, setMarks, type Marks } from './marks.ts';
+import {
+  areVersions,
+  contextOf,
+  idOf,
+  isEvidence,
+  partFinder,
+  RelatedRecords,
+  resourceOf,
+  type Reach,
+} from './related-records.ts';
+import { withholdQuotes } from './quotes.ts';
+
+interface Arrivals {
+  readonly records: readonly OpenedRecord[];
+  /** Those that their source restricts. */
+  readonly restricted: readonly OpenedRecord[];
+  /** Whether the ledger lets the caller mark a record of this writer. */
+  readonly mayMark: (writer: Uint8Array) => boolean;
+}
+
+/** The types of entry that can have a resource of another type as a part. */
+const HOLDERS: Readonly<Record<string, readonly string[]>> = {
+  Binary: ['DocumentReference', 'DiagnosticReport', 'Media', 'Communication', 'Consent'],
+  Medication: ['MedicationRequest', 'MedicationStatement', 'MedicationDispense', 'MedicationAdministration'],
+  Observation: ['DiagnosticReport'],
+};
+
+/** Returns the records that need the mark `restricted`, and the hex ids of those and of their stored files. */
+export async function deriveMarks(
+  related: RelatedRecords,
+  { records: arrived, restricted, mayMark }: Arrivals,
+): Promise<{ records: OpenedRecord[]; ids: Set<string> }> {
+  const { all } = related.marks;
+  const { lifted = [], hidden = [] } = Object.groupBy(await openMarked(related, arrived), (one) =>
+    all.get(idOf(one)) === 'lifted' ? 'lifted' : 'hidden',
+  );
+  // A lift answers only the label that the person saw.
+  const allowed = lifted.filter((one) => withholdingOf(resourceOf(one)) === 'restricted');
+  const unmarked = arrived.filter((one) => !all.has(idOf(one)));
+  const partsOf = partFinder(unmarked);
+  const labelled = restricted.filter(
+    (one) => !all.has(idOf(one)) && !allowed.some((other) => areVersions(one, other)),
+  );
+  const carried = [
+    ...unmarked.filter((one) => hidden.some((other) => areVersions(one, other))),
+    ...hidden.filter((one) => partsOf(one).length > 0),
+    // The ledger passed on this mark, but not to a file that the correction added.
+    ...arrived.filter((one) => one.hit.previous !== null && hidesEntry(all.get(idOf(one)))),
+  ];
+  const arrivals = new Set(arrived.map(idOf));
+  const reach: Reach = {
+    also: (some) => related.ended(some.filter((one) => !all.has(idOf(one)))),
+    // An HL7 report may be withheld only for quoting one result. New results follow it if all earlier ones did.
+    takesPart: (entry, part, parts) => {
+      if (!isFromMessage(resourceOf(entry)) || resourceOf(part).resourceType === 'Binary') return true;
+      const earlier = parts.filter((one) => !arrivals.has(idOf(one)));
+      return earlier.length > 0 && earlier.every((one) => hidesEntry(all.get(idOf(one))));
+    },
+  };
+  let found = await related.collect([...labelled, ...carried], reach);
+  const staying = found.records.filter((one) =>
+    all.has(idOf(one)) ? all.get(idOf(one)) === 'lifted' : !mayMark(one.hit.writer),
+  );
+  if (staying.length > 0)
+    found = await related.collect([...(await withoutEndings(related, labelled, staying)), ...carried], reach);
+  const records = found.records.filter((one) => !all.has(idOf(one)) && !isEvidence(one));
+  const files = found.files.map(({ id }) => toHex(id)).filter((id) => !all.has(id));
+  return { records, ids: new Set([...records.map(idOf), ...files]) };
+}
+
+/** Opens the marked records of which these may be versions or parts. */
+async function openMarked(
+  { finder, marks }: RelatedRecords,
+  records: readonly OpenedRecord[],
+): Promise<readonly OpenedRecord[]> {
+  const types = new Set(
+    records.map((one) => resourceOf(one).resourceType).filter((type) => /^[A-Z]\w+$/.test(type)),
+  );
+  const marked = new Set(
+    [...marks.all].flatMap(([id, mark]) => (hidesEntry(mark) || mark === 'lifted' ? [id] : [])),
+  );
+  if (marked.size === 0 || types.size === 0) return [];
+  const anyOf = [...types].flatMap((type) => [type, ...(HOLDERS[type] ?? [])]).map((type) => `type:${type}`);
+  const hits = await finder.find({ anyOf, isByPeople: true });
+  return await finder.open(hits.filter((hit) => marked.has(idOf({ hit }))));
+}
+
+/** A stop stays in shares as long as what it ends does, or a colleague would take a stopped medicine for current. */
+async function withoutEndings(
+  related: RelatedRecords,
+  entries: readonly OpenedRecord[],
+  staying: readonly OpenedRecord[],
+): Promise<OpenedRecord[]> {
+  const [context, ids] = [contextOf(entries), new Set(staying.map(idOf))];
+  const kept: OpenedRecord[] = [];
+  for (const entry of entries) {
+    const isClosing = isClosed(resourceOf(entry), context) && staying.some((one) => areVersions(entry, one));
+    if (!isClosing && !(await related.ended([entry])).some((one) => ids.has(idOf(one)))) kept.push(entry);
+  }
+  return kept;
+}
+
+/**
+ * Decides which entries of an upload are withheld, and marks the stored records that go with them.
+ * @param init its records have the marks that their own labels call for
+ * @returns each record's mark, and whether nothing is left for the repair step
+ */
+export async function deriveUploadMarks(
+  client: PhrClient,
+  init: UploadInit,
+  marks: Marks,
+  given: CallOptions,
+): Promise<{ marks: (AutomaticMark | undefined)[]; isChecked: boolean }> {
+  const [{ patient }, options] = [init, unlogged(given)];
+  const chart = client.chart({ patient }).records;
+  const drafts = asStored(client, init);
+  const related = new RelatedRecords(chart, marks, options, drafts);
+  const mayShare = (await client.care.standing(patient, options)).acts.has('share');
+  let isBarred = false;
+  const mayMark = (writer: Uint8Array): boolean => {
+    const isAllowed = mayShare || toHex(writer) === toHex(client.keys.id);
+    isBarred ||= !isAllowed;
+    return isAllowed;
+  };
+  const restricted = drafts.filter((_, i) => init.records[i]?.mark === 'restricted');
+  const { ids, records } = await deriveMarks(related, { records: drafts, restricted, mayMark });
+  const own = new Set(drafts.map(idOf));
+  const stored = await readEntries(
+    client,
+    [...ids].filter((id) => !own.has(id)).map((id) => fromHex(id)),
+    options,
+  );
+  const allowed = stored.filter(({ writer }) => mayMark(writer)).map(({ id }) => id);
+  await setMarks(client, { patient, records: allowed, mark: 'restricted' }, options);
+  if (mayShare)
+    await withholdQuotes(
+      { client, records: chart },
+      records.filter((one) => !own.has(idOf(one))),
+      options,
+    );
+  return {
+    marks: drafts.map((draft, i) => {
+      const mark = init.records[i]?.mark;
+      return ids.has(idOf(draft)) ? 'restricted' : mark === 'restricted' ? undefined : mark;
+    }),
+    isChecked: !isBarred && related.finder.gaps.length === 0 && (mayShare || stored.length === 0),
+  };
+}
+
+/** The records of an upload as if they were the chart's newest, under temporary ids. */
+function asStored({ backend, keys }: PhrClient, { patient, records }: UploadInit): OpenedRecord[] {
+  return records.map(
+    ({ resource, mediaType = 'application/fhir+json', origin, keywords, amends, category, month }, i) => {
+      const recordId = backend.random(RECORD_NONCE_BYTES);
+      return {
+        // Resources are cached by their bytes, and this one must not be mistaken for the stored record's.
+        resource: resource instanceof Uint8Array ? resource.subarray() : new Uint8Array(),
+        mediaType,
+        keywords: keywords.map((keyword) => ({ keyword, n: 0 })),
+        ...(origin && { origin }),
+        hit: {
+          recordId,
+          patient,
+          header: linkOf('raw', recordId),
+          writer: keys.id,
+          sequence: 2 ** 32 + i,
+          previous: amends?.recordId ?? null,
+          amendedBy: null,
+          height: Number.MAX_SAFE_INTEGER,
+          timeMs: Date.now(),
+          compartment: { category, period: month, generation: 0 },
+        },
+      };
+    },
+  );
+}
