@@ -74,14 +74,16 @@ export {
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
 export { listGuardianships, type ListedGuardianship } from './care/guardians.ts';
-export type { Chart } from './chart/chart.ts';
+export type { Chart, ChartEntries } from './chart/chart.ts';
+export type { ChartEntry } from './chart/entry.ts';
+export type { ShareInit } from './chart/share.ts';
 export { findErased } from './records/find-erased.ts';
 export { RECORD_VIEW_NAMES } from './chart/erase/cached-views.ts';
 export { erasureWindowMs } from './chart/erase/rights.ts';
 export type { EntryCopy } from './chart/erase/copies.ts';
 export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
-export type { ChartGap } from './chart/gaps.ts';
+export type { ChartGap, Completeness } from './chart/gaps.ts';
 export { checkpointKeys, isCheckpointBehind } from './checkpoint/thresholds.ts';
 export { readKeyRecords } from './checkpoint/checked-reading.ts';
 export { findKeyRecords, openKeyRecords, type KeyRecords, type KeySearch } from './checkpoint/key-records.ts';

@@ -1,6 +1,7 @@
 import './patient-banner.css';
 import { authorsPhrase } from '#client/clinical';
 import type { BannerView } from '../worker/record/key-information.ts';
+import { sharedCategoryName } from '../i18n/clinical-names.ts';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
@@ -9,7 +10,15 @@ import { Literal } from './literal.tsx';
 /** Shown on every page of a record: the patient, directives, allergies and blood group. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
-  const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [], contact } = banner;
+  const {
+    omittedDirectives,
+    allergyNotes,
+    omittedAllergies,
+    bloodGroup = [],
+    contact,
+    partialLists = [],
+  } = banner;
+  const isPartial = gap === 'unshared' && partialLists.includes('allergy');
   const stated = (banner.allergyAuthors ?? []).map((authors) => formatPhrase(authorsPhrase(authors)));
   // If all allergies have the same author, name that author once after the list.
   const sameAuthor = new Set(stated).size === 1 ? stated[0] : undefined;
@@ -37,17 +46,27 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
         <div>
           <dt>{formatPhrase({ word: 'section.allergies' })}</dt>
           {allergies.length === 0 ? (
-            <dd>{gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`)}</dd>
+            <dd>
+              {gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${isPartial ? 'partial' : gap}`)}
+            </dd>
           ) : (
             <dd class="is-grave">{listText(allergyTexts, '; ')}</dd>
           )}
           {sameAuthor ? <dd class="soft small">({sameAuthor})</dd> : null}
           {allergyNotes.length === 0 ? null : <dd>{listText(allergyNotes.map(formatPhrase), '; ')}</dd>}
-          {gap === null || allergies.length === 0 ? null : (
+          {gap === null || isPartial || allergies.length === 0 ? null : (
             <dd class="soft small">({t(`clinical.gap.rest.${gap}`)})</dd>
           )}
           {omittedAllergies === '' ? null : <dd class="soft small">({formatPhrase(omittedAllergies)})</dd>}
         </div>
+        {partialLists.length === 0 ? null : (
+          <div>
+            <dt>{t('clinical.partial')}</dt>
+            <dd>
+              <strong>{listText(partialLists.map(sharedCategoryName))}</strong>
+            </dd>
+          </div>
+        )}
         {bloodGroup.length === 0 ? null : (
           <div>
             <dt>{formatPhrase({ word: 'section.blood-group' })}</dt>

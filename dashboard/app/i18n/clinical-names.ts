@@ -33,3 +33,7 @@ export function purposeName(code: string): string {
  * misleading.
  */
 export const hasReferenceRange = (code: string): boolean => !['8302-2', '29463-7', '55423-8'].includes(code);
+
+/** A category's name, with what else a share of it opens. */
+export const sharedCategoryName = (code: string): string =>
+  code === 'condition' || code === 'document' ? t(`sharing.category.${code}`) : categoryName(code);

@@ -17,6 +17,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
+import { PreviewButton } from '../sharing/preview-button.tsx';
 import { ShareAgainNotice } from '../sharing/share-again-notice.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
@@ -135,6 +136,11 @@ function DelegationItem(props: {
       </p>
       {onEnd === undefined ? null : (
         <div class="actions">
+          <PreviewButton
+            patient={one.patient}
+            share={one}
+            name={personNameText(one.delegateName, one.delegate)}
+          />
           <Button
             kind="danger"
             label={`${t('sharing.revoke')}: ${personNameText(one.delegateName, one.delegate)}`}

@@ -1,6 +1,12 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
 import { isReceptionist } from '../../state/session.ts';
-import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
+import {
+  loadEncryptedViewPage,
+  loadMessagesPage,
+  loadRecordPage,
+  loadSeriesPage,
+  previewRoutes,
+} from '../record/routes.ts';
 
 const page = routeFactory('doctor');
 const loadDesk = () => import('../desk/desk.tsx');
@@ -32,6 +38,7 @@ export const doctorRoutes: PageRoute[] = [
   page('/cover', 'doctor.cover.title', () => import('./cover.tsx')),
   page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
   page('/patients/:patient/shares', 'doctor.shares.title', () => import('./delegations.tsx')),
+  ...previewRoutes(page, '/patients/:patient'),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
   page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
   page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),

@@ -1,5 +1,11 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
-import { loadEncryptedViewPage, loadMessagesPage, loadRecordPage, loadSeriesPage } from '../record/routes.ts';
+import {
+  loadEncryptedViewPage,
+  loadMessagesPage,
+  loadRecordPage,
+  loadSeriesPage,
+  previewRoutes,
+} from '../record/routes.ts';
 
 /** The routes of one profile: the patient's own, or a ward's below `under`. */
 function profileRoutes(under: '' | '/wards/:patient'): PageRoute[] {
@@ -22,6 +28,7 @@ function profileRoutes(under: '' | '/wards/:patient'): PageRoute[] {
     page('/messages/:person', 'patient.messages.title', loadMessagesPage),
     page('/sharing', isOwn ? 'access.title' : 'ward.access.title', () => import('./access/access-list.tsx')),
     page('/sharing/new', 'patient.share.title', () => import('./new-share.tsx')),
+    ...previewRoutes(page),
     page(
       '/accesses',
       isOwn ? 'patient.accesses.title' : 'ward.patient.accesses.title',

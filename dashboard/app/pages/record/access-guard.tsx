@@ -30,7 +30,7 @@ export function RecordAccessGuard<T>(props: {
     if (chart.reader === 'doctor')
       return <NotInCharge error={state.error} patient={chart.chartRef.patient} />;
     if (chart.reader === 'guardian') return <NotTheGuardian />;
-    if (chart.reader === 'colleague') return <ShareEndedNotice />;
+    if (chart.chartRef.preview === undefined && chart.reader === 'colleague') return <ShareEndedNotice />;
   }
   return <CallResult state={state}>{children}</CallResult>;
 }

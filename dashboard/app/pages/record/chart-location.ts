@@ -2,12 +2,13 @@ import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import type { PageProps } from '../../router/route.ts';
+import { lastPreview } from '../../state/share-preview.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
 import type { ChartRef } from '../../worker/record/resolve-access.ts';
 
 /**
  * Identifies the record shown, the reader's role and the base path of the record's pages. A `colleague` reads
- * under a share.
+ * under a share, or previews one.
  */
 export interface ChartLocation {
   readonly reader: 'patient' | 'guardian' | 'doctor' | 'colleague';
@@ -15,7 +16,17 @@ export interface ChartLocation {
   readonly base: string;
 }
 
-export function chartLocation({ patient = '', grant }: PageProps['parameters']): ChartLocation {
+/** Stands in a preview's address for the share that the form would create. */
+export const PLANNED_SHARE = 'new';
+const PREVIEW = '/sharing/preview/';
+
+export function chartLocation({ patient = '', grant, share }: PageProps['parameters']): ChartLocation {
+  if (share !== undefined) {
+    const { visit, planned } = lastPreview;
+    const isPlanned = share === PLANNED_SHARE && planned?.patient === patient;
+    const chartRef = { patient, preview: { visit, share: isPlanned ? planned.input : share } };
+    return { reader: 'colleague', chartRef, base: chartLocation({ patient }).base + PREVIEW + share };
+  }
   if (grant !== undefined)
     return { reader: 'colleague', chartRef: { patient, grant }, base: `/doctor/shared/${grant}` };
   const chartRef = { patient };
@@ -26,7 +37,7 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
 
 /** The chart's own page. */
 export const chartPath = ({ base }: Pick<ChartLocation, 'base'>): string =>
-  base.startsWith('/patient') ? `${base}/records` : base;
+  base.startsWith('/patient') && !base.includes(PREVIEW) ? `${base}/records` : base;
 
 /** The chart with a form open beside it. `record` is the hex id of the record that the form acts on. */
 export const formPath = (base: string, kind: ChartFormKind, record?: string): string =>

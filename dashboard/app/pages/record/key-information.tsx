@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { attributionPhrase } from '#client/clinical';
 import { ChangeLinks, ConfirmMedication, CorrectionAnswers, type ActionScope } from './entry-actions.tsx';
 import { useCall } from '../../state/use-call.ts';
-import { Button, Icon, Link, Notice, Panel, type IconName } from '../../design/index.ts';
+import { Button, Icon, Link, Notice, Panel, Tag, type IconName } from '../../design/index.ts';
 import type {
   KeyInformationSectionView,
   KeyInformationView,
@@ -61,6 +61,7 @@ interface KeyInformationProps {
   scope?: ActionScope | undefined;
   /** The authors' names by hex id. */
   names?: Readonly<Record<string, string>> | undefined;
+  withheld?: KeyInformationView['withheld'];
 }
 
 /**
@@ -74,7 +75,8 @@ export function ChartKeyInformation(props: {
 }) {
   const { chart, view, sections = view.sections } = props;
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
-  const named = authors.filter(({ kind }) => kind !== 'patient' && kind !== 'device');
+  const unnamed = ['patient', 'device', ...(chart.reader === 'colleague' ? ['guardian'] : [])];
+  const named = authors.filter(({ kind }) => !unnamed.includes(kind));
   const writers = [...new Set(named.map(({ writer }) => writer))].toSorted();
   const names = useCall('record.listAuthorNames', { writers });
   return (
@@ -84,6 +86,7 @@ export function ChartKeyInformation(props: {
         sections={sections}
         gap={view.banner.gap}
         base={chart.base}
+        withheld={view.withheld}
         scope={view.rights && { ...view.rights, chart }}
         names={names.kind === 'ready' ? names.value : undefined}
       />
@@ -114,7 +117,7 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   );
 }
 
-type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names'>;
+type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names' | 'withheld'>;
 
 /** `seen`: the entries of the whole medication list. */
 function Section({
@@ -161,7 +164,11 @@ function Section({
   return (
     <Panel title={title} actions={actions} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
-      {isPartial && gap === null ? <p class="small">{t('record.partial')}</p> : null}
+      {isPartial && gap === null ? (
+        <p>
+          <Tag tone="wait">{t('clinical.partial')}</Tag>
+        </p>
+      ) : null}
       {items.length + remarks.length === 0 ? null : (
         <ul
           class="held"
@@ -194,8 +201,9 @@ function Section({
 function Line(
   props: LineContext & { line: KeyInformationSectionView['lines'][number]; isMedicine: boolean },
 ) {
-  const { line, base, scope, names, isMedicine } = props;
-  const { kind, text, head, record, isItem, entryKind, isCorrection } = line;
+  const { line, base, scope, names, withheld = [], isMedicine } = props;
+  const { kind, text, head, record, isItem, entryKind, isCorrection, merged = [record] } = line;
+  const keptOut = merged.filter((id) => withheld.includes(id)).length;
   const authors = line.authors?.map((one) => ({ ...one, name: names?.[one.writer] ?? '' })) ?? [];
   return (
     <>
@@ -211,6 +219,9 @@ function Line(
       {authors.length === 0 ? null : (
         <div class="held-meta">
           <span class="sentence">{formatPhrase(attributionPhrase({ kind, authors }))}</span>
+          {keptOut === 0 ? null : (
+            <Tag>{t(keptOut < merged.length ? 'sharing.withheld.partly' : 'sharing.withheld')}</Tag>
+          )}
           {scope === undefined || record === '' ? null : (
             <span class="held-actions no-print">
               {entryKind && (

@@ -17,6 +17,7 @@ import {
   ProofStatus,
   SummaryList,
   ResultFlags,
+  Tag,
   Time,
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
@@ -37,6 +38,7 @@ import {
   ResourceValue,
 } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
+import { WithholdRecord } from './withhold-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ShareReceipts } from './receipts.tsx';
@@ -103,7 +105,7 @@ function Opened({
       {record.attachments.map((attachment, i) => (
         <Attachment key={i} attachment={attachment} pageTitle={titleOf(record)} />
       ))}
-      {record.file === null ? null : <StoredFileDownload file={record.file} />}
+      {record.file === null ? null : <StoredFileDownload file={record.file} chartRef={chart.chartRef} />}
       <Panel>
         {read === null ? null : <Finding read={read} />}
         <SummaryList rows={rowsOf(record)} />
@@ -125,6 +127,7 @@ function Opened({
         {read === null || read.struck !== null ? null : (
           <RecordActions chart={chart} view={record} read={read} />
         )}
+        <WithholdRecord chart={chart} view={record} />
         <EraseRecord key={record.id} chart={chart} view={record} onDone={onErased} />
       </div>
       <Technical record={record} />
@@ -258,6 +261,10 @@ function rowsOf(record: RecordView) {
       ),
     },
     { label: t('record.category'), value: categoryName(category) },
+    record.withholding.isWithheld && {
+      label: t('sharing.withheld.label'),
+      value: <Tag>{t('sharing.withheld')}</Tag>,
+    },
   ];
 }
 

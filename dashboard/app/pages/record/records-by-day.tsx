@@ -128,7 +128,14 @@ function RecordRow({ row, base }: { row: RecordListRow; base: string }) {
       icon={TYPE_ICONS.get(read?.type ?? '') ?? categoryIcon(category)}
       title={read === null ? t('clinical.untitled') : <ResourceTitle read={read} />}
       to={`${base}/records/${id}`}
-      time={listText([clockOf(read), categoryName(category), sourceText(row)].filter(Boolean))}
+      time={listText(
+        [
+          clockOf(read),
+          categoryName(category),
+          sourceText(row),
+          row.isWithheld ? t('sharing.withheld') : '',
+        ].filter(Boolean),
+      )}
       detail={row.excerpt === '' || read?.struck != null ? undefined : <Literal>{row.excerpt}</Literal>}
     >
       {read === null ? undefined : hasSeveralResults(read) ? (

@@ -1,5 +1,6 @@
 import { Button, Panel, ProgressBar, saveFile, SummaryList } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import type { ChartRef } from '../../worker/record/resolve-access.ts';
 import type { FileView } from '../../worker/record/stored-file.ts';
 import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
@@ -8,7 +9,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
 /** Describes a file that is too large to display, and offers to save it. */
-export function StoredFileDownload({ file }: { file: FileView }) {
+export function StoredFileDownload({ file, chartRef }: { file: FileView; chartRef: ChartRef }) {
   const save = useAction('record.saveStoredFile');
   const name = nameOf(file);
   const start = async (): Promise<void> => {
@@ -19,7 +20,7 @@ export function StoredFileDownload({ file }: { file: FileView }) {
       // The user closed the dialog.
       return;
     }
-    const bytes = await save.run({ ...file, target });
+    const bytes = await save.run({ ...file, chartRef, target });
     if (bytes instanceof Blob) saveFile({ name, mediaType: 'application/octet-stream', bytes });
   };
   const { step } = save;

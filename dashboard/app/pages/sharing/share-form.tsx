@@ -35,7 +35,8 @@ import {
   withRecipient,
   type ShareValues,
 } from './share-values.ts';
-import { StudyWarning } from './study-warning.tsx';
+import { previewPlannedShare } from './preview-button.tsx';
+import { ShareLimits } from './share-limits.tsx';
 
 /**
  * Maximum compartments in one share, which is the capacity of twelve grants. Creating more would take
@@ -83,12 +84,16 @@ export function ShareForm(props: ShareFormProps) {
     (sharer === 'patient' || props.patient !== '') &&
     values.categories.length > 0 &&
     values.from <= values.to;
-  const submit = async (): Promise<void> => {
+  const input = toShareInput(values, request, nowMs);
+  const check = (): boolean => {
     const found = [...validate({ ...values, delegate: recipient?.id ?? '' }, nowMs)];
     setErrors(found);
-    if (found.length > 0 || props.isBusy) return;
+    return found.length === 0 && !props.isBusy;
+  };
+  const submit = async (): Promise<void> => {
+    if (!check()) return;
     await form.sending();
-    if (await props.onShare(toShareInput(values, request, nowMs))) form.clear();
+    if (await props.onShare(input)) form.clear();
   };
   const cancel = (): void => {
     form.clear();
@@ -138,12 +143,13 @@ export function ShareForm(props: ShareFormProps) {
             </p>
           )}
           <ShareSummary values={values} nowMs={nowMs} isNamed={!isStudy && values.purpose !== 'HRESCH'} />
-          {isStudy && canPreview ? (
-            <StudyWarning patient={props.patient} input={toShareInput(values, request, nowMs)} />
-          ) : null}
+          {canPreview ? <ShareLimits patient={props.patient} input={input} isStudy={isStudy} /> : null}
           <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
           {props.status}
           <SubmitRow label={t('sharing.new.submit')} isBusy={props.isBusy}>
+            <Button kind="secondary" onClick={() => check() && previewPlannedShare(props.patient, input)}>
+              {t('sharing.preview')}
+            </Button>
             <Button kind="quiet" onClick={cancel}>
               {t('design.cancel')}
             </Button>

@@ -2,7 +2,7 @@
 import { Fragment } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { CheckboxesField, Literal, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
-import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { purposeName, sharedCategoryName } from '../../i18n/clinical-names.ts';
 import { monthText, partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -49,7 +49,7 @@ export function ShareScopeFields(props: {
           label={t('sharing.new.what.label')}
           values={values.categories}
           onChange={(categories) => set({ categories })}
-          choices={SHAREABLE_CATEGORIES.map((value) => ({ value, label: categoryName(value) }))}
+          choices={SHAREABLE_CATEGORIES.map((value) => ({ value, label: sharedCategoryName(value) }))}
         />
         <SelectField
           name="from"
@@ -103,14 +103,14 @@ export function ShareScopeFields(props: {
 export function ShareSummary(props: { values: ShareValues; nowMs: number; isNamed: boolean }) {
   const { values, nowMs, isNamed } = props;
   const { categories, includeNew, purpose, until } = values;
-  const shared = [...(isNamed ? [t('sharing.new.identity')] : []), ...categories.map(categoryName)];
+  const shared = [...(isNamed ? [t('sharing.new.identity')] : []), ...categories.map(sharedCategoryName)];
   const withheld = [...SHAREABLE_CATEGORIES, ...WITHHELD].filter((name) => !categories.includes(name));
   const isFollowing = includeNew && includesCurrentMonth(values, nowMs);
   const rows = [
     [t('sharing.new.shared'), listText(shared) || t('sharing.new.nothing')],
     [t('sharing.new.months'), periodText(values, nowMs)],
     [t('sharing.new.later.label'), t(isFollowing ? 'sharing.later.yes' : 'sharing.later.no')],
-    [t('sharing.new.withheld'), categoryNames(withheld)],
+    [t('sharing.new.withheld'), listText(withheld.map(sharedCategoryName))],
     [t('sharing.new.purpose'), purposeName(purpose)],
   ];
   return (

@@ -26,12 +26,12 @@ interface CacheEntry<T> {
  * differently
  */
 export async function cachedRecordView<T extends Proven>(
-  { client, patient, options }: ChartAccess,
+  { client, patient, share, options }: ChartAccess,
   { name, program }: { name: string; program: string },
   make: () => Promise<T>,
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
-  if (!equalBytes(patient, client.keys.id)) return await make();
+  if (share !== undefined || !equalBytes(patient, client.keys.id)) return await make();
   const versions = client.changes.charts([patient], options);
   const showLast = async (): Promise<CacheEntry<T> | undefined> => {
     const stored = await loadCachedView<CacheEntry<T>>(client, name);

@@ -13,7 +13,7 @@ import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { giveShare, previewShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
+import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 import { claimKeys, getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
@@ -22,6 +22,7 @@ import { listAllTeams } from '../team/teams.ts';
 const download = () => import('./download.ts');
 const auditLog = () => import('./audit-log.ts');
 const institution = () => import('./institution.ts');
+const withholding = () => import('../sharing/withholding.ts');
 const devices = () => import('./devices.ts');
 
 /** The worker calls for a patient's own record, teams and card. */
@@ -43,7 +44,10 @@ export const patientCalls = {
   'patient.exportAuditLog': lazyCall(auditLog, (module) => module.exportAuditLog),
   'patient.getAuditEntryProof': lazyCall(auditLog, (module) => module.getAuditEntryProof),
   'patient.listGrants': sharing.listGrants,
-  'share.previewShare': previewShare,
+  'share.previewShare': lazyCall(withholding, (module) => module.previewShare),
+  'share.listWithheldCategories': lazyCall(withholding, (module) => module.listWithheldCategories),
+  'share.planWithholding': lazyCall(withholding, (module) => module.planWithholding),
+  'share.setWithheld': lazyCall(withholding, (module) => module.setWithheld),
   'patient.listShareRecipients': listShareRecipients,
   'patient.share': async (context: WorkerContext, { patient, ...input }: ShareInput & WriteTarget) =>
     giveShare(await requireWriteAccess(context, patient), input),

@@ -1,7 +1,7 @@
 /** The names of a chart's authors, its removed entries, and what the reader may do about the entries of others. */
 import { toHex } from '#crypto';
 import type { LineAuthor } from '#client/clinical';
-import { lookUpPeople } from '../directory.ts';
+import { lookUpPeople, type DirectoryPerson } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, type ChartAccess, type ClinicianRights } from './chart-access.ts';
 
@@ -19,6 +19,18 @@ export interface EntryRights {
 export function entryRights({ share, acts }: ChartAccess & Partial<ClinicianRights>): EntryRights {
   const canCorrect = share === undefined && (acts?.includes('read') ?? true);
   return { canCorrect, canReview: canCorrect && acts?.includes('acknowledge') === true };
+}
+
+/** A record's writer as the reader knows that person. A preview must not show what only its viewer knows. */
+export function writerFacts(
+  { client, share }: ChartAccess,
+  { id, name, role }: DirectoryPerson,
+): { isOwn: boolean; writerName: string } {
+  const isPreview = share?.chart.records.share?.isPreview === true;
+  return {
+    isOwn: !isPreview && id === toHex(client.keys.id),
+    writerName: isPreview && (role === 'patient' || role === 'device') ? '' : name,
+  };
 }
 
 /** The names of these writers by hex id; empty where the reader may not know one. */

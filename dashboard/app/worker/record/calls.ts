@@ -33,6 +33,9 @@ export const recordCalls = {
     buildRecordList(await requireReadAccess(context, input), input, context.part),
   /** The newest rows of the same list, shown while a long log is being read. */
   'record.newestRecordRows': reading(newestRecordRows),
+  'record.listSharedCategories': reading(async ({ share }) => [
+    ...new Set(share?.coverage.compartments.map(({ category }) => category)),
+  ]),
   'record.listRecordsById': reading(listRecordsById),
   'record.loadSeriesPlots': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
     loadSeriesPlots(allowingGaps(chart), input),

@@ -35,7 +35,7 @@ export async function loadDisplayContext(
   const [limits = {}, person] = await Promise.all([
     loadOwnLimits(chart),
     context.patient === null
-      ? (share?.received.letter ?? tryLoadPatientIdentity(chart, { isFirstLook }))
+      ? (share?.coverage.letter ?? tryLoadPatientIdentity(chart, { isFirstLook }))
       : undefined,
   ]);
   return { ...context, limits, birthDate: person?.born || context.birthDate };

@@ -14,6 +14,7 @@ import {
 import {
   buildKeyInformation,
   buildPatientBanner,
+  LIST_OF_SECTION,
   objectsOf,
   sectionLines,
   textOf,
@@ -42,6 +43,8 @@ export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
 export interface BannerView extends PatientBannerData {
   /** Why it may be incomplete. */
   gap: MissingReason | null;
+  /** The shared list categories that may lack an entry. */
+  partialLists?: readonly string[] | undefined;
   /** The recorded blood groups and antibodies, with the warning if they disagree. */
   bloodGroup?: Phrase[];
   /** How to reach the patient: a current telephone number if there is one. */
@@ -59,6 +62,8 @@ export interface KeyInformationSectionView {
     text: Phrase;
     head?: Phrase | undefined;
     record: string;
+    /** The hex ids of all entries on the line, if there are several. */
+    merged?: string[];
     isItem: boolean;
     isNote?: boolean;
     authors?: KeyInformationLine['authors'];
@@ -67,8 +72,8 @@ export interface KeyInformationSectionView {
   }[];
   /** The hex ids of all entries behind the lines. */
   records?: string[];
-  /** Set if the section may be empty for a reason other than having no entries. */
-  gap: MissingReason | null;
+  /** Set if the section may be empty for a reason other than having no entries. `partial`: a share has only part of it. */
+  gap: MissingReason | 'partial' | null;
   /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
   isPartial?: boolean;
 }
@@ -81,6 +86,8 @@ export interface KeyInformationView {
   proof: ProofView | null;
   /** Some of the patient's records were erased; `listRemovedEntries` says whether any was a clinician's. */
   hasErasures?: boolean;
+  /** The hex ids of the entries that are kept out of shares. */
+  withheld?: string[];
   /** Absent until the chart has been read. */
   rights?: EntryRights;
   /** Hex id of the newest note that a doctor wrote. */
@@ -91,13 +98,6 @@ export interface KeyInformationView {
    */
   checkpoint?: { author: string; authorName: string; timeMs: number } | undefined;
 }
-
-/** The category that each list is drawn from. */
-const LIST_SECTIONS: Partial<Record<KeyInformationSectionId, string>> = {
-  allergies: 'allergy',
-  drugs: 'medication',
-  conditions: 'condition',
-};
 
 const owners = mapPerClient<Resource>();
 
@@ -129,7 +129,7 @@ export async function patientIdentity(
   const inRecord = records
     .map((record) => parseRecordResource(record))
     .find((resource) => resource !== undefined && isOwner(resource, chart.patient));
-  return inRecord ?? (await identityFromAccount(chart));
+  return inRecord ?? (chart.share ? undefined : await identityFromAccount(chart));
 }
 
 /** Loads the key information, as far as the user may open it. */
@@ -138,17 +138,12 @@ export async function loadKeyInformation(
   scope: KeyInformationScope = {},
 ): Promise<KeyInformationView> {
   try {
-    const {
-      records,
-      proof,
-      complete: isComplete,
-      urls,
-      history,
-      checkpoint,
-    } = await keyInformationRecords(chart, scope);
+    const { records, proof, missing, urls, history, checkpoint } = await keyInformationRecords(chart, scope);
     const note = lastNote(records);
+    const share = await chartOf(chart).records.share?.lists(missing, chart.options);
     const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
       history,
+      share,
       ...(urls && { urls }),
     });
     // A share never covers the whole history, so an empty section does not mean that there are no entries.
@@ -156,11 +151,11 @@ export async function loadKeyInformation(
     const { banner, sections } = buildKeyInformationView(
       displayContext,
       records,
-      isComplete ? gap : 'incomplete',
+      missing.every(({ reason }) => reason === 'withheld') ? gap : 'incomplete',
     );
     return {
-      banner: chart.share?.withPatientName(banner) ?? banner,
-      sections: await Promise.all(sections.map((view) => markPartialList(chart, view, isComplete))),
+      banner: chart.share?.withPatientName({ ...banner, partialLists: share?.incomplete }) ?? banner,
+      sections: sections.map((view) => markPartialList(view, share)),
       proof,
       hasErasures: chart.client.records.hasErasures(chart.patient),
       rights: entryRights(chart),
@@ -178,15 +173,18 @@ export async function loadKeyInformation(
   }
 }
 
-async function markPartialList(
-  chart: ChartAccess,
+function markPartialList(
   view: KeyInformationSectionView,
-  isComplete: boolean,
-): Promise<KeyInformationSectionView> {
-  const [{ share }, category] = [chartOf(chart).records, LIST_SECTIONS[view.section]];
-  if (share === undefined || category === undefined) return view;
-  const gaps = await share.gapsFor({ categories: [category] }, chart.options);
-  return { ...view, isPartial: !isComplete || gaps.length > 0 };
+  share: RecordContext['share'],
+): KeyInformationSectionView {
+  const list = LIST_OF_SECTION[view.section];
+  if (share === undefined || list === undefined) return view;
+  const isCut = share.incomplete.includes(list);
+  return {
+    ...view,
+    isPartial: isCut || !share.shared.includes(list),
+    gap: isCut && view.gap === 'unshared' ? 'partial' : view.gap,
+  };
 }
 
 /** A view with only the patient's identity from the account, used when none of the record has been read. */
@@ -243,6 +241,10 @@ export function buildKeyInformationView(
         return {
           ...line,
           ...(entryKind && group.section !== 'drugs-ended' && { entryKind }),
+          ...(item &&
+            item.entries.length > 1 && {
+              merged: item.entries.flatMap((one) => ids.get(one.resource) ?? []),
+            }),
           record: (resource && ids.get(resource)) ?? '',
           isItem: line.kind === 'entry' || line.kind === 'quote',
         };

@@ -19,6 +19,7 @@ import { latestVitals, toSeriesRecord, type VitalView } from './measurements/vit
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { observationSets, type ObservationSet } from './measurements/observation-sets.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
+import { withheldEntries } from './withheld.ts';
 import { repairKeysInBackground } from './key-helpers.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 
@@ -101,7 +102,18 @@ export async function getKeyInformation(
   { isWhole = false, ...chartRef }: ChartRef & { isWhole?: boolean },
 ): Promise<KeyInformationView> {
   const chart = await requireReadAccess(context, chartRef);
-  if (isWhole) return await loadKeyInformation(chart, { isWhole });
+  // Marks change without a new record, so they are not part of the cached view.
+  const [view, withheld] = await Promise.all([
+    isWhole ? loadKeyInformation(chart, { isWhole }) : currentKeyInformation(context, chart),
+    withheldEntries(chart),
+  ]);
+  return withheld.size === 0 ? view : { ...view, withheld: [...withheld] };
+}
+
+async function currentKeyInformation(
+  context: WorkerContext,
+  chart: ChartAccess,
+): Promise<KeyInformationView> {
   const view = await cachedRecordView(
     chart,
     KEY_INFORMATION_CACHE_KEY,

@@ -14,6 +14,8 @@ import {
   type Resource,
 } from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
+import { writerFacts } from './authorship.ts';
+import { withheldEntries } from './withheld.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
@@ -29,6 +31,7 @@ import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 /** One record as a list shows it. */
 export interface RecordListRow extends RecordFacts {
   isByPatient: boolean;
+  isWithheld: boolean;
   /** The beginning of a note's text; empty for other records. */
   excerpt: string;
   /** For sampled data: the LOINC code of its plot, and the number of readings. */
@@ -195,16 +198,18 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
  * @param entries the records that get a row, each with the records that are grouped under it
  */
 export async function recordRows(
-  { client, options }: ChartAccess,
+  chart: ChartAccess,
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
   entries: ReadonlyMap<OpenedRecord, readonly OpenedRecord[]> = foldReports(records, displayContext),
 ): Promise<RecordListRow[]> {
+  const { client, options } = chart;
   const writers = records.map(({ hit }) => hit.writer);
-  const who = await lookUpPeople(client, writers, options);
+  const [who, withheld] = await Promise.all([lookUpPeople(client, writers, options), withheldEntries(chart)]);
   const rows = [...entries].map(([record, behind]) => ({
     ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
-    writerName: who(record.hit.writer).name,
+    ...writerFacts(chart, who(record.hit.writer)),
+    isWithheld: withheld.has(toHex(record.hit.recordId)),
     isByPatient: equalBytes(record.hit.writer, record.hit.patient),
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: seriesSummary(parseRecordResource(record)),

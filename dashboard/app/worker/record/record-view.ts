@@ -19,7 +19,7 @@ import {
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import { allowingGaps, findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
-import { entryRights, type EntryRights } from './authorship.ts';
+import { entryRights, writerFacts, type EntryRights } from './authorship.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
@@ -34,6 +34,7 @@ import {
   type AttachmentView,
 } from './safe-content.ts';
 import { institutionDisplayName, lookUpPerson } from '../directory.ts';
+import { withholdingView, type WithholdingView } from './withheld.ts';
 import type { ChartAccess } from './chart-access.ts';
 
 /** A record in full, as the page may show it. */
@@ -42,6 +43,7 @@ export interface RecordView extends RecordFacts {
   /** Empty for an unknown writer. */
   writerRole: string;
   rights: EntryRights;
+  withholding: WithholdingView;
   bytes: number;
   /** The newer version of it, if there is one. */
   newerVersion: string;
@@ -79,13 +81,17 @@ export interface EncryptedView {
 }
 
 /** A record as it is read by its owner, a doctor in charge or a delegate. */
-export async function recordView(chart: ChartAccess, input: { record: string }): Promise<RecordView> {
+export async function recordView(
+  chart: ChartAccess,
+  input: { record: string; grant?: string },
+): Promise<RecordView> {
   const opened = await recordById(chart, input.record);
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
-  const [author, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
+  const [author, withholding, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
+    withholdingView(chart, hit.recordId),
     proofAtHeight(chart.client, hit.height, chart.options),
     loadKeyInformation(chart, { shown: [opened] }),
     attachmentsOf(chart, opened),
@@ -94,10 +100,13 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
     openUnreadColumns(allowingGaps(chart), [opened]),
   ]);
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
+  const { isOwn, writerName } = writerFacts(chart, author);
   return {
     ...recordFacts(chart.client, opened, displayContext),
     banner,
-    writerName: author.name || (writer === toHex(hit.patient) ? banner.name : ''),
+    withholding,
+    isOwn,
+    writerName: writerName || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author.role,
     rights: entryRights(chart),
     bytes: resource.length,
@@ -113,7 +122,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
             category: hit.compartment.category,
             month: hit.compartment.period,
             patient: toHex(hit.patient),
-            grant: chart.share ? toHex(chart.share.received.grant.id) : '',
+            grant: input.grant ?? '',
           }),
     proof,
   };

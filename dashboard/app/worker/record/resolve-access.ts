@@ -10,6 +10,7 @@ import {
   type ChartAccess,
   type StateCache,
 } from './chart-access.ts';
+import { previewAccess, type PreviewRef } from '../sharing/share-preview.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 
 /** The patient's hex id; empty for the user's own record. */
@@ -17,6 +18,8 @@ export interface ChartRef {
   patient: string;
   /** The share under which it is read, which also identifies the patient. */
   grant?: string;
+  /** Shows only what a share opens. */
+  preview?: PreviewRef;
 }
 
 /** The patient that a call acts on, as a hex id. Defaults to the caller if empty or omitted. */
@@ -35,9 +38,10 @@ export const isClinician = (context: WorkerContext): boolean =>
 /** Like `requireWriteAccess`, but for reading, which the recipient of a share may also do. */
 export async function requireReadAccess(
   context: WorkerContext,
-  { patient, grant }: ChartRef,
+  { patient, grant, preview }: ChartRef,
 ): Promise<ChartAccess> {
   if (grant !== undefined) return sharedChartAccess(context, grant);
+  if (preview !== undefined) return previewAccess(await requireWriteAccess(context, patient), preview);
   // Share one cache across the call's steps, so that each state entry is proven only once.
   return requireWriteAccess(context, patient, new Map());
 }

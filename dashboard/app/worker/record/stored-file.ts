@@ -3,6 +3,8 @@ import { at, numberOf, textOf, type JsonObject } from '#client/clinical';
 import { fromHex } from '#crypto';
 import { fileInUrl, type StoredFile } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
+import { chartOf } from './chart-access.ts';
+import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 
 const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
 
@@ -38,6 +40,8 @@ export function referencedFile(
 }
 
 export interface SaveFileInput extends FileView {
+  /** The chart that shows the file. A preview opens it only if the share does. */
+  chartRef?: ChartRef;
   /**
    * The file that the user chose. Without one the bytes are returned as a Blob, which the browser may keep on
    * disk.
@@ -52,8 +56,10 @@ export interface SaveFileInput extends FileView {
 export async function saveStoredFile(context: WorkerContext, input: SaveFileInput): Promise<Blob | null> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, patienceMs: RETRY_TIMEOUT_MS };
-  const { file, category, month, patient, grant, target } = input;
-  const chart = client.chart(grant === '' ? { patient: fromHex(patient) } : { grant: fromHex(grant) });
+  const { file, category, month, patient, grant, target, chartRef } = input;
+  const chart = chartRef?.preview
+    ? chartOf(await requireReadAccess(context, chartRef))
+    : client.chart(grant === '' ? { patient: fromHex(patient) } : { grant: fromHex(grant) });
   const stored = await chart.openFile({ file, category, month }, options);
   const onPiece = (done: number): void => context.progress({ what: 'file-opened', done, total: stored.size });
   return target === undefined ? await blobOf(stored, onPiece) : await write(stored, target, onPiece);

@@ -1,11 +1,9 @@
 /** Translates between the pages and the chart's `share`, `shares` and `revoke`. Ids are hex. */
 import { toHex } from '#crypto';
-import type { GivenShare, ShareState, ShareTerms } from '#client/sdk';
+import type { GivenShare, ShareInit, ShareState, ShareTerms } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
 import { parseHexId, type Directory } from '../directory.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
-import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import type { WorkerContext } from '../rpc/context.ts';
 import { requestedStudy } from './study-request.ts';
 
 /** What the share form submits; see `ShareInit`. */
@@ -38,12 +36,16 @@ export async function giveShare(
   chart: ChartAccess,
   input: ShareInput,
 ): Promise<{ grant: string; height: number }> {
-  const { client, options } = chart;
+  const { grant, height } = await chartOf(chart).share(await toShareInit(chart, input), chart.options);
+  return { grant: toHex(grant), height };
+}
+
+export async function toShareInit({ client, options }: ChartAccess, input: ShareInput): Promise<ShareInit> {
   const { delegate, purpose, message, request, ...scope } = input;
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
     purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
-  const init = {
+  return {
     includeNew: false,
     ...scope,
     delegate: parseHexId(delegate),
@@ -51,19 +53,6 @@ export async function giveShare(
     letter: { message: message.trim() },
     ...(request !== undefined && { request: parseHexId(request) }),
   };
-  const { grant, height } = await chartOf(chart).share(init, options);
-  return { grant: toHex(grant), height };
-}
-
-export async function previewShare(
-  context: WorkerContext,
-  {
-    patient,
-    ...scope
-  }: WriteTarget & Pick<ShareInput, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'>,
-) {
-  const chart = await requireWriteAccess(context, patient);
-  return await chartOf(chart).previewShare(scope, chart.options);
 }
 
 export function shareRow(share: GivenShare, who: Directory): ShareRow {

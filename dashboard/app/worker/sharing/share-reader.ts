@@ -5,7 +5,7 @@ import {
   type Chart,
   type Hit,
   type PhrClient,
-  type ReceivedShare,
+  type ShareCoverage,
 } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
@@ -14,6 +14,8 @@ import type { BannerView } from '../record/key-information.ts';
 import { identityBanner } from '../record/patient-identity.ts';
 import { mapPerTerm } from '../cache/per-client.ts';
 
+export type SharedChartAccess = ChartAccess & { share: ShareReader };
+
 /** The shared charts of this sign-in, by grant. */
 const charts = mapPerTerm<Chart>();
 
@@ -21,40 +23,39 @@ const charts = mapPerTerm<Chart>();
  * @throws ClientError `not-found`; `no-access` once the share has ended, in which case its opened records are
  * discarded
  */
-export async function sharedChartAccess(
-  context: WorkerContext,
-  grant: string,
-): Promise<ChartAccess & { share: ShareReader }> {
+export async function sharedChartAccess(context: WorkerContext, grant: string): Promise<SharedChartAccess> {
   const { client, options } = callerOf(context);
   const chart = charts(client).get(grant) ?? client.chart({ grant: parseHexId(grant) });
   charts(client).set(grant, chart);
-  const received = await chart.receivedShare(options);
-  if (received === undefined) throw new ClientError('not-found', { what: 'grant' });
-  return {
-    client,
-    patient: received.grant.patient,
-    options,
-    share: new ShareReader(client, chart, received),
-  };
+  return await shareAccess({ client, options }, chart);
+}
+
+/** Checks that the chart's share is still active. */
+export async function shareAccess(
+  { client, options }: Pick<ChartAccess, 'client' | 'options'>,
+  chart: Chart,
+): Promise<SharedChartAccess> {
+  await chart.receivedShare(options);
+  const coverage = await chart.records.share?.coverage(options);
+  if (coverage === undefined) throw new ClientError('not-found', { what: 'grant' });
+  return { client, patient: coverage.patient, options, share: new ShareReader(client, chart, coverage) };
 }
 
 /** A shared chart, with what the pages need to present it. */
 export class ShareReader {
   readonly chart: Chart;
-  readonly received: ReceivedShare;
+  readonly coverage: ShareCoverage;
   readonly #client: PhrClient;
 
-  constructor(client: PhrClient, chart: Chart, received: ReceivedShare) {
+  constructor(client: PhrClient, chart: Chart, coverage: ShareCoverage) {
     this.#client = client;
     this.chart = chart;
-    this.received = received;
+    this.coverage = coverage;
   }
 
   /** The current time, or the last shared month if that is earlier. */
   get newestMs(): number {
-    const starts = (this.received.terms?.compartments ?? []).map(
-      ({ compartment }) => Date.parse(compartment.name.period) || 0,
-    );
+    const starts = this.coverage.compartments.map(({ period }) => Date.parse(period) || 0);
     return Math.min(Date.now(), Math.max(0, ...starts));
   }
 
@@ -64,7 +65,7 @@ export class ShareReader {
    */
   withPatientName(banner: BannerView): BannerView {
     if (banner.name !== '') return banner;
-    const { patient: name, born } = this.received.letter;
+    const { patient: name, born } = this.coverage.letter;
     return { ...banner, name, identity: identityBanner({ name, born }).identity };
   }
 

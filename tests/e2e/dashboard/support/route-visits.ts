@@ -63,6 +63,16 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
   const ward = `/doctor/patients/${id(PATIENT)}`;
   const inCare = `/patient/wards/${id(WARD)}`;
   const person = `/administrator/people/${id(PATIENT)}`;
+  // These show the notice of a preview that has ended. `withholding.test.ts` checks one that is open.
+  const previews = (who: string, pattern: string, base: string): [string, RouteVisit][] =>
+    Object.entries({
+      '': '',
+      '/records/:id': `/records/${found.record}`,
+      '/series/:code': '/series/8867-4',
+    }).map(([route, path]) => [
+      `${pattern}/sharing/preview/:share${route}`,
+      { who, path: `${base}/sharing/preview/new${path}` },
+    ]);
   return new Map<string, RouteVisit>([
     ...by(null, '/', '/register/patient', '/register/professional', '/application', '/recover'),
     ...by(null, '/recover/code', '/replace-keys', '/recover/clinic', '/verify', '/about', '/network'),
@@ -112,6 +122,9 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/patient/records/:id/node', { who: PATIENT, path: `/patient/records/${found.record}/node` }],
     ['/patient/series/:code', { who: PATIENT, path: '/patient/series/8867-4' }],
     ['/patient/accesses/:position', { who: PATIENT, path: found.access }],
+    ...previews(PATIENT, '/patient', '/patient'),
+    ...previews(GUARDIAN, '/patient/wards/:patient', inCare),
+    ...previews(DOCTOR, '/doctor/patients/:patient', ward),
     ...by(PATIENT, '/patient/number'),
     ...by(null, '/claim'),
     ...by(DOCTOR, '/doctor/enrol', '/doctor/lost-card', '/doctor/confirm'),

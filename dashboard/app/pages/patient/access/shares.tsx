@@ -7,6 +7,7 @@ import type { GrantRow } from '../../../worker/patient/sharing.ts';
 import { CallResult } from '../../common/call-result.tsx';
 import { personNameText } from '../../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../../messaging/consult.tsx';
+import { PreviewButton } from '../../sharing/preview-button.tsx';
 import { studyRow } from '../../sharing/request-details.tsx';
 import { ShareAgainNotice } from '../../sharing/share-again-notice.tsx';
 import { recordedPeriodLines } from '../../sharing/share-period.ts';
@@ -47,6 +48,9 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
               }
             >
               <Terms row={row} unread={unread} />
+              <div class="actions">
+                <PreviewButton patient={ward} share={row} name={nameOf(row)} />
+              </div>
             </AccessRow>
           ))}
         </ul>

@@ -1,0 +1,58 @@
+/** What a share opens or leaves out besides its categories and months, said before it is created. */
+import { ErrorMessage, Notice } from '../../design/index.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { ShareInput } from '../../worker/sharing/share-calls.ts';
+
+export function ShareLimits({
+  patient,
+  input,
+  isStudy,
+}: {
+  patient: string;
+  input: ShareInput;
+  isStudy: boolean;
+}) {
+  const { categories, months, includeEarlier = false, includeCurrent = false } = input;
+  const marks = useCall('share.listWithheldCategories', { patient });
+  const scope = useCall('share.previewShare', {
+    patient,
+    categories,
+    months,
+    includeEarlier,
+    includeCurrent,
+  });
+  const failed = [marks, scope].find((state) => state.kind === 'failed');
+  const withheld = marks.kind === 'ready' ? marks.value : undefined;
+  const { emptyCategories = [], incompleteLists = [] } = scope.kind === 'ready' ? scope.value : {};
+  const empty = isStudy ? emptyCategories : [];
+  const missing = [
+    { key: 'empty', names: empty },
+    { key: 'partial', names: incompleteLists.filter((name) => !empty.includes(name)) },
+    { key: 'withheld', names: categories.filter((name) => withheld?.includes(name)) },
+  ] as const;
+  const lines = missing.flatMap(({ key, names }) =>
+    names.length === 0 ? (
+      []
+    ) : (
+      <p key={key}>{t(`sharing.new.missing.${key}`, { names: categoryNames(names) })}</p>
+    ),
+  );
+  return (
+    <div role="status" class="stack">
+      <p class="small">
+        {t('sharing.new.documents')} {withheld ? t('sharing.new.kept-out') : null}
+      </p>
+      {withheld === null ? (
+        <Notice tone="wait" title={t('sharing.new.more')} text={t('sharing.new.more.text')} />
+      ) : null}
+      {lines.length === 0 ? null : (
+        <Notice tone="wait" title={t('sharing.new.missing')}>
+          {lines}
+        </Notice>
+      )}
+      {failed && <ErrorMessage error={failed.error} onRetry={failed.reload} />}
+    </div>
+  );
+}

@@ -1,0 +1,59 @@
+import { EmptyState, Link, Notice, PageLayout } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import type { PageProps } from '../../router/route.ts';
+import { lastPreview } from '../../state/share-preview.ts';
+import { useCall } from '../../state/use-call.ts';
+import { RecordAccessGuard } from '../record/access-guard.tsx';
+import { chartLocation, PLANNED_SHARE, type ChartLocation } from '../record/chart-location.ts';
+import { Page as SeriesPage } from '../record/measurements/series.tsx';
+import { PatientChart } from '../record/patient-chart.tsx';
+import { Page as RecordPage } from '../record/record-detail.tsx';
+
+/** The recipient's chart, entry and measurement pages, below a notice that this is a preview. */
+export function Page({ parameters }: PageProps) {
+  const { patient = '', share, id, code } = parameters;
+  const chart = chartLocation(parameters);
+  const { reader, base } = chartLocation({ patient });
+  const [list, form] =
+    reader === 'doctor'
+      ? [`${base}/shares`, `/doctor/delegations/new?patient=${patient}`]
+      : [`${base}/sharing`, `${base}/sharing/new`];
+  // A reload or a lock forgets the planned share. The form still has its draft.
+  if (chart.chartRef.preview?.share === PLANNED_SHARE)
+    return (
+      <PageLayout title={t('sharing.preview')}>
+        <EmptyState title={t('sharing.preview.closed')}>
+          <Link to={form}>{t('sharing.preview.back')}</Link>
+        </EmptyState>
+      </PageLayout>
+    );
+  const planned = share === PLANNED_SHARE ? lastPreview.planned : undefined;
+  return (
+    <div class="stack">
+      <Notice tone="wait" title={t(planned ? 'sharing.preview.planned' : 'sharing.preview.running')}>
+        <Link to={planned?.formPath ?? list}>{t('sharing.preview.back')}</Link>
+      </Notice>
+      {id ? (
+        <RecordPage parameters={parameters} />
+      ) : code ? (
+        <SeriesPage parameters={parameters} />
+      ) : (
+        <SharedChart chart={chart} />
+      )}
+    </div>
+  );
+}
+
+function SharedChart({ chart }: { chart: ChartLocation }) {
+  const state = useCall('record.listSharedCategories', chart.chartRef);
+  return (
+    <div class="page is-wide">
+      <h1 tabIndex={-1} class="hidden">
+        {t('sharing.preview')}
+      </h1>
+      <RecordAccessGuard state={state} chart={chart}>
+        {(categories) => <PatientChart chart={chart} categories={categories} />}
+      </RecordAccessGuard>
+    </div>
+  );
+}

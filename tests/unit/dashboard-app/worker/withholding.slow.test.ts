@@ -1,0 +1,68 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { allergy, medicine, openScene, potassium, wordsIn } from '../../sdk/withholding/scene.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+const OWN = { patient: '' };
+
+it("previews the colleague's pages without using or changing the patient's cached views", async () => {
+  using scene = await openScene();
+  const { own, pat, bob } = scene;
+  const [her, him] = [fakeWorkerContext(pat, 'patient'), fakeWorkerContext(bob, 'doctor')];
+  const { recordId } = await own.create(allergy('zqlatex'));
+  await own.create(medicine('zqramipril'));
+  await own.create(potassium());
+  const grant = toHex((await scene.share('allergy', 'medication')).grant);
+  const pages = async (context: typeof her, chartRef: typeof OWN & Record<string, unknown>) => {
+    const { proof: _, ...key } = await recordCalls['record.getKeyInformation'](context, chartRef);
+    const { results } = await recordCalls['record.getLatestMeasurements'](context, chartRef);
+    const { rows } = await recordCalls['record.buildRecordList'](context, { ...chartRef, count: 60 });
+    return { ...key, results, rows };
+  };
+  const before = await pages(her, OWN);
+  await own.withhold(recordId);
+
+  const preview = await pages(her, { ...OWN, preview: { share: grant, visit: 1 } });
+  expect(preview).toEqual(await pages(him, { ...OWN, grant }));
+  expect(wordsIn(preview)).toBe('zqramipril');
+  expect(preview.banner.partialLists).toEqual(['allergy']);
+  expect(preview.sections.find(({ section }) => section === 'allergies')?.gap).toBe('partial');
+
+  const after = await pages(her, OWN);
+  expect([after.sections, after.results]).toEqual([before.sections, before.results]);
+  expect(after.withheld).toEqual([toHex(recordId)]);
+  expect(wordsIn(after.rows.filter(({ isWithheld }) => isWithheld))).toBe('zqlatex');
+});
+
+it("warns only about entries that matter for safety, and offers a doctor no way to lift the patient's mark", async () => {
+  using scene = await openScene();
+  const { own, alice } = scene;
+  const [doctor, patient] = [fakeWorkerContext(alice, 'doctor'), toHex(scene.patient)];
+  const [drug, result] = [await own.create(medicine('zqramipril')), await own.create(potassium())];
+  const at = ({ recordId }: typeof drug) => ({ patient, record: toHex(recordId), isWithheld: true });
+  const switchOf = async (entry: typeof drug) =>
+    (await recordCalls['record.recordView'](doctor, at(entry))).withholding;
+  expect(await patientCalls['share.planWithholding'](doctor, at(drug))).toMatchObject({
+    isSafetyRelevant: true,
+  });
+  expect(await patientCalls['share.planWithholding'](doctor, at(result))).toMatchObject({
+    isSafetyRelevant: false,
+  });
+  expect(await patientCalls['share.listWithheldCategories'](doctor, { patient })).toEqual([]);
+
+  await patientCalls['share.setWithheld'](doctor, at(drug));
+  expect(await patientCalls['share.listWithheldCategories'](doctor, { patient })).toEqual(['medication']);
+  await own.withhold(result);
+  expect(await switchOf(drug)).toEqual({ isWithheld: true, canChange: true });
+  expect(await switchOf(result)).toEqual({ isWithheld: true, canChange: false });
+});
+
+it('hides the switch before the vote, and tells the share form', async () => {
+  using scene = await openScene(5);
+  const her = fakeWorkerContext(scene.pat, 'patient');
+  const record = toHex((await scene.own.create(allergy('zqlatex'))).recordId);
+  expect((await recordCalls['record.recordView'](her, { ...OWN, record })).withholding.canChange).toBe(false);
+  expect(await patientCalls['share.listWithheldCategories'](her, OWN)).toBeNull();
+});
