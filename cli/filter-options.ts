@@ -7,12 +7,15 @@ import type { Options } from './options.ts';
 const YEARS_BACK = 99;
 
 export const PATIENT_OPTION = { '--patient <id>': 'the patient (default: you)' };
+export const MONTH_OPTIONS = {
+  '--from <YYYY-MM>': 'first month; records without a month are always included (default: all)',
+  '--to <YYYY-MM>': 'last month',
+};
 /** Options that choose whose records to open, and from which months. */
 export const SELECTION_OPTIONS = {
   ...PATIENT_OPTION,
   '--grant <id>': 'use the records that this grant shares with you',
-  '--from <YYYY-MM>': 'first month; records without a month are always included (default: all)',
-  '--to <YYYY-MM>': 'last month',
+  ...MONTH_OPTIONS,
 };
 
 /** Parses the selection options. @throws UsageError */
@@ -28,7 +31,7 @@ export function readSelection(options: Options, nowMs: number) {
  *
  * @throws UsageError
  */
-function monthRangeOption(options: Options, nowMs: number): { months?: string[] } {
+export function monthRangeOption(options: Options, nowMs: number): { months?: string[] } {
   const [first, last] = [options.text('from'), options.text('to')];
   if (first === undefined && last === undefined) return {};
   const to = last ?? new Date(nowMs).toISOString().slice(0, 7);

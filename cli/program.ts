@@ -36,6 +36,7 @@ import { codesCommand } from './commands/codes.ts';
 import { readCommand } from './commands/read.ts';
 import { replaceKeysCommand } from './commands/replace-keys.ts';
 import { setupCommand } from './commands/setup/command.ts';
+import { shareCommand } from './commands/share.ts';
 import { startCommand, type StartNode } from './commands/start.ts';
 import { statusCommand } from './commands/status.ts';
 import { outboxCommand } from './commands/outbox.ts';
@@ -75,6 +76,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         keysCommand,
         replaceKeysCommand,
         moveCommand,
+        shareCommand,
         emergencyCommand,
         auditCommand,
       ),

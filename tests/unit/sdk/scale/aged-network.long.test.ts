@@ -225,7 +225,7 @@ describe('with long lists and a long chart as well', { timeout: LONG_MS }, () =>
       'passphrase',
     ];
     const words = [
-      ...line.split(' '),
+      ...line.split(' ').map((word) => ids[word] ?? word),
       ...(who === '' ? [] : who === 'node' ? ['--config', node.config] : person),
     ];
     return await over({ words, cwd, nowMs: network.timeMs }, ceiling);

@@ -25,6 +25,7 @@ type Page = readonly [who: string, call: string, input: object | undefined, ...C
 const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const [OWN, HERS, PAGE] = [{ patient: '' }, { patient: '$olga' }, { limit: 50 }];
 const SHARED = { ...HERS, grant: '$grant' };
+const PREVIEW = { ...OWN, preview: { share: '$grant', visit: 1 } };
 const NONE = undefined;
 const PULSE = { ...OWN, readings: [{ code: '8867-4', value: 70 }], effective: '2027-11-02T08:00:00Z' };
 
@@ -61,6 +62,9 @@ export const PAGE_BUDGETS: readonly Page[] = [
   // This call must be last in its session, because it goes on to rewrite the emergency summary.
   ['then', 'record.getKeyInformation', OWN, 70, 4_400],
   ['olga', 'patient.listShareRecipients', NONE, 20, 90],
+  ['olga', 'record.listSharedCategories', PREVIEW, 40, 5_500],
+  ['then', 'record.getKeyInformation', PREVIEW, 30, 150],
+  ['then', 'share.planWithholding', { ...OWN, record: '$record', isWithheld: true }, 30, 150],
   ['olga', 'patient.listPatientRequests', PAGE, 20, 180],
   ['olga', 'patient.listGuardians', NONE, 20, 70],
   ['olga', 'contact.unreadByShare', NONE, 10, 70],
@@ -126,6 +130,9 @@ type Command = readonly [who: string, words: string, ...CostBudget];
 export const COMMAND_BUDGETS: readonly Command[] = [
   ['node', 'status', 10, 70, 32],
   ['olga', 'export --from 2027-01 --out recent.json', 40, 5_500],
+  ['olga', 'share list', 30, 150],
+  ['olga', 'share view $grant', 60, 5_500],
+  ['olga', 'share entries --from 2027-01', 40, 5_500],
   ['', 'read recent.json', 0, 0, 32],
   ['olga', 'audit save --out audit.cbor', 30, 4_400, 32],
   ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
@@ -163,6 +170,9 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'entry.markEnteredInError', { ...OWN, record: '$record' }, 50, 260],
   ['then', 'entry.saveAppointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 30, 170],
   ['then', 'contact.sendChatMessage', { person: '$dora', text: 'Good morning', answers: '' }, 30, 180],
+  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: true }, 40, 260],
+  ['then', 'share.listWithheldCategories', OWN, 10, 70],
+  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40, 260],
   ['then', 'patient.share', SHARE, 50, 390],
   ['then', 'patient.revokeShare', { grant: '$grant' }, 30, 210],
   ['then', 'patient.disableEmergencyAccess', NONE, 10, 70],
@@ -220,6 +230,8 @@ export const TEAM_BUDGETS: readonly Page[] = [
 ];
 
 export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
+  ['olga', 'share withhold $record', 70, 5_500],
+  ['olga', 'share allow $record', 70, 5_500],
   ['olga', 'upload letter.txt', 80, 9_000],
   ['olga', 'import reading.json --yes', 70, 5_500],
 ];

@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { DAY_MS } from '#base';
+import { toHex, wrapRoot } from '#crypto';
+import { serveNode } from '../fhir/serve-node.ts';
+import { openClinic } from '../sdk/support/clinic.ts';
+import { allergy, everyWord } from '../sdk/withholding/scene.ts';
+import { phr } from './run-phr.ts';
+
+it('phr share withholds an allergy after a warning, shows the share without it, and allows it again', async () => {
+  const { network, maria, alice, bob } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const { url, server } = await serveNode(network);
+  const cwd = mkdtempSync(join(tmpdir(), 'phr-share-'));
+  onTestFinished(() => {
+    vi.useRealTimers();
+    server.close().closeAllConnections();
+    rmSync(cwd, { recursive: true });
+  });
+  const passphrase = 'an invented passphrase';
+  const files = {
+    genesis: network.genesisBytes,
+    passphrase,
+    keys: await wrapRoot({ root: alice.keys.root, passphrase }),
+  };
+  for (const [name, content] of Object.entries(files))
+    writeFileSync(join(cwd, name), content, { mode: 0o600 });
+  const account = `--node ${url} --genesis genesis --keystore keys --passphrase-file passphrase`;
+  const run = (words: string) =>
+    phr(`share ${words} --patient ${toHex(maria.keys.id)} ${account}`.split(' '), { cwd });
+  const chart = maria.chart();
+  await chart.create(allergy('zqkiwi'));
+  const id = toHex((await chart.create(allergy('zqlatex'))).recordId);
+  const { grant } = await chart.share({
+    delegate: bob.keys.id,
+    categories: ['allergy'],
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+
+  expect((await run('list')).out).toContain(`${toHex(grant)}  running`);
+  expect(await run(`withhold ${id}`)).toMatchObject({ code: 2, err: expect.stringContaining('--yes') });
+  expect(await everyWord(bob.chart({ grant }))).toBe('zqkiwi zqlatex');
+  expect((await run(`withhold ${id} --yes`)).out).toContain(`${id}  kept out`);
+  expect(JSON.parse((await run('entries --withheld --json')).out).entries).toMatchObject([{ id }]);
+
+  const view = await run(`view ${toHex(grant)}`);
+  expect(view.out).toMatch(/zqkiwi.*may be incomplete/s);
+  expect(view.out).not.toContain('zqlatex');
+  expect(await run(`view --delegate ${toHex(bob.keys.id)} --categories allergy`)).toEqual(view);
+  for (const wrong of ['view', `view ${toHex(grant)} --from 2026-01`, 'allow 12'])
+    expect((await run(wrong)).code).toBe(2);
+
+  expect((await run(`allow ${id}`)).code).toBe(0);
+  expect(await everyWord(bob.chart({ grant }))).toBe('zqkiwi zqlatex');
+});
