@@ -88,7 +88,7 @@ export class FhirRouter {
     const records = new RecordSet(this.#repository, { ...request, access: AccessScopes.whole });
     const { sent } = await discloseAmong(
       records,
-      await records.charts(await records.patients(), 'person'),
+      await records.listed(await records.patients(), 'person'),
       (charts) => ({
         sent: [...charts.values()].flatMap(({ all }) => all.filter(isRecordOwner)),
       }),

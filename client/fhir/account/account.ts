@@ -1,5 +1,11 @@
 import { fromHex, toHex, type Scope } from '#crypto';
-import { ledgerRefusalOf, type CallOptions, type PhrClient, type UploadRecord } from '#client/sdk';
+import {
+  ledgerRefusalOf,
+  mapConcurrently,
+  type CallOptions,
+  type PhrClient,
+  type UploadRecord,
+} from '#client/sdk';
 import type { Resource } from '#client/clinical';
 import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
 import type { ChartPool } from './chart-pool.ts';
@@ -17,14 +23,24 @@ const FLUSH_EVERY_MS = 10_000;
 /** The account's holder: a Patient, or the known details of a professional. */
 export type AccountHolder = Resource & { readonly id: string };
 
+export type OnChartFailure = (error: unknown) => void;
+
 /** The records that this server serves, and the keys that it uses. */
 export interface FhirAccount {
   /** The account's holder; undefined if the account belongs to a system. */
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
   /** The hex ids of the patients whom this caller may see. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
-  /** The records of these patients, keyed by patient id. Writes no audit line; see `report`. */
-  views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
+  /**
+   * The records of these patients, keyed by patient id. Writes no audit line; see `report`.
+   * @param onFailure if given, a record that fails to load is left out instead of failing the call
+   */
+  views(
+    patients: readonly string[],
+    scope: ChartScope,
+    caller: FhirCaller,
+    onFailure?: OnChartFailure,
+  ): Promise<ChartViews>;
   /** Present for an institution. Without it, a lookup scans all the account's patients. */
   readonly directory?: PatientDirectory;
   /**
@@ -131,7 +147,24 @@ export abstract class ClientAccount implements FhirAccount {
 
   abstract patients(asker: FhirCaller): Promise<readonly string[]>;
 
-  abstract views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
+  abstract views(
+    patients: readonly string[],
+    scope: ChartScope,
+    caller: FhirCaller,
+    onFailure?: OnChartFailure,
+  ): Promise<ChartViews>;
+
+  protected async loadEach(
+    patients: readonly string[],
+    load: (patient: string) => Promise<ChartView>,
+    onFailure: OnChartFailure | undefined,
+  ): Promise<ChartViews> {
+    const entries = await mapConcurrently(patients, async (patient) => {
+      const chart = await load(patient).catch(onFailure);
+      return chart === undefined ? [] : [[patient, chart] as const];
+    });
+    return new Map(entries.flat());
+  }
 
   async report(
     name: string,

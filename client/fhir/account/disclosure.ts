@@ -36,7 +36,9 @@ export async function discloseAmong<T extends Revealed>(
   build: (charts: ChartViews) => T,
 ): Promise<T> {
   const allowed = new Map(charts);
-  const withheld = new Set<string>();
+  // A record that failed to load reveals nothing, and its line would need the keys that may have failed.
+  const unread = [...charts].filter(([, { height, byKey }]) => height === 0 && byKey.size === 0);
+  const withheld = new Set(charts.size > 1 ? unread.map(([patient]) => patient) : []);
   for (;;) {
     const answer = build(allowed);
     const refusals = await writeLines(records, {

@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
-import { mapConcurrently, readEndedRecords, type CallOptions, type PhrClient } from '#client/sdk';
+import { readEndedRecords, type CallOptions, type PhrClient } from '#client/sdk';
 import type { FhirCaller } from '../request-response.ts';
-import { ClientAccount } from './account.ts';
+import { ClientAccount, type OnChartFailure } from './account.ts';
 import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
 import { ChartPool } from './chart-pool.ts';
 import type { Registrar } from '../registrar/registrar.ts';
@@ -62,13 +62,16 @@ export class PersonAccount extends ClientAccount {
     return served;
   }
 
-  async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {
+  async views(
+    patients: readonly string[],
+    scope: ChartScope,
+    options: CallOptions,
+    onFailure?: OnChartFailure,
+  ): Promise<ChartViews> {
     const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
     const unreported = { ...options, reports: 'on-disclosure' } as const;
-    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => [
-      patient,
-      await this.charts.get(patient).view(scope, unreported, ageMs),
-    ];
-    return new Map(await mapConcurrently(patients, viewOf));
+    const load = (patient: string): Promise<ChartView> =>
+      this.charts.get(patient).view(scope, unreported, ageMs);
+    return await this.loadEach(patients, load, onFailure);
   }
 }

@@ -8,8 +8,9 @@ import { findCandidates } from '../institution/candidates.ts';
 import { historyTest } from '../institution/outline.ts';
 import { findMatches } from '../search/search.ts';
 import { filterTerms, TERMS } from '../institution/terms.ts';
-import type { FhirAccount, PatientDirectory, TeamPatients } from './account.ts';
+import type { FhirAccount, OnChartFailure, PatientDirectory, TeamPatients } from './account.ts';
 import {
+  EMPTY_CHART,
   filterChartView,
   withinCategories,
   type ChartScope,
@@ -141,11 +142,15 @@ export class RecordSet {
     return patient !== NO_PATIENT && patient === toHex(this.repository.account.clientFor(patient).keys.id);
   }
 
-  async charts(patients: readonly string[], scope: ChartScope = 'all'): Promise<ChartViews> {
+  async charts(
+    patients: readonly string[],
+    scope: ChartScope = 'all',
+    onFailure?: OnChartFailure,
+  ): Promise<ChartViews> {
     const { account, shared } = this.repository;
     const loaded = this.#loaded[scope];
     const missing = patients.filter((patient) => LEDGER_ID.test(patient) && !loaded.has(patient));
-    for (const [patient, chart] of await account.views(missing, scope, this.caller))
+    for (const [patient, chart] of await account.views(missing, scope, this.caller, onFailure))
       loaded.set(patient, chart);
     return new Map(
       patients.flatMap((patient) => {
@@ -155,13 +160,28 @@ export class RecordSet {
     );
   }
 
+  /**
+   * Like `charts`, for a response that lists several patients: a record that fails to load is empty and
+   * incomplete. Never decide a write from it, because a missing record may hold the match.
+   * @throws the first failure if no record loads
+   */
+  async listed(patients: readonly string[], scope?: ChartScope): Promise<ChartViews> {
+    const failures: unknown[] = [];
+    const charts = await this.charts(patients, scope, (error) => void failures.push(error));
+    if (failures.length === 0) return charts;
+    const ids = patients.filter((patient) => LEDGER_ID.test(patient));
+    const failed = ids.filter((patient) => !charts.has(patient));
+    if (failed.length === ids.length) throw failures[0];
+    return new Map([...charts, ...failed.map((patient) => [patient, EMPTY_CHART] as const)]);
+  }
+
   async chart(patient: string): Promise<ChartView | undefined> {
     return (await this.charts([patient])).get(patient);
   }
 
   /** The part of these records that the caller may list. */
   async searchable(patients: readonly string[], scope?: ChartScope): Promise<ChartViews> {
-    const charts = await this.charts(
+    const charts = await this.listed(
       patients.filter((patient) => this.isVisible(patient)),
       scope,
     );
@@ -275,8 +295,13 @@ export class RecordSet {
   /**
    * Loads the records that a search needs, regardless of scopes. A search that names patients opens no unrelated record.
    * @param within the patient whose compartment is searched
+   * @param load `charts` for the condition of a write, which needs every record
    */
-  async select(asked: FhirSearchQuery, within?: string): Promise<SearchSelection> {
+  async select(
+    asked: FhirSearchQuery,
+    within?: string,
+    load: 'listed' | 'charts' = 'listed',
+  ): Promise<SearchSelection> {
     const query = await this.resolve(asked, within);
     const { type, filters, includes, reverse, patients: named } = query;
     const isLinked =
@@ -284,7 +309,7 @@ export class RecordSet {
     const hasStore = this.#listsFromStore(type) && this.isVisible(NO_PATIENT);
     const scope = type === 'Patient' && !isLinked ? 'person' : 'all';
     const patients = named ?? [...(await this.#searched(query, scope)), ...(hasStore ? [NO_PATIENT] : [])];
-    const charts = await this.charts(patients, scope);
+    const charts = await this[load](patients, scope);
     if (!isLinked || (named === undefined && !this.isInstitution)) return { query, charts };
     // A chain or an include can lead to another patient, such as the subscriber of a policy.
     const candidates = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
@@ -297,7 +322,7 @@ export class RecordSet {
       const matches = findMatches({ charts, access: this.caller.access }, plain);
       related.push(...(await this.visibleHolders(matches.map(({ key }) => TERMS.reference(key)))));
     }
-    return { query, charts: await this.charts([...new Set([...patients, ...related])]) };
+    return { query, charts: await this[load]([...new Set([...patients, ...related])]) };
   }
 
   /** The records for a search that names no patient. */

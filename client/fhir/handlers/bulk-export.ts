@@ -174,7 +174,7 @@ export class BulkExports {
   }
 
   /**
-   * A patient who is no longer served, for example after a discharge, is left out instead of failing the
+   * A patient whose record fails to load, or who is no longer served, is left out instead of failing the
    * export.
    */
   async #disclose(
@@ -188,7 +188,8 @@ export class BulkExports {
       await this.#repository.account.report(patient, views, 'export', caller);
       return { views, isComplete: chart?.isComplete === true };
     } catch (error) {
-      if (!(error instanceof FhirError) && toFhirError(error).status !== 403) throw error;
+      const isOutage = !(error instanceof FhirError) && toFhirError(error).status === 503;
+      if (isOutage || caller.signal.aborted) throw error;
       return { views: [], isComplete: false };
     }
   }

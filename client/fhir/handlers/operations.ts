@@ -84,7 +84,7 @@ export async function everythingOperation(
     view.updatedMs >= sinceMs &&
     isCared(view);
   const named = id === undefined ? await records.patients() : [await records.requirePatient(id)];
-  const { resource } = await discloseAmong(records, await records.charts(named), (charts) => {
+  const { resource } = await discloseAmong(records, await records.listed(named), (charts) => {
     const page = stablePage(charts, query, (past) =>
       withoutCopies([...past.values()].flatMap(({ all }) => all).filter(isAsked)),
     );

@@ -1,7 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { scopeOfCategory } from '#crypto';
-import { mapConcurrently, type PhrClient } from '#client/sdk';
-import { ClientAccount, type PatientDirectory, type TeamPatients } from '../account/account.ts';
+import { type PhrClient } from '#client/sdk';
+import {
+  ClientAccount,
+  type OnChartFailure,
+  type PatientDirectory,
+  type TeamPatients,
+} from '../account/account.ts';
 import {
   EMPTY_CHART,
   indexResources,
@@ -112,16 +117,16 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     );
   }
 
-  async views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews> {
+  async views(
+    patients: readonly string[],
+    scope: ChartScope,
+    caller: FhirCaller,
+    onFailure?: OnChartFailure,
+  ): Promise<ChartViews> {
     await this.#indexer.settle(patients);
     if (scope === 'person') return new Map(patients.map((patient) => [patient, this.#people(patient)]));
     this.requireFew(patients.length);
-    return new Map(
-      await mapConcurrently(
-        patients,
-        async (patient) => [patient, await this.#chart(patient, caller)] as const,
-      ),
-    );
+    return await this.loadEach(patients, (patient) => this.#chart(patient, caller), onFailure);
   }
 
   override async close(): Promise<void> {

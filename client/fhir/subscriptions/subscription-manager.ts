@@ -7,7 +7,7 @@ import { disclose } from '../account/disclosure.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError, fhirError } from '../fhir-error.ts';
+import { fhirError, FhirError, toFhirError } from '../fhir-error.ts';
 import { searchset } from '../handlers/response-bundles.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
@@ -241,6 +241,14 @@ export class SubscriptionManager {
     return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
   }
 
+  /** One record's failure delays only its own notifications. An outage ends the round. */
+  readonly #skipRecord = (error: unknown): undefined => {
+    if (error instanceof FhirError) return undefined;
+    if (this.#stopped.signal.aborted || toFhirError(error).status === 503) throw error;
+    this.#init.onFailure(error);
+    return undefined;
+  };
+
   async #tell(kept: StoredSubscription, headMs: number): Promise<void> {
     const allowed = this.#allowed(kept);
     if (typeof allowed === 'string') return;
@@ -253,7 +261,7 @@ export class SubscriptionManager {
     for (const patient of await records.changedSince(kept.checkedMs ?? kept.sinceMs)) {
       const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
       if (filters.length > 0 && own.length === 0) continue;
-      const charts = await records.searchable([patient]).catch(unlessRefused);
+      const charts = await records.searchable([patient]).catch(this.#skipRecord);
       records.reload(patient);
       const chart = charts?.get(patient);
       // Skip an incomplete view. Its missing records would be older than the delivery cursor when they

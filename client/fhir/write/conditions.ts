@@ -22,7 +22,7 @@ export async function conditionMatches(
   // A write-only client may still select a patient or a visit by identifier.
   if (!isByIdentifier(condition)) access.require(condition.type, 's');
   const isInStore = records.isInstitution && isNeverPersonal(condition.type) && records.isVisible(NO_PATIENT);
-  const { query, charts } = await records.select(condition, isInStore ? NO_PATIENT : undefined);
+  const { query, charts } = await records.select(condition, isInStore ? NO_PATIENT : undefined, 'charts');
   return findMatches({ charts, access }, query).filter(({ key }) => deleted?.has(key) !== true);
 }
 
