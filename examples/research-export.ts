@@ -21,14 +21,23 @@ const client = await connect({
 
 const person = ['--node', node, '--genesis', genesisFile, '--account', account];
 if (members !== undefined) person.push('--members', members);
-for (const { id, expiresAtMs, revokedHeight } of await client.sharing.received()) {
+for (const { id, patient, expiresAtMs, revokedHeight } of await client.sharing.received()) {
   if (revokedHeight !== null || expiresAtMs < Date.now()) continue;
+  // An erased patient's share has ended, although its grant stays on the ledger.
+  if ((await client.people.find(patient))?.status === 'revoked') continue;
+  await exportShare(id).catch((error: unknown) => {
+    console.error(`Share ${toHex(id)} was not exported: ${String(error)}`);
+    process.exitCode = 1;
+  });
+}
+
+async function exportShare(id: Uint8Array): Promise<void> {
   const { terms } = await client.sharing.open(id);
   // A large share has several grants, and the export of the first covers them all.
-  if (parseCoveringLetter(terms.keywords).partOf !== '') continue;
+  if (parseCoveringLetter(terms.keywords).partOf !== '') return;
   const grant = toHex(id);
   const file = join(folder, `${grant}.ndjson`);
-  if (!terms.purpose.startsWith('HRESCH') || existsSync(file)) continue;
+  if (!terms.purpose.startsWith('HRESCH') || existsSync(file)) return;
   const what = ['--grant', grant, '--format', 'research', '--out', file];
   execFileSync('phr', ['export', ...person, '--passphrase-file', passphraseFile, ...what], {
     stdio: 'inherit',

@@ -178,14 +178,20 @@ export { accountPatient, knownPatients } from './people/patient-lookup.ts';
 export { emptyProfile, type Profile } from './people/profile.ts';
 export { provisionalFrom } from './records/lane-counters.ts';
 export type { OpenedRecord } from './records/open-record.ts';
-export { resourceRecord } from './records/resource-record.ts';
+export { resourceRecord, tryParseResource } from './records/resource-record.ts';
 export { isLabel, type UploadedRecord, type UploadRecord } from './records/seal-and-upload.ts';
 export { buildNextVersion, restoreWithdrawn, withdrawImported } from './records/withdrawal.ts';
 export type { SearchGap } from './search/search-gaps.ts';
 export type { Hit, SearchResult } from './search/search.ts';
 export { parseCoveringLetter, type CoveringLetter } from './sharing/covering-letter.ts';
 export { incompleteLists } from './sharing/complete-lists.ts';
-export { usableGrants, type GivenShare, type ShareState, type ShareTerms } from './sharing/given-shares.ts';
+export {
+  readShareStates,
+  usableGrants,
+  type GivenShare,
+  type ShareState,
+  type ShareTerms,
+} from './sharing/given-shares.ts';
 export { monthsUntil } from './sharing/grant-issuer.ts';
 export { scopeOf } from './sharing/scope.ts';
 export { shareConsents } from './sharing/share-consents.ts';
@@ -193,6 +199,7 @@ export type { SharedOpening } from './sharing/open-shared.ts';
 export type { GrantPart } from './sharing/received-grant.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
+export { tolerateFailure } from './transport/tolerate-failure.ts';
 export { mapConcurrently } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
 export type { Arrival, ArrivalConfirmation, ArrivalList } from './teams/arrivals.ts';

@@ -96,7 +96,8 @@ export class Profiles {
    * @throws ClientError `record-invalid` if the profile block does not belong to that person
    */
   async of(person: Person, options: CallOptions = {}): Promise<Profile | undefined> {
-    if (person.profile === null) return undefined;
+    const isErased = person.role === 'patient' && person.status === 'revoked';
+    if (person.profile === null || isErased) return undefined;
     const link = person.profile.toString();
     if (this.#known.has(link)) return this.#known.get(link);
     const connection = this.#connection;

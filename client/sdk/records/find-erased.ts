@@ -1,9 +1,20 @@
 import { toHex } from '#crypto';
-import { readPerson, readRecord, stateKeys } from '#consensus/ledger';
+import { readPerson, readRecord, stateKeys, type Get } from '#consensus/ledger';
 import { uniqueIds } from '../collections.ts';
 import type { StateReader } from '../ledger/follow-state.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+
+/** Returns the hex ids of the patients whose accounts the ledger proves were erased. */
+export async function findErasedPatients(
+  state: StateReader,
+  patients: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<Set<string>> {
+  if (patients.length === 0) return new Set();
+  const { get } = await state.read(uniqueIds(patients).map(stateKeys.person), options);
+  return erasedAmong(get, patients);
+}
 
 /** Returns the records that the ledger proves were erased, individually or with their patient's account. */
 export async function findErased<T extends Pick<Hit, 'recordId' | 'patient'>>(
@@ -17,10 +28,11 @@ export async function findErased<T extends Pick<Hit, 'recordId' | 'patient'>>(
     ...records.map(({ recordId }) => stateKeys.record(recordId)),
   ];
   const { get } = await state.read(keys, options);
-  const gone = new Set(
-    patients.flatMap((id) => (readPerson(get, id)?.status === 'revoked' ? toHex(id) : [])),
-  );
+  const gone = erasedAmong(get, patients);
   return records.filter(
     ({ recordId, patient }) => gone.has(toHex(patient)) || readRecord(get, recordId)?.erasedHeight,
   );
 }
+
+const erasedAmong = (get: Get, patients: readonly Uint8Array[]): Set<string> =>
+  new Set(patients.flatMap((id) => (readPerson(get, id)?.status === 'revoked' ? toHex(id) : [])));

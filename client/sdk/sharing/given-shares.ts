@@ -7,6 +7,7 @@ import { uniqueIds } from '../collections.ts';
 import type { StateReader } from '../ledger/follow-state.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { findErasedPatients } from '../records/find-erased.ts';
 import type { Records } from '../records/records.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -68,10 +69,16 @@ export async function readShareStates(
     ({ revokedHeight, expiresAtMs }) => revokedHeight === null && nowMs < expiresAtMs,
   );
   const keys = uniqueIds(inForce.map(({ delegate }) => delegate)).map(stateKeys.keyHistory);
-  const proven = keys.length === 0 ? undefined : await state.read(keys, options);
+  const patients = inForce.map(({ patient }) => patient);
+  const [proven, erased] = await Promise.all([
+    keys.length === 0 ? undefined : state.read(keys, options),
+    findErasedPatients(state, patients, options),
+  ]);
   return (grant) => {
     if (grant.revokedHeight !== null) return 'revoked';
     if (grant.expiresAtMs <= nowMs) return 'over';
+    // The ledger keeps an erased patient's grants as they were, but nothing opens under them.
+    if (erased.has(toHex(grant.patient))) return 'revoked';
     return proven && isForFormerKeys(proven.get, grant) ? 'keys-changed' : 'running';
   };
 }

@@ -5,6 +5,7 @@ import {
   readGrant,
   readKitSerial,
   readKitSince,
+  readPerson,
   readRunningGrant,
   readSignKeysAt,
   STATE,
@@ -181,7 +182,9 @@ async function openGrantTerms(
 ): Promise<GrantTerms> {
   const { backend, keys, blocks, state } = connection;
   const issuerKeys = [stateKeys.person(grant.issuer), stateKeys.keyHistory(grant.issuer)];
-  const proven = await state.read(issuerKeys, options);
+  const proven = await state.read([...issuerKeys, stateKeys.person(grant.patient)], options);
+  if (readPerson(proven.get, grant.patient)?.status === 'revoked')
+    throw new ClientError('no-access', { what: "The patient's account has been erased." });
   // The issuer's keys may have changed since, so use those that were valid in the grant's block.
   const signKeys = readSignKeysAt(proven.get, grant.issuer, grant.height);
   if (signKeys.length === 0) throw new ClientError('not-found', { what: 'issuer' });

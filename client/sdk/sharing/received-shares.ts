@@ -2,7 +2,9 @@ import { equalBytes, toHex, type GrantTerms } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
+import { findErasedPatients } from '../records/find-erased.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { tolerateFailure } from '../transport/tolerate-failure.ts';
 import { parseCoveringLetter, type CoveringLetter } from './covering-letter.ts';
 import { leadingPart, mayBeOneShare, readShareStates, type ShareState } from './given-shares.ts';
 
@@ -12,20 +14,18 @@ export interface ReceivedShare {
   readonly grant: Grant;
   readonly parts: readonly Grant[];
   readonly state: ShareState;
-  /** The terms, with the compartments and keywords of all parts. Undefined if they cannot be decrypted. */
+  /** The terms, with the compartments and keywords of all parts. Undefined if there is a `gap`. */
   readonly terms: GrantTerms | undefined;
+  /** Why the terms and the letter are missing: they were erased with the patient's account, or do not open now. */
+  readonly gap?: 'erased' | 'unreadable';
   readonly letter: CoveringLetter;
 }
 
-interface Opened {
-  grant: Grant;
-  terms: GrantTerms | undefined;
-  letter: CoveringLetter;
-}
+type Opened = Omit<ReceivedShare, 'parts' | 'state'>;
 
-/** Lists every share that the caller has ever received. */
+/** Lists every share that the caller has ever received, including those whose terms fail to open. */
 export async function receivedShares(client: PhrClient, options: CallOptions): Promise<ReceivedShare[]> {
-  return together(client, await client.sharing.received(options), options);
+  return together(client, await client.sharing.received(options), tolerateFailure(options), options);
 }
 
 /** @throws ClientError `not-found` */
@@ -38,8 +38,9 @@ export async function receivedShare(
   const head = all.find(({ id }) => equalBytes(id, grant));
   if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
   const candidates = all.filter((one) => mayBeOneShare(one, head));
-  const shares = await together(client, candidates, options);
-  const share = shares.find((one) => one.grant === head) ?? (await together(client, [head], options))[0];
+  const shares = await together(client, candidates, ignoreInvalid, options);
+  const share =
+    shares.find((one) => one.grant === head) ?? (await together(client, [head], ignoreInvalid, options))[0];
   if (share === undefined) throw new ClientError('not-found', { what: 'grant' });
   return share;
 }
@@ -47,13 +48,26 @@ export async function receivedShare(
 async function together(
   client: PhrClient,
   grants: readonly Grant[],
+  onFailure: (error: unknown) => undefined,
   options: CallOptions,
 ): Promise<ReceivedShare[]> {
-  const opened = await Promise.all(grants.map((grant) => openedOf(client, grant, options)));
-  const stateOf = await readShareStates(client, grants, options);
+  const patients = grants.map(({ patient }) => patient);
+  const [erased, stateOf] = await Promise.all([
+    findErasedPatients(client, patients, options),
+    readShareStates(client, grants, options),
+  ]);
+  const open = async (grant: Grant): Promise<Opened> => {
+    const isErased = erased.has(toHex(grant.patient));
+    const terms = isErased
+      ? undefined
+      : (await client.sharing.open(grant.id, options).catch(onFailure))?.terms;
+    const letter = parseCoveringLetter(terms?.keywords ?? []);
+    return { grant, terms, letter, ...(terms === undefined && { gap: isErased ? 'erased' : 'unreadable' }) };
+  };
+  const opened = await Promise.all(grants.map(open));
   const byId = new Map(grants.map((grant) => [toHex(grant.id), grant]));
-  const headOf = ({ grant, letter }: Opened): string => {
-    const head = byId.get(letter.partOf);
+  const headOf = ({ grant, letter, gap }: Opened): string => {
+    const head = gap === 'erased' ? grants.find((one) => mayBeOneShare(one, grant)) : byId.get(letter.partOf);
     return toHex((head && mayBeOneShare(head, grant) ? head : grant).id);
   };
   return [...Map.groupBy(opened, headOf)].flatMap(([name, group]) => {
@@ -73,13 +87,8 @@ async function together(
   });
 }
 
-/** A share is listed even if its terms do not open. */
-async function openedOf(client: PhrClient, grant: Grant, options: CallOptions): Promise<Opened> {
-  try {
-    const { terms } = await client.sharing.open(grant.id, options);
-    return { grant, terms, letter: parseCoveringLetter(terms.keywords) };
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    return { grant, terms: undefined, letter: parseCoveringLetter([]) };
-  }
+/** A share that is about to be read must not lose a part to an outage, or it would seem smaller than it is. */
+function ignoreInvalid(error: unknown): undefined {
+  if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+  throw error;
 }

@@ -19,7 +19,7 @@ import {
   stateKeys,
   type LockedBox,
 } from '#consensus/ledger';
-import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
+import { ClientError, errorFor, ledgerRefusalOf } from '#node/api';
 import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
@@ -108,8 +108,8 @@ export class BoxUnlocker {
       const secrets = await this.#request(networkKey, batch, options);
       for (const opening of batch) opening.resolve(secrets.get(opening));
     } catch (error) {
-      // One patient who was just discharged must not block the others.
-      if (batch.length > 1 && isLedgerRefusal(error, 'not-in-care'))
+      // One patient who was just discharged or erased must not block the others.
+      if (batch.length > 1 && ledgerRefusalOf(error) !== undefined)
         await Promise.all(batch.map((opening) => this.#settle(networkKey, [opening], options)));
       else for (const opening of batch) opening.reject(error);
     }
@@ -137,7 +137,8 @@ export class BoxUnlocker {
     const [{ hash }, boxes] = await Promise.all([
       this.#connection.submission.submit('key.request', { networkKey, items }, options),
       mapConcurrently(asked, async (one) => {
-        const box = await fetchIfStored({ blocks }, one.entry.box, options);
+        const box = await fetchIfStored({ blocks }, one.entry.box, options).catch(one.reject);
+        if (box === undefined) return undefined;
         if (box instanceof Uint8Array) return { ...one, box, key: keys.get(keyName(one)) };
         this.#unavailable.add(one.entry.box.toString());
         outages.set(one, box);

@@ -13,7 +13,6 @@ import {
 } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
-import { fetchIfStored } from '../keyring/stored-block.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { tryParseResource } from '../records/resource-record.ts';
@@ -34,6 +33,7 @@ import {
 import { RosterKeyring } from './roster-keys.ts';
 import type { TeamKeys } from './team-keys.ts';
 import { readTeamRoster } from './team-roster.ts';
+import { tolerateFailure } from '../transport/tolerate-failure.ts';
 
 const ATTEMPTS_MAX = 3;
 /** How long a read waits for the roster entries that it corrects. After the timeout they are still sent. */
@@ -99,8 +99,8 @@ export class RosterEntries {
       if (entry === undefined || known !== undefined) return known ?? 'no-entry';
       const key = keys?.get(entry.keyNumber);
       if (key === undefined) return 'no-key';
-      const block = await fetchIfStored({ blocks: reader }, entry.entry, options);
-      if (block instanceof ClientError) return 'unavailable';
+      const block = await reader.get(entry.entry, options).catch(tolerateFailure(options));
+      if (block === undefined) return 'unavailable';
       const content = openRosterEntry({ chainId, team, number: entry.keyNumber }, key, patient, block);
       const details = content && decodeDetails(content);
       if (details !== undefined) this.#opened.set(name, details);

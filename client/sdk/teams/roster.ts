@@ -1,8 +1,7 @@
 import { findMember, worksFor, type CarePeriod } from '#consensus/ledger';
-import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
-import { isUnavailable } from '../keyring/stored-block.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -10,6 +9,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { CarePeriods } from './care-periods.ts';
 import { matchesDetails, readDetails, type PatientDetails } from './patient-details.ts';
 import { hasRoster, type RosterEntries, type RosterGap } from './roster-entries.ts';
+import { tolerateFailure } from '../transport/tolerate-failure.ts';
 
 /** The number of patients whose keys are unlocked in one request. */
 const FILL_BATCH_PATIENTS = 16;
@@ -97,7 +97,7 @@ export class Roster {
     let done = 0;
     for (const batch of chunks(missing, FILL_BATCH_PATIENTS)) {
       const found = await Promise.all(
-        batch.map(({ patient }) => readDetails(source, patient, quiet).catch(skipPatient)),
+        batch.map(({ patient }) => readDetails(source, patient, quiet).catch(tolerateFailure(quiet))),
       );
       for (const [i, { patient }] of batch.entries()) {
         const details = found[i];
@@ -128,13 +128,4 @@ export class Roster {
     if (!isInTeam) throw new ClientError('no-access', { what: 'not in the team' });
     return { isMember };
   }
-}
-
-/** One patient whose record is locked, or who was just discharged, must not block the others. */
-function skipPatient(error: unknown): undefined {
-  const isOfPatient =
-    error instanceof ClientError &&
-    (error.code === 'no-access' || error.code === 'record-invalid' || isUnavailable(error));
-  if (isOfPatient || isLedgerRefusal(error, 'not-in-care', 'not-permitted')) return undefined;
-  throw error;
 }

@@ -92,6 +92,9 @@ function ShareReason(props: { share: SharedGrant; unread: number | undefined; is
       ) : (
         <Tag>{t(`sharing.state.${state}`)}</Tag>
       )}{' '}
+      {share.gap === 'erased' || (share.gap && state === 'running') ? (
+        <Tag tone="wait">{t(`doctor.patients.shared.${share.gap}`)}</Tag>
+      ) : null}{' '}
       <UnreadTag unread={unread} />
       {message === '' || state !== 'running' ? null : (
         <div class="small">

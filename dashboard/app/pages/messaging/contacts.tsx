@@ -57,7 +57,9 @@ function Person({ row, to }: { row: Row; to: string }) {
         </span>
       )}
       <span class="line-facts">
-        {newestMs === null ? (
+        {row.isIncomplete ? (
+          <Tag tone="busy">{t('design.gap')}</Tag>
+        ) : newestMs === null ? (
           t('contact.nothing')
         ) : (
           <span>

@@ -27,7 +27,7 @@ export function Page() {
           ) : (
             <div class="grid">
               {all.map((study) => (
-                <StudyItem key={`${study.code}/${study.protocol}`} study={study} />
+                <StudyItem key={`${study.gap}/${study.code}/${study.protocol}`} study={study} />
               ))}
             </div>
           )
@@ -38,7 +38,16 @@ export function Page() {
 }
 
 function StudyItem({ study }: { study: Study }) {
-  const { protocol, title, code, shared } = study;
+  const { protocol, title, code, gap, shared } = study;
+  if (gap !== undefined)
+    return (
+      <Panel>
+        <h2>{t('researcher.study.unknown')}</h2>
+        <SummaryList
+          rows={[{ label: t(`researcher.study.${gap}`), value: <Literal>{shared.length}</Literal> }]}
+        />
+      </Panel>
+    );
   const live = shared.filter(({ state }) => state === 'live');
   const patients = new Set(live.map(({ patient }) => patient)).size;
   return (

@@ -94,6 +94,13 @@ function ExportResult({ made }: { made: Exported }) {
           ))}
         </Notice>
       )}
+      {made.unread === 0 ? null : (
+        <Notice
+          tone="wait"
+          title={t('researcher.made.unread')}
+          text={t('researcher.made.unread.text', { number: numberText(made.unread) })}
+        />
+      )}
       <div class="actions">
         {made.rows.length === 0 ? null : (
           <DownloadButton

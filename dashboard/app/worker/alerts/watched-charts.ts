@@ -1,4 +1,5 @@
 /** The charts on a clinician's worklist: own patients, team patients, covered patients and active shares. */
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { listCountKey, readAuditCount, readRunningGrants, stateKeys } from '#consensus/ledger';
 import { receivedShares, type PhrClient } from '#client/sdk';
@@ -28,7 +29,7 @@ export async function watchedCharts(context: WorkerContext, index: CareIndex): P
   const inCare = index.patients.flatMap((entry): Candidate[] => {
     const { id: patient, facts } = entry;
     const isCarer = !isInCharge(entry) && index.fullPeriods(entry).length > 0;
-    if (facts.isErased || (!isCarer && facts.own?.status !== 'active')) return [];
+    if (!isCarer && facts.own?.status !== 'active') return [];
     const tie = isCarer ? { isCarer } : { isCovering: facts.own?.isCovering === true };
     const chart = { patient, grant: null, person: personOf(entry), ...tie };
     return [{ chart, facts, entry, isReadable: isCarer || isInCharge(entry) }];
@@ -41,6 +42,7 @@ export async function watchedCharts(context: WorkerContext, index: CareIndex): P
 
 interface RunningShare extends Pick<Candidate, 'chart' | 'isReadable'> {
   readonly expiresAtMs: number;
+  readonly hasTerms: boolean;
 }
 
 /** A delegate has no change list, so each shared chart costs two state reads after every block. */
@@ -51,7 +53,11 @@ async function sharedCharts(
 ): Promise<Candidate[]> {
   const { shares: all } = await reuse<{ mark: string; shares: RunningShare[] }>(
     client,
-    { name: 'running shares', mark: `${index.version}` },
+    {
+      name: 'running shares',
+      mark: `${index.version}`,
+      lifetimeMs: (last) => (last.shares.every(({ hasTerms }) => hasTerms) ? HOUR_MS : MINUTE_MS),
+    },
     async (last) => {
       const { id } = client.keys;
       const mark = await stateMark(client, [listCountKey('grants-to', id), stateKeys.keyHistory(id)]);
@@ -69,13 +75,13 @@ async function sharedCharts(
   ]);
   const candidates = shares.map((share, i) => {
     const patient = fromHex(share.chart.patient);
-    const mark = `${versions[i]?.records}/${readAuditCount(get, patient)}`;
+    const mark = `${versions[i]?.records}/${readAuditCount(get, patient)}/${share.hasTerms}`;
     return reuse(client, { name: `share ${share.chart.grant}`, mark }, async (): Promise<Candidate[]> => {
       const [[facts], grants] = await Promise.all([
         readChartFacts(client, [patient], {}),
         runningGrants(client, [patient]),
       ]);
-      return facts && grants.has(share.chart.grant ?? '') ? [{ ...share, facts }] : [];
+      return facts && !facts.isErased && grants.has(share.chart.grant ?? '') ? [{ ...share, facts }] : [];
     });
   });
   return (await Promise.all(candidates)).flat();
@@ -103,6 +109,7 @@ async function runningShares(client: PhrClient): Promise<RunningShare[]> {
         person: { name: letter.patient, born: letter.born },
       },
       expiresAtMs: grant.expiresAtMs,
+      hasTerms: terms !== undefined,
       isReadable:
         terms?.compartments.some(({ compartment }) => WATCHED_CATEGORIES.has(compartment.name.category)) ??
         true,

@@ -5,7 +5,7 @@
  */
 import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
-import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
+import { mapConcurrently, tolerateFailure, type KnownValue } from '#client/sdk';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { careIndex, type CareIndex } from '../care/care-index.ts';
 import { loadRosterNames, personOf } from '../care/patient-names.ts';
@@ -196,11 +196,15 @@ class Scans {
     // Opening a share submits transactions, which must see the newest state, so shares do not use the state
     // cache.
     const access = listChartAccess(context, chart.patient, entry && known);
-    const work = await scanChart(access, chart, sinceMs).catch((error: unknown) => {
-      if (!(error instanceof ClientError) || context.signal.aborted) throw error;
-      // One patient's failure must not hide the others. Earlier urgent values stay on the list.
-      return { ...NO_WORK, ...before, sinceMs, isIncomplete: true, untilMs: Date.now() + RETRY_MS };
-    });
+    const scanned = await scanChart(access, chart, sinceMs).catch(tolerateFailure(context));
+    // After a failure, earlier urgent values stay on the list.
+    const work = scanned ?? {
+      ...NO_WORK,
+      ...before,
+      sinceMs,
+      isIncomplete: true,
+      untilMs: Date.now() + RETRY_MS,
+    };
     let { person } = chart;
     if (entry && hasWork(work)) {
       await loadRosterNames(context, this.#index, [entry]);

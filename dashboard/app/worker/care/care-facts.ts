@@ -196,6 +196,8 @@ export async function readCareFacts(
   return ids.map((id, i) => {
     const [chart, tie] = [charts[i], ties[i]];
     if (tie?.own && sealedOut.has(id)) tie.own.isSealedOut = true;
+    // Assignments and covers outlive an erased account on the ledger.
+    if (chart?.isErased) return undefined;
     return chart && tie && { ...chart, ...tie, ...(noticed.has(id) && { hasHomeNotice: true }) };
   });
 }

@@ -30,7 +30,7 @@ const CACHE_KEY = 'care 1';
  * Increment this when `CareFacts` gains a field. The facts are then reloaded, and data derived from records
  * is kept.
  */
-const FACTS_VERSION = 2;
+const FACTS_VERSION = 3;
 /** The number of patients whose facts are read together. It limits the proofs held in memory. */
 const BATCH_PATIENTS = 256;
 const PROVEN_MS = 10_000;
@@ -259,14 +259,14 @@ export class CareIndex {
     // A restart can undo acknowledgements, so recompute everything.
     if (known === undefined || isRestarted) return this.#byId.set(id, { id, facts }).has(id);
     if (JSON.stringify(facts) === JSON.stringify(known.facts)) return false;
-    // A former patient's name cannot be read again, so keep it unless the account is erased.
+    // A former patient's name cannot be read again, so keep it.
     const isReadable = isInCharge({ facts }) || facts.periods.length > 0;
-    const mayBeErased = facts.isErased ?? (facts.erasures !== known.facts.erasures && isReadable);
+    const mayBeErased = facts.erasures !== known.facts.erasures && isReadable;
     if (mayBeErased) delete known.named;
     for (const [team, { link }] of Object.entries(known.rosters ?? {}))
       if (!facts.periods.some(({ roster }) => roster === link)) delete known.rosters?.[team];
     for (const team of Object.keys(known.referrals ?? {}))
-      if (facts.isErased || !facts.periods.some((one) => one.team === team)) delete known.referrals?.[team];
+      if (!facts.periods.some((one) => one.team === team)) delete known.referrals?.[team];
     // A new record needs no key check, because writers repair the keys first. The exception is a writer who
     // is still waiting for keys after a recovery.
     const isOtherAct = facts.writtenMs === known.facts.writtenMs || known.facts.hasSecurityNotice === true;

@@ -3,7 +3,7 @@
  * a doctor's own patients come from their records.
  */
 import { fromHex } from '#crypto';
-import { ClientError, mapConcurrently, type PatientDetails } from '#client/sdk';
+import { mapConcurrently, tolerateFailure, type PatientDetails } from '#client/sdk';
 import { listedName } from '../directory.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import {
@@ -70,7 +70,7 @@ export async function loadRosterNames(
       const ids = batch.map(({ patient }) => fromHex(patient.id));
       const found = await client.roster
         .details(fromHex(team), ids, { signal: context.signal })
-        .catch(skipUnreadable(context));
+        .catch(tolerateFailure(context));
       for (const [i, { patient, link }] of batch.entries()) {
         const details = found?.[i];
         if (typeof details === 'object') patient.rosters = { ...patient.rosters, [team]: { link, details } };
@@ -107,20 +107,12 @@ export async function loadNames(
     const open = async (patient: CarePatient): Promise<void> => {
       const version = recordVersion(patient);
       const chart = listChartAccess(context, patient.id, known);
-      const person = await loadPatientIdentity(chart).catch(skipUnreadable(context));
+      const person = await loadPatientIdentity(chart).catch(tolerateFailure(context));
       if (person) patient.named = { version, person };
     };
     await mapConcurrently(batch, open, OPENED_CONCURRENT);
   });
 }
-
-/** One patient who cannot be read must not hide the others. */
-const skipUnreadable =
-  ({ signal }: WorkerContext) =>
-  (error: unknown): undefined => {
-    if (error instanceof ClientError && !signal.aborted) return undefined;
-    throw error;
-  };
 
 /** Saves after each batch, so that progress is kept if the user leaves early. */
 async function inBatches<T>(

@@ -1,9 +1,10 @@
 import { fromHex, toHex } from '#crypto';
-import { listCountKey, readCount } from '#consensus/ledger';
+import { listCountKey, readCount, type Grant } from '#consensus/ledger';
+import { readShareStates, type GivenShare } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
-import { chartOf, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { chartOf, patientChartAccess, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import { careIndex } from '../care/care-index.ts';
 
@@ -35,7 +36,9 @@ export async function listDelegations(
       if (grants.length === 0) return [];
       const people = grants.flatMap(({ delegate, issuer }) => (only ? [delegate, issuer] : [delegate]));
       const [shares, person, who] = await Promise.all([
-        chartOf(chart).shares(chart.options),
+        chartOf(chart)
+          .shares(chart.options)
+          .catch(() => sharesWithoutTerms(chart, grants)),
         hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
         lookUpPeople(client, people, chart.options),
       ]);
@@ -52,6 +55,22 @@ export async function listDelegations(
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);
+}
+
+/** What the ledger alone says of the shares of a record that fails to open. */
+async function sharesWithoutTerms(
+  { client, options }: ChartAccess,
+  grants: readonly Grant[],
+): Promise<GivenShare[]> {
+  const stateOf = await readShareStates(client, grants, options);
+  return grants.map((grant) => ({
+    ...grant,
+    grant: grant.id,
+    parts: [grant],
+    state: stateOf(grant),
+    includesNew: false,
+    terms: undefined,
+  }));
 }
 
 /** The doctor's own and team patients who have ever had a share. */

@@ -53,8 +53,7 @@ export async function listPatients(
   await (isHurried ? loadRosterNames : loadNames)(context, index, patients, showPart);
   // A former patient's record is closed, but a share or a request may still supply the name.
   const former = patients.filter(
-    ({ facts, named }) =>
-      facts.own?.status === 'ended' && facts.periods.length === 0 && !facts.isErased && !named,
+    ({ facts, named }) => facts.own?.status === 'ended' && facts.periods.length === 0 && !named,
   );
   if (former.length > 0) {
     const ids = former.map(({ id }) => id);

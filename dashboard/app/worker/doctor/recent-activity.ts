@@ -2,8 +2,8 @@
  * The patients with the newest records, for a doctor's home page. It uses only searches, and decrypts nothing
  * but names.
  */
-import { DAY_MS } from '#base';
-import { ClientError, isReplaced, mapConcurrently } from '#client/sdk';
+import { DAY_MS, MINUTE_MS } from '#base';
+import { isReplaced, mapConcurrently, tolerateFailure } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
 import { loadNames, personOf, recordVersion } from '../care/patient-names.ts';
@@ -14,6 +14,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 
 const NEW_MS = 7 * DAY_MS;
 const LISTED_MS = 62 * DAY_MS;
+const RETRY_MS = MINUTE_MS;
 const ROWS_MAX = 20;
 
 export interface News {
@@ -22,7 +23,7 @@ export interface News {
   newestMs: number | null;
   /** The sharing categories of the new records. */
   categories: string[];
-  /** The time at which the oldest new record stops counting as new. */
+  /** The time at which the oldest new record stops counting as new, or a failed search is repeated. */
   untilMs: number | null;
   /** There may be more than was counted. */
   isIncomplete: boolean;
@@ -82,25 +83,19 @@ async function newsOf({ client, patient, options }: ChartAccess): Promise<News> 
   // Records for these months cannot have been anchored before the months began, so only the newest part of
   // the log is read.
   const query = { patient, categories: CATEGORIES, keywords: '*', sinceMs: nowMs - LISTED_MS } as const;
-  try {
-    const { hits, complete } = await client.records.search(query, options);
-    const all = hits.filter(({ compartment }) => months.includes(compartment.period));
-    const fresh = all.filter((hit) => hit.timeMs >= nowMs - NEW_MS && !isReplaced(hit));
-    return {
-      isIncomplete: !complete,
-      fresh: fresh.length,
-      newestMs: all.reduce<number | null>((max, { timeMs }) => Math.max(max ?? 0, timeMs), null),
-      categories: [...new Set(fresh.map(({ compartment }) => compartment.category))],
-      untilMs: fresh.reduce<number | null>(
-        (least, { timeMs }) => Math.min(least ?? timeMs + NEW_MS, timeMs + NEW_MS),
-        null,
-      ),
-    };
-  } catch (error) {
-    // `record-invalid` means that the keyring is encrypted to this doctor's previous keys. One patient's
-    // failure must not hide the others.
-    const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
-    if (!isClosed) throw error;
-    return { ...NO_NEWS, isIncomplete: true };
-  }
+  const found = await client.records.search(query, options).catch(tolerateFailure(options));
+  if (found === undefined) return { ...NO_NEWS, isIncomplete: true, untilMs: nowMs + RETRY_MS };
+  const { hits, complete } = found;
+  const all = hits.filter(({ compartment }) => months.includes(compartment.period));
+  const fresh = all.filter((hit) => hit.timeMs >= nowMs - NEW_MS && !isReplaced(hit));
+  return {
+    isIncomplete: !complete,
+    fresh: fresh.length,
+    newestMs: all.reduce<number | null>((max, { timeMs }) => Math.max(max ?? 0, timeMs), null),
+    categories: [...new Set(fresh.map(({ compartment }) => compartment.category))],
+    untilMs: fresh.reduce<number | null>(
+      (least, { timeMs }) => Math.min(least ?? timeMs + NEW_MS, timeMs + NEW_MS),
+      null,
+    ),
+  };
 }

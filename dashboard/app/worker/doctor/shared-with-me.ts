@@ -35,6 +35,7 @@ export interface SharedGrant {
   createdMs: number;
   expiresAtMs: number;
   state: ShareState;
+  gap: ReceivedShare['gap'];
   threshold: number;
   categories: string[];
   /** Groups of categories with their months, in order. Current entries may come from further back. */
@@ -70,7 +71,7 @@ export async function getSharedGrant(context: WorkerContext, input: { grant: str
 
 async function shareRow(
   context: WorkerContext,
-  { grant, state, terms, letter }: ReceivedShare,
+  { grant, state, terms, letter, gap }: ReceivedShare,
 ): Promise<SharedGrant> {
   const { client, options } = callerOf(context);
   const patient = toHex(grant.patient);
@@ -82,7 +83,9 @@ async function shareRow(
   const compartments = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
   const identity = { name: letter.patient, born: letter.born };
   const known =
-    identity.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PatientIdentityView>();
+    identity.name === '' && gap !== 'erased'
+      ? await namesOfPatients(context, [patient])
+      : new Map<string, PatientIdentityView>();
   return {
     id: toHex(grant.id),
     patient,
@@ -96,6 +99,7 @@ async function shareRow(
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
     state,
+    gap,
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
     periods: scopeOf(compartments),

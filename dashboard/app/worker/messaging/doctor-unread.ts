@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { DAY_MS, MINUTE_MS } from '#base';
 import { fromHex } from '#crypto';
 import { mapConcurrently } from '#client/sdk';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
@@ -17,6 +17,7 @@ import {
 } from './unread.ts';
 
 const FIRST_LOOK_MS = 7 * DAY_MS;
+const RETRY_MS = MINUTE_MS;
 const SEARCHES_CONCURRENT = 48;
 
 /** A doctor's conversations of the last two months. */
@@ -24,7 +25,7 @@ export async function listDoctorConversations(context: WorkerContext): Promise<C
   const counted = await countDoctorUnread(context, { isAutomatic: false });
   return await withNames(
     context,
-    counted.filter(({ newestMs }) => newestMs !== null),
+    counted.filter(({ newestMs, isIncomplete }) => isIncomplete ?? newestMs !== null),
   );
 }
 
@@ -49,7 +50,7 @@ async function withNames(context: WorkerContext, counted: readonly UnreadCount[]
 /**
  * The revisions at which patients' records failed to open, so that they are not retried after every block.
  */
-const unopened = mapPerClient<string>();
+const unopened = mapPerClient<{ revision: string; retryAtMs: number }>();
 
 /**
  * A doctor's conversations with current patients. A chart is searched only if either party has written to it
@@ -74,10 +75,11 @@ export async function countDoctorUnread(
     const { written: [byHerSide, byDoctor] = [0, 0], writtenMs, revision } = patient.facts;
     const [mark, records] = [marks.get(patient.id), byHerSide + byDoctor];
     const needsUnlocking = !isInCharge(patient) && mark === undefined;
+    const failure = unopened(client).get(patient.id);
     const isSkipped =
       records === (mark?.records ?? patient.withoutMessages ?? 0) ||
       writtenMs < Date.now() - UNREAD_WINDOW_MS ||
-      unopened(client).get(patient.id) === revision ||
+      (failure?.revision === revision && Date.now() < failure.retryAtMs) ||
       (needsUnlocking && (byHerSide === 0 || (isAutomatic && writtenMs < index.createdMs - FIRST_LOOK_MS)));
     return isSkipped ? [] : [{ patient, mark, records, revision }];
   });
@@ -88,7 +90,8 @@ export async function countDoctorUnread(
       ...options,
       known: index.known,
     });
-    if (found === undefined) unopened(client).set(patient.id, revision);
+    unopened(client).delete(patient.id);
+    if (found === undefined) unopened(client).set(patient.id, { revision, retryAtMs: Date.now() + RETRY_MS });
     else if (mark === undefined && found.newestMs === null) patient.withoutMessages = records;
     else changed.set(patient.id, { height, records, ...found });
   };
@@ -98,12 +101,17 @@ export async function countDoctorUnread(
   const conversations = patients.flatMap((patient) => {
     const mark = now.get(patient.id);
     const isHers = isInCharge(patient) || index.fullPeriods(patient).some(({ untilMs }) => untilMs === null);
-    return mark ? [{ id: patient.id, mark, isHers }] : [];
+    return mark || unopened(client).has(patient.id) ? [{ id: patient.id, mark, isHers }] : [];
   });
   // A ward doctor can exchange messages only while the hospital is acting as the patient's home team.
   const onWard = conversations.flatMap(({ id, isHers }) => (isHers ? [] : id));
   const permitted = onWard.length === 0 ? new Set() : await patientsWith(context, 'message', onWard);
   return conversations
     .filter(({ id, isHers }) => isHers || permitted.has(id))
-    .map(({ id, mark: { unread, newestMs } }) => ({ ...pairOf(id), unread, newestMs }));
+    .map(({ id, mark }) => ({
+      ...pairOf(id),
+      unread: mark?.unread ?? 0,
+      newestMs: mark?.newestMs ?? null,
+      ...(unopened(client).has(id) && { isIncomplete: true }),
+    }));
 }

@@ -1,7 +1,7 @@
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { readGuardianships, readNextSequence, readPerson, stateKeys } from '#consensus/ledger';
-import { ClientError, isReplaced, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
+import { isReplaced, tolerateFailure, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
@@ -10,7 +10,7 @@ import { pairsOfPatient, type ConversationPair } from './pairs.ts';
 /** A doctor's unread count covers only this period of each record, because doctors have many patients. */
 export const UNREAD_WINDOW_MS = 62 * DAY_MS;
 
-export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
+export type UnreadCount = ConversationPair & Pick<ContactRow, 'unread' | 'newestMs' | 'isIncomplete'>;
 
 /** A person whom the user can message, or who has sent messages. */
 export interface ContactRow {
@@ -20,12 +20,14 @@ export interface ContactRow {
   isOpen: boolean;
   unread: number;
   newestMs: number | null;
+  /** The record did not open, so there may be newer messages. */
+  isIncomplete?: true;
 }
 
 export const contactRow = (
-  { other: id, isOpen, unread, newestMs }: UnreadCount,
+  { other: id, isOpen, unread, newestMs, isIncomplete }: UnreadCount,
   name: string,
-): ContactRow => ({ id, name, isOpen, unread, newestMs });
+): ContactRow => ({ id, name, isOpen, unread, newestMs, ...(isIncomplete && { isIncomplete }) });
 
 /**
  * The key of a conversation's read mark. It includes the ward's id, because a guardian and the ward may have
@@ -54,6 +56,7 @@ export async function countUnread(context: WorkerContext, ward?: Uint8Array): Pr
     ),
   ]);
   const changed = new Map<string, ReadMark>();
+  const failed = new Set<ConversationPair>();
   await Promise.all(
     pairs.map(async (pair) => {
       const { patient, doctor, other } = pair;
@@ -66,13 +69,14 @@ export async function countUnread(context: WorkerContext, ward?: Uint8Array): Pr
       const { height = 0, records: before } = marks.get(keyOf(other)) ?? {};
       if (before === records) return;
       const found = await summarizeConversation(client, pair, height, options);
-      if (found !== undefined) changed.set(keyOf(other), { height, records, ...found });
+      if (found === undefined) failed.add(pair);
+      else changed.set(keyOf(other), { height, records, ...found });
     }),
   );
   const now = await (changed.size === 0 ? loadReadMarks(client) : saveReadMarks(client, changed));
   return pairs.map((pair) => {
     const { unread = 0, newestMs = null } = now.get(keyOf(pair.other)) ?? {};
-    return { ...pair, unread, newestMs };
+    return { ...pair, unread, newestMs, ...(failed.has(pair) && { isIncomplete: true }) };
   });
 }
 
@@ -103,22 +107,18 @@ export async function summarizeConversation(
 ): Promise<Pick<ReadMark, 'unread' | 'newestMs'> | undefined> {
   const me = client.keys.id;
   const sinceMs = equalBytes(pair.patient, me) ? {} : { sinceMs: Date.now() - UNREAD_WINDOW_MS };
-  try {
-    const { hits } = await findMessages(client, pair, sinceMs, options);
-    const isMine = ({ writer }: Hit): boolean => equalBytes(writer, me);
-    const isFromOtherSide = ({ writer }: Hit): boolean =>
-      equalBytes(writer, pair.doctor) !== equalBytes(me, pair.doctor);
-    // A reply implies that the earlier messages were read.
-    const seen = hits.filter(isMine).reduce((newest, { height }) => Math.max(newest, height), readHeight);
-    return {
-      unread: hits.filter((hit) => isFromOtherSide(hit) && hit.height > seen).length,
-      newestMs: hits.reduce<number | null>((newest, { timeMs }) => Math.max(newest ?? 0, timeMs), null),
-    };
-  } catch (error) {
-    const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
-    if (!isClosed) throw error;
-    return undefined;
-  }
+  const found = await findMessages(client, pair, sinceMs, options).catch(tolerateFailure(options));
+  if (found === undefined) return undefined;
+  const { hits } = found;
+  const isMine = ({ writer }: Hit): boolean => equalBytes(writer, me);
+  const isFromOtherSide = ({ writer }: Hit): boolean =>
+    equalBytes(writer, pair.doctor) !== equalBytes(me, pair.doctor);
+  // A reply implies that the earlier messages were read.
+  const seen = hits.filter(isMine).reduce((newest, { height }) => Math.max(newest, height), readHeight);
+  return {
+    unread: hits.filter((hit) => isFromOtherSide(hit) && hit.height > seen).length,
+    newestMs: hits.reduce<number | null>((newest, { timeMs }) => Math.max(newest ?? 0, timeMs), null),
+  };
 }
 
 /**

@@ -1,10 +1,10 @@
 import { toHex, utf8 } from '#crypto';
 import {
   buildDisplayContext,
-  ClientError,
   findListed,
   OWNER_RECORD,
   patientDetailsOf,
+  tolerateFailure,
   type OpenedRecord,
 } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
@@ -66,12 +66,8 @@ export async function tryLoadPatientIdentity(
   chart: ChartAccess,
   { isFirstLook = false } = {},
 ): Promise<PatientIdentityView> {
-  try {
-    return await loadPatientIdentity(chart, { isFirstLook });
-  } catch (error) {
-    if (error instanceof ClientError && !chart.options.signal.aborted) return UNNAMED_PATIENT;
-    throw error;
-  }
+  const person = await loadPatientIdentity(chart, { isFirstLook }).catch(tolerateFailure(chart.options));
+  return person ?? UNNAMED_PATIENT;
 }
 
 export async function personIn(

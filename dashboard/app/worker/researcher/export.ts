@@ -4,6 +4,7 @@ import {
   currentRecords,
   MemorySpool,
   receivedShares,
+  tryParseResource,
   type CallOptions,
   type KnownValue,
   type PhrClient,
@@ -55,6 +56,8 @@ export interface StudyExportResult {
   withoutNodes: string[];
   /** The number of shares that do not cover all records in their categories and months. */
   incomplete: number;
+  /** The number of active shares that failed to open and are left out, including any whose study is unknown. */
+  unread: number;
   /**
    * The shared categories in which some participants had no record, with the number of those participants.
    */
@@ -72,11 +75,14 @@ export async function exportStudy(
   { protocol, dates = 'years' }: StudyExportInput,
 ): Promise<StudyExportResult> {
   const { client, options } = callerOf(context);
-  const study = (await listStudies(context)).find((one) => one.protocol === protocol);
+  const study = (await listStudies(context)).find(
+    (one) => one.protocol === protocol && one.gap === undefined,
+  );
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
   const grants = new Set(live.map(({ grant }) => grant));
-  const { records, opened, openings, incomplete } = await exportShares(client, grants, options);
+  const { records, opened, openings, incomplete, unread } = await exportShares(client, grants, options);
+  const exported = live.filter(({ grant }) => !unread.has(grant));
   const refusals = new Set(openings.flatMap((one) => one.refusals.map(({ node }) => node)));
   const parts: Uint8Array[] = [];
   const resources = records.flatMap(resourceOf);
@@ -95,7 +101,7 @@ export async function exportStudy(
     csv: new Uint8Array(await new Blob(csv).arrayBuffer()),
     name: `${protocol.replaceAll(/[^A-Za-z0-9.-]/g, '-')}.ndjson`,
     bytes: new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer()),
-    patients: new Set(live.map(({ patient }) => patient)).size,
+    patients: new Set(exported.map(({ patient }) => patient)).size,
     opened,
     written: report.written,
     leftOut: Object.entries(report.leftOut).map(([type, count]) => ({ type, count })),
@@ -105,7 +111,8 @@ export async function exportStudy(
     k: report.k,
     accesses: openings.flatMap(({ accesses }) => accesses).length,
     incomplete,
-    emptyCategories: emptyCategories(live, records),
+    unread: unread.size,
+    emptyCategories: emptyCategories(exported, records),
     withoutNodes: allInstitutions(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
   };
 }
@@ -127,24 +134,41 @@ function emptyCategories(
 /** Exports the shares that these grants belong to. Where a patient's shares overlap, each entry is opened and counted once. */
 async function exportShares(client: PhrClient, grants: ReadonlySet<string>, options: CallOptions) {
   const known = new Map<string, KnownValue>();
-  const charts = (await receivedShares(client, { ...options, known }))
-    .filter(({ parts }) => parts.some(({ id }) => grants.has(toHex(id))))
-    .map(({ grant }) => client.chart({ grant: grant.id }));
+  const shares = await receivedShares(client, { ...options, known });
+  const charts = new Map(
+    shares
+      .filter(({ parts }) => parts.some(({ id }) => grants.has(toHex(id))))
+      .map(({ grant }) => [toHex(grant.id), client.chart({ grant: grant.id })]),
+  );
+  const unread = new Set(
+    shares.flatMap(({ grant, state, gap }) => (gap && state === 'running' ? toHex(grant.id) : [])),
+  );
   const spool = new MemorySpool();
   const byId = new Map<string, RecordContent>();
   let incomplete = 0;
-  for (const chart of charts) {
-    const exported = await chart.export({}, { ...options, known, spool });
-    if (!exported.complete) incomplete += 1;
-    for await (const record of exported.records()) byId.set(toHex(record.hit.recordId), record);
+  let failures = 0;
+  for (const [grant, chart] of charts) {
+    try {
+      const exported = await chart.export({}, { ...options, known, spool });
+      const records: RecordContent[] = [];
+      for await (const record of exported.records()) records.push(record);
+      for (const record of records) byId.set(toHex(record.hit.recordId), record);
+      if (!exported.complete) incomplete += 1;
+      unread.delete(grant);
+    } catch (error) {
+      failures += 1;
+      if (options.signal?.aborted === true || failures === charts.size) throw error;
+      unread.add(grant);
+    }
   }
   const byPatient = Map.groupBy(byId.values(), ({ hit }) => toHex(hit.patient));
   return {
     // One share may contain a later import of an entry that is in another share.
     records: [...byPatient.values()].flatMap((records) => currentRecords(records)),
     opened: spool.size,
-    openings: charts.flatMap(({ records }) => records.share?.openings ?? []),
+    openings: [...charts.values()].flatMap(({ records }) => records.share?.openings ?? []),
     incomplete,
+    unread,
   };
 }
 
@@ -153,9 +177,9 @@ async function exportShares(client: PhrClient, grants: ReadonlySet<string>, opti
  * number, the gateway's identifier), which must all map to one pseudonym.
  */
 function resourceOf({ hit, resource, mediaType }: RecordContent): Resource[] {
-  if (mediaType !== FHIR) return [];
+  const parsed = mediaType === FHIR ? tryParseResource({ resource }) : undefined;
+  if (parsed === undefined) return [];
   const patient = toHex(hit.patient);
-  const parsed = parseResource(resource);
   const reference = { reference: `Patient/${patient}` };
   if (parsed.resourceType === 'Patient') return [{ ...parsed, id: patient }];
   return [

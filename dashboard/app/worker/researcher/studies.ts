@@ -27,6 +27,8 @@ export interface StudyView {
   title: string;
   /** v3-ActReason. */
   code: string;
+  /** Set for the shares whose study is unknown, because their terms are missing. */
+  gap: ReceivedShare['gap'];
   shared: StudyShareRow[];
 }
 
@@ -34,15 +36,18 @@ export interface StudyView {
 export async function listStudies(context: WorkerContext): Promise<StudyView[]> {
   const { client, options } = callerOf(context);
   const rows = (await receivedShares(client, options)).map(studyShareRow);
-  const byStudy = Map.groupBy(rows, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
+  const byStudy = Map.groupBy(
+    rows,
+    ({ code, protocol, title, gap }) => `${gap} ${code} ${protocol} ${title}`,
+  );
   const views = [...byStudy.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
-    const { code, protocol, title } = first;
+    const { code, protocol, title, gap } = first;
     const shared = group
       .map(({ row }) => row)
       .toSorted((a, b) => rank(a) - rank(b) || b.grantedHeight - a.grantedHeight);
-    return [{ code, protocol, title, shared }];
+    return [{ code, protocol, title, gap, shared }];
   });
   return views.toSorted((a, b) => (a.protocol < b.protocol ? -1 : 1));
 }
@@ -74,5 +79,5 @@ function studyShareRow(share: ReceivedShare): Omit<StudyView, 'shared'> & { row:
   };
   const purpose = purposeOf(terms?.purpose ?? '');
   const { protocol = '', title = '' } = purpose?.study ?? {};
-  return { row, code: purpose?.code ?? '', protocol, title };
+  return { row, code: purpose?.code ?? '', protocol, title, gap: share.gap };
 }

@@ -114,7 +114,7 @@ const isOwnPatient = ({ facts: { own } }: CarePatient): boolean =>
  * delegate cover further.
  */
 const needsCover = (one: CarePatient): boolean =>
-  !one.facts.isErased && !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
+  !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
 
 type Status = 'covered' | 'in-team' | 'rules' | 'keys' | 'pending';
 

@@ -5,7 +5,7 @@
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
-import { ClientError, isReplaced, type Hit, type KnownValue } from '#client/sdk';
+import { ClientError, isReplaced, tolerateFailure, type Hit, type KnownValue } from '#client/sdk';
 import { mapPerClient } from '../cache/per-client.ts';
 import { careIndex } from '../care/care-index.ts';
 import { recordVersion } from '../care/patient-names.ts';
@@ -68,10 +68,7 @@ async function readLatest(
 ): Promise<(readonly [string, LatestObservations])[]> {
   const known = new Map<string, KnownValue>();
   const charts = patients.map((id) => listChartAccess(context, id, known));
-  const tolerate = (error: unknown): undefined => {
-    if (error instanceof ClientError && !context.signal.aborted) return undefined;
-    throw error;
-  };
+  const tolerate = tolerateFailure(context);
   const found = await Promise.all(charts.map((chart) => findRecent(chart).catch(tolerate)));
   const hits = found.flatMap((one) => one?.hits ?? []);
   if (charts[0] !== undefined && hits.length > 0) await openTogether(charts[0], hits).catch(tolerate);
@@ -103,6 +100,8 @@ async function newestSet(chart: ChartAccess, { hits, isComplete }: Found): Promi
   const nothing = isComplete ? 'none' : 'unread';
   if (hits.length === 0) return nothing;
   const { opened } = chartOf(chart).records;
+  // One patient's failure fails the shared batch, so the others are then opened by themselves.
+  if (hits.some(({ recordId }) => !opened.has(toHex(recordId)))) await openTogether(chart, hits);
   const records = hits.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
   if (records.length < hits.length) return 'unread';
   // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.

@@ -1,6 +1,6 @@
 /** Referrals as tasks. The ledger's care period gives the access; `referral-records.ts` has the letter and the acceptance. */
 import { DAY_MS, MINUTE_MS, SerialQueue } from '#base';
-import { ClientError, mapConcurrently } from '#client/sdk';
+import { ClientError, mapConcurrently, tolerateFailure } from '#client/sdk';
 import { mapPerClient } from '../cache/per-client.ts';
 import { teamPeriodOf, type TeamPeriod } from '../care/care-facts.ts';
 import {
@@ -160,7 +160,6 @@ function referredPeriods({ patients, teams }: CareIndex): ReferredPeriod[] {
   return patients.flatMap((patient) =>
     patient.facts.periods.flatMap((period) =>
       period.referral !== undefined &&
-      !patient.facts.isErased &&
       clinical.some(({ id }) => id === period.team) &&
       (period.untilMs !== null || mayHaveLetter(patient, period))
         ? { patient, period }
@@ -222,12 +221,10 @@ async function check(
   const before = { patient: { ...patient }, period };
   const isSummary = !isInCharge(patient) && index.fullPeriods(patient).length === 0;
   const chart = { ...listChartAccess(context, patient.id), isSummary };
-  let isFailed = false;
-  const referral = await readReferral(chart, period).catch((error: unknown) => {
-    if (!(error instanceof ClientError) || context.signal.aborted) throw error;
-    isFailed = true;
-    return period.referral?.by !== undefined && period.untilMs !== null ? UNREAD : null;
-  });
+  const read = await readReferral(chart, period).catch(tolerateFailure(context));
+  const isFailed = read === undefined;
+  const isCertain = period.referral?.by !== undefined && period.untilMs !== null;
+  const referral = read ?? (isFailed && isCertain ? UNREAD : null);
   if (referral && !isFailed && personOf(patient).name === '')
     rememberName(patient, await tryLoadPatientIdentity(chart));
   const found = referral && { ...referral, teamName, ...(referral.accepted && { letter: '' }) };

@@ -5,11 +5,11 @@ import { readCheckpoint } from '#consensus/ledger';
 import {
   buildDisplayContext,
   checkpointKeys,
-  ClientError,
   findKeyRecords,
   isCheckpointBehind,
   isReplaced,
   openKeyRecords,
+  tolerateFailure,
   type Chart,
   type Hit,
   type KeySearch,
@@ -86,10 +86,7 @@ async function groupsOf(charts: readonly ChartAccess[]): Promise<ChartAccess[][]
 async function readCharts(charts: readonly ChartAccess[]): Promise<[ChartAccess, Reading][]> {
   const [first] = charts;
   if (first === undefined) return [];
-  const tolerate = (error: unknown): undefined => {
-    if (error instanceof ClientError && !first.options.signal.aborted) return undefined;
-    throw error;
-  };
+  const tolerate = tolerateFailure(first.options);
   const { client, options } = first;
   await client.records.prepareSearches(
     charts.map(({ patient }) => patient),
