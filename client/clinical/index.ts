@@ -177,6 +177,7 @@ export {
 export { originOf, parseOrigin, soleNameOf, withOrigin, type Origin, isSameFile } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { readByteLines } from './import/streams/byte-lines.ts';
+export { compareDetails, detailsAgree, differInScript, namesOf, type Agreement } from './identity/details.ts';
 export { shareBirthDate } from './identity/people.ts';
 export { isGloballyUnique, parseReference, referencesIn } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';

@@ -8,7 +8,6 @@ import type { Arrival, ArrivalConfirmation } from '#client/sdk';
 import { codeOf, teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import type { Hl7Feed } from './feed.ts';
 import { FEED_ACCESS } from './filing.ts';
-import { isCertain } from './triage.ts';
 import type { WardVisit } from './visits.ts';
 
 const SYNC_MS = 2_000;
@@ -123,7 +122,7 @@ export class ArrivalLists {
     const { census } = this.#feed;
     const [holder, ...others] = census.holders(patient);
     const isMatch =
-      holder !== undefined && others.length === 0 && isCertain(patient, census.person(holder) ?? {}, census);
+      holder !== undefined && others.length === 0 && census.doubtAbout(patient, holder) === undefined;
     if (isMatch && team.patients.has(holder)) return undefined;
     // Discharging the patient who was admitted by mistake clears the warning.
     const mismatched = [this.#mismatches.get(id) ?? ''].find((one) => team.patients.has(one)) ?? '';

@@ -1,11 +1,20 @@
 /**
  * An in-memory list of the patients in the server's care, so that messages about other people need no lookup.
  */
-import { objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
-import { contradicts } from '#client/clinical/hl7';
+import {
+  compareDetails,
+  detailsAgree,
+  differInScript,
+  objectsOf,
+  PERSON_SYSTEM,
+  textOf,
+  type JsonObject,
+} from '#client/clinical';
 import { PatientNumbers, type RecordSet } from '#client/fhir';
 import { DESK_SYSTEM } from '#client/sdk';
-import { nameWords } from './identities.ts';
+import type { HoldReason } from './hold.ts';
+import { confirmationsOf, nameWords } from './identities.ts';
+import type { KnownPatients } from './known-patients.ts';
 
 interface Entry {
   readonly id: string;
@@ -13,19 +22,21 @@ interface Entry {
    * The server's current Patient resource. It can be replaced without any change to the details in `person`.
    */
   readonly resource: JsonObject;
-  /** The numbers, names, date of birth and sex. */
+  /** The numbers, names, date of birth, sex and birth order. */
   readonly person: JsonObject;
 }
 
 export class Census {
   readonly numbers: PatientNumbers;
+  readonly #known: KnownPatients;
   #entries = new Map<string, Entry>();
   #byNumber = new Map<unknown, Entry[]>();
   #byBirthDate = new Map<unknown, Entry[]>();
   #isRead = false;
   #isComplete = true;
 
-  constructor(numberSystems: readonly string[] | undefined) {
+  constructor(numberSystems: readonly string[] | undefined, known: KnownPatients) {
+    this.#known = known;
     this.numbers = new PatientNumbers(numberSystems);
   }
 
@@ -93,6 +104,23 @@ export class Census {
     return this.numbers.of(sent).some((number) => claimTo(number, sent, stored) !== undefined);
   }
 
+  /** Why a message cannot be filed for this patient without staff. Undefined for a certain match, as in `$match`. */
+  doubtAbout(sent: JsonObject, patient: string, stored = this.person(patient) ?? {}): HoldReason | undefined {
+    const claims = this.numbers.of(sent).flatMap((number) => claimTo(number, sent, stored) ?? []);
+    if (claims.length === 0 || this.numbers.differ(sent, stored)) return 'details-differ';
+    const details = compareDetails(sent, stored);
+    // Staff confirm another family name or script once. Another given name may be a twin's, so they decide each time.
+    const given = differInScript(sent, stored) ? 'same' : details.given;
+    const isConfirmed = (): boolean =>
+      detailsAgree({ ...details, given, family: 'same' }) &&
+      this.#known.patientWith(confirmationsOf(sent)) === patient;
+    if (!detailsAgree(details) && !isConfirmed()) return 'details-differ';
+    // A retired number may have been issued again.
+    return claims.every((claim) => claim === 'merged') && restsOnNumber(sent, stored)
+      ? 'number-in-doubt'
+      : undefined;
+  }
+
   /**
    * Whether a person with an unknown number resembles a patient in care, in which case staff must review the
    * message.
@@ -107,10 +135,27 @@ export class Census {
     const sharesFamily = (person: JsonObject): boolean =>
       nameWords(person, 'family').some((word) => nameWords(sent, 'family').includes(word));
     return (this.#byBirthDate.get(birthDate) ?? []).some(
-      ({ person }) =>
-        !contradicts(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
+      ({ person }) => mayBeSame(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
     );
   }
+}
+
+/** Whether too few details can be compared to notice a wrong number. */
+export function restsOnNumber(sent: JsonObject, stored: JsonObject): boolean {
+  const { given, family, born } = compareDetails(sent, stored);
+  return given === 'unknown' || (family === 'unknown' && born === 'unknown');
+}
+
+/** Whether the details are alike enough to leave the decision to staff. This never files a message. */
+export function mayBeSame(sent: JsonObject, stored: JsonObject): boolean {
+  const details = compareDetails(sent, stored);
+  const isOtherScript = differInScript(sent, stored);
+  const sharesGiven = nameWords(stored, 'given').includes(nameWords(sent, 'given')[0] ?? '');
+  return detailsAgree({
+    ...details,
+    ...((isOtherScript || sharesGiven) && { given: 'same' }),
+    ...((isOtherScript || details.born !== 'unknown') && { family: 'same' }),
+  });
 }
 
 /** Kinds of number match, from strongest to weakest. */
@@ -140,8 +185,14 @@ function claimTo(
 const identifiersOf = (person: JsonObject): JsonObject[] => objectsOf(person['identifier']);
 
 function personOf(id: string, resource: JsonObject): JsonObject {
-  const { name, birthDate, gender } = resource;
+  const { name, birthDate, gender, multipleBirthInteger } = resource;
   // Ignore account ids in the stored identifiers, so that a record cannot claim to be another account.
   const own = identifiersOf(resource).filter(({ system }) => system !== PERSON_SYSTEM);
-  return { identifier: [...own, { system: PERSON_SYSTEM, value: id }], name, birthDate, gender };
+  return {
+    identifier: [...own, { system: PERSON_SYSTEM, value: id }],
+    name,
+    birthDate,
+    gender,
+    multipleBirthInteger,
+  };
 }

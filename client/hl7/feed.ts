@@ -12,11 +12,11 @@ import { ErasedPatients } from './erased-patients.ts';
 import { codeOf, type Hl7FeedInit } from './feed-init.ts';
 import { Filing, type Decision } from './filing.ts';
 import { Hold, type HoldReason } from './hold.ts';
-import { identitiesOf, labelsOf, numberLabels } from './identities.ts';
+import { confirmationsOf, identitiesOf, labelsOf, numberLabels } from './identities.ts';
 import { DUE_AT_RESTART, DUE_NEVER, type InboxEntry, type Placement } from './inbox.ts';
 import { asHl7Error, Intake } from './intake.ts';
-import { originOf, skimPatients } from './skim.ts';
-import { hasRoomFor, isCertain, triage, withPriorNumbers, type Reading } from './triage.ts';
+import { originOf, skimPatients, skimPriorPatient } from './skim.ts';
+import { hasRoomFor, triage, triageAll, withPriorNumbers, type Reading } from './triage.ts';
 
 const IDLE_MS = 250;
 const ROUND_MESSAGES_MAX = 256;
@@ -50,7 +50,7 @@ export class Hl7Feed {
   constructor(init: Hl7FeedInit) {
     this.#init = init;
     this.intake = new Intake(init);
-    this.census = new Census(init.repository.numberSystems);
+    this.census = new Census(init.repository.numberSystems, init.inbox.patients);
     this.#erased = new ErasedPatients(init, (entry) => this.read(entry), this.#stopped.signal);
   }
 
@@ -68,15 +68,22 @@ export class Hl7Feed {
   read(entry: InboxEntry): Reading & { readonly error?: Hl7Error } {
     const { inbox, settings } = this.#init;
     const bytes = inbox.read(entry.id);
-    if (bytes === undefined) return { entry, bytes, message: undefined, people: [] };
-    const skimmed = () => ({ entry, bytes, message: undefined, people: skimPatients(bytes, settings) });
+    if (bytes === undefined) return { entry, bytes, message: undefined, people: [], prior: {} };
+    const prior = skimPriorPatient(bytes, settings);
+    const skimmed = () => ({
+      entry,
+      bytes,
+      message: undefined,
+      people: skimPatients(bytes, settings),
+      prior,
+    });
     if (entry.reason === 'too-large') return skimmed();
     try {
       const [message, ...others] = parseMessage(bytes, settings);
       // Do not file a message that the intake has not processed: only the intake splits it by patient and
       // checks it for urgent results.
       if (message === undefined || others.length > 0 || inbox.isUnparsed(entry.id)) return skimmed();
-      return { entry, bytes, message, people: [withPriorNumbers(message)] };
+      return { entry, bytes, message, people: [withPriorNumbers(message)], prior };
     } catch (error) {
       return { ...skimmed(), error: asHl7Error(error) };
     }
@@ -140,6 +147,7 @@ export class Hl7Feed {
       if (message === undefined) return 'unreadable';
       const failure = await this.#attempt((filing) => filing.write(patient, [message], decision));
       if (failure !== undefined) return failure;
+      this.#confirm(entry, message.patient, patient);
       inbox.finish([id]);
       inbox.retryAll();
       this.counts.filed += 1;
@@ -161,6 +169,18 @@ export class Hl7Feed {
       this.#init.inbox.discard([id]);
       return 'discarded';
     });
+  }
+
+  /** Remembers that staff have accepted these details, and queues the messages that the details had put in doubt. */
+  #confirm({ reason }: InboxEntry, sent: JsonObject, patient: string): void {
+    const { inbox } = this.#init;
+    inbox.patients.remember(new Map(confirmationsOf(sent).map((identity) => [identity, patient])));
+    if (reason !== 'details-differ' || !this.census.holders(sent).includes(patient)) return;
+    inbox.place(
+      inbox
+        .heldAs('number-in-doubt', numberLabels(sent))
+        .map((id) => ({ id, reason: null, dueMs: Date.now() })),
+    );
   }
 
   async #run(): Promise<void> {
@@ -240,13 +260,12 @@ export class Hl7Feed {
      * merge.
      */
     const coming = new Set<string>();
-    for (const reading of readings) {
+    for (const [reading, verdict] of triageAll(readings, this.census, this.#init)) {
       const { message, people } = reading;
       for (const sent of people)
         for (const patient of this.census.holders(sent))
-          if (isCertain(sent, this.census.person(patient) ?? {}, this.census))
+          if (this.census.doubtAbout(sent, patient) === undefined)
             for (const identity of identitiesOf(sent)) matches.set(identity, patient);
-      const verdict = triage(reading, this.census, this.#init);
       const labels = people.flatMap(numberLabels);
       if ('patient' in verdict && message !== undefined) {
         byPatient.set(verdict.patient, [...(byPatient.get(verdict.patient) ?? []), { ...reading, message }]);
@@ -333,7 +352,7 @@ export class Hl7Feed {
   }
 }
 
-function placementOf([{ entry, people }, reason]: Outcome): Placement {
+function placementOf([{ entry, people, prior }, reason]: Outcome): Placement {
   const { id, receivedMs, urgent } = entry;
   const nowMs = Date.now();
   const delayMs = Math.min(
@@ -341,5 +360,5 @@ function placementOf([{ entry, people }, reason]: Outcome): Placement {
     urgent ? RETRY_MS.urgentMax : RETRY_MS.max,
   );
   const dueMs = reason === 'parked' ? nowMs : reason === 'unreadable' ? DUE_AT_RESTART : nowMs + delayMs;
-  return { id, reason, dueMs, labels: reason === entry.reason ? [] : people.flatMap(labelsOf) };
+  return { id, reason, dueMs, labels: reason === entry.reason ? [] : [...people, prior].flatMap(labelsOf) };
 }

@@ -3,11 +3,18 @@
  * to care.
  */
 import { utf8 } from '#crypto';
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  at,
+  compareDetails,
+  detailsAgree,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import {
   applyMessage,
   ChartDraft,
-  contradicts,
   Hl7Conflict,
   labelRestricted,
   type PatientMessage,
@@ -19,10 +26,10 @@ import {
   type FhirRequest,
   type FhirRouter,
 } from '#client/fhir';
-import type { Census } from './census.ts';
+import { mayBeSame, type Census } from './census.ts';
 import type { Hl7FeedInit } from './feed-init.ts';
 import { Hold } from './hold.ts';
-import { isCertain, withPriorNumbers } from './triage.ts';
+import { withPriorNumbers } from './triage.ts';
 
 const BASE = 'http://hl7.invalid/fhir';
 export const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
@@ -64,7 +71,8 @@ export class Filing {
     for (const message of messages) {
       const draft = new ChartDraft(`Patient/${patient}`, resources);
       try {
-        this.#identify(draft, message, decision);
+        this.#identify(patient, draft, message, decision);
+        noteBirthOrder(draft, message);
         applyMessage(draft, message, decision?.overrule);
         labelRestricted(draft);
       } catch (error) {
@@ -94,7 +102,11 @@ export class Filing {
     const draft = new ChartDraft(`Patient/${patient}`, stored);
     const person = draft.get(draft.subject) ?? { resourceType: 'Patient' };
     const isComparable = sent['birthDate'] !== undefined && person['birthDate'] !== undefined;
-    if (!isComparable || contradicts(sent, person) || this.#census.numbers.differ(sent, person))
+    if (
+      !isComparable ||
+      !detailsAgree(compareDetails(sent, person)) ||
+      this.#census.numbers.differ(sent, person)
+    )
       throw new Hold('details-differ');
     if (this.#census.holders(sent).some((holder) => holder !== patient)) throw new Hold('several-patients');
     this.#renumber(draft, person, sent, []);
@@ -134,19 +146,18 @@ export class Filing {
    * Checks the message's patient against the current record. If staff chose the patient, either the number or
    * the details are enough.
    */
-  #identify(draft: ChartDraft, message: PatientMessage, decision?: Decision): void {
+  #identify(patient: string, draft: ChartDraft, message: PatientMessage, decision?: Decision): void {
     const census = this.#census;
     const [sent, stored] = [
       withPriorNumbers(message),
       draft.get(draft.subject) ?? { resourceType: 'Patient' },
     ];
-    const isSame = decision
-      ? census.hasNumber(sent, stored) || !contradicts(sent, stored)
-      : isCertain(sent, stored, census);
-    if (!isSame) throw new Hold('details-differ');
+    const doubt = census.doubtAbout(sent, patient, stored);
+    const isChosen = decision !== undefined && (census.hasNumber(sent, stored) || mayBeSame(sent, stored));
+    if (doubt !== undefined && !isChosen) throw new Hold(doubt);
     // A result message changes no numbers, except that it adds a system to a desk number.
     if (message.type !== 'ADT' && decision === undefined && census.numbers.share(sent, stored)) return;
-    if (census.holders(sent).every((holder) => `Patient/${holder}` === draft.subject))
+    if (census.holders(sent).every((holder) => holder === patient))
       this.#renumber(draft, stored, message.patient, message.priorIdentifiers);
     else if (message.priorIdentifiers.length > 0) throw new Hold('merge-of-records');
   }
@@ -166,6 +177,13 @@ export class Filing {
     if (added.length + retired.length > 0)
       draft.put({ ...stored, identifier: [...kept.filter((one) => !includes(added, one)), ...added] });
   }
+}
+
+/** Keeps the birth order of an ADT message, so that later messages can be checked against it. */
+function noteBirthOrder(draft: ChartDraft, { type, birthOrder }: PatientMessage): void {
+  const stored = draft.get(draft.subject);
+  if (type === 'ADT' && birthOrder !== undefined && stored && stored['multipleBirthInteger'] === undefined)
+    draft.put({ ...stored, multipleBirthBoolean: null, multipleBirthInteger: birthOrder });
 }
 
 const includes = (identifiers: readonly JsonObject[], { system, value }: JsonObject): boolean =>

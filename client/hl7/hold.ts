@@ -9,7 +9,12 @@ export const HOLD_TEXTS = {
   'patients-unreadable': 'it may be about a patient in your care whose details the server cannot read',
   'no-number': 'it has no number from a system that is declared unique',
   'several-patients': 'its numbers belong to more than one patient',
-  'details-differ': 'the name, sex, date of birth or another number differs from the patient’s record',
+  'details-differ':
+    'the name, sex, date of birth, birth order or another number differs from the patient’s record',
+  'number-in-doubt':
+    'it identifies its patient only by a number that was retired, or was also sent with other details',
+  'moved-from-patient':
+    'it moves a visit or other data away from a patient in your care, whose record must be corrected by hand',
   'merge-of-records':
     'it merges two patients who each have a record, so one must first be closed as a duplicate',
   'record-incomplete': 'the server cannot read the patient’s full record',

@@ -11,6 +11,10 @@ export const identitiesOf = (patient: JsonObject): string[] =>
     JSON.stringify([system, value, nameOf(patient), patient['birthDate']]),
   );
 
+/** The identities under which the inbox remembers that staff have filed such a message for a patient. */
+export const confirmationsOf = (patient: JsonObject): string[] =>
+  identitiesOf(patient).map((identity) => `confirmed ${identity}`);
+
 /**
  * The label omits the system, because a desk enters numbers without one, and the operator can correct the
  * systems later.

@@ -242,6 +242,12 @@ export class Inbox {
     );
   }
 
+  /** The ids of the messages that have one of these labels and are held for this reason. */
+  heldAs(reason: HoldReason, labels: Iterable<string>): number[] {
+    const sql = `SELECT DISTINCT id FROM labels JOIN waiting USING (id) WHERE label ${IN_LIST} AND reason = ?`;
+    return this.#file.all<InboxEntry>(sql, this.#file.blindAll(labels), reason).map(({ id }) => id);
+  }
+
   /** The ids of the urgent messages that are held, or were queued at or before `stuckSinceMs`. */
   heldUrgent(stuckSinceMs = 0): number[] {
     if (this.totals().every(({ state, urgent }) => state === 'parked' || urgent === 0)) return [];

@@ -84,6 +84,17 @@ export function skimPatients(bytes: Uint8Array, settings: Hl7Settings): JsonObje
   }
 }
 
+/** The patient numbers in the MRG segments of any message, as one person. */
+export function skimPriorPatient(bytes: Uint8Array, settings: Hl7Settings): JsonObject {
+  const lines = rawLines(bytes).filter((line) => line.startsWith('MRG'));
+  const people = lines.slice(0, PATIENTS_MAX).flatMap((line) => {
+    const fields = line.split(line.charAt(3), 5);
+    const pid = ['PID', '', fields[4], fields[1]].join(line.charAt(3));
+    return skimPatients(withPlainHeader(bytes, pid, settings), settings);
+  });
+  return { identifier: people.flatMap(({ identifier }) => identifier) };
+}
+
 /** The place in the first PV1. */
 export function placeOf(bytes: Uint8Array, settings: Hl7Settings): Place {
   const line = rawLines(bytes).find((one) => one.startsWith('PV1')) ?? '';

@@ -1,7 +1,7 @@
 /** Decides whether a message is filed, held for staff, or parked because it is about somebody who is not in care. */
 import { objectsOf, type JsonObject } from '#client/clinical';
-import { contradicts, type PatientMessage } from '#client/clinical/hl7';
-import type { Census } from './census.ts';
+import type { PatientMessage } from '#client/clinical/hl7';
+import { restsOnNumber, type Census } from './census.ts';
 import { teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import type { HoldReason } from './hold.ts';
 import { numberLabels } from './identities.ts';
@@ -30,6 +30,8 @@ export interface Reading {
    * either.
    */
   readonly people: readonly JsonObject[];
+  /** The numbers from which the message moves or merges something. */
+  readonly prior: JsonObject;
 }
 
 /**
@@ -37,16 +39,46 @@ export interface Reading {
  */
 type Verdict = { readonly patient: string } | { readonly reason: HoldReason | null };
 
-export const withPriorNumbers = ({ patient, priorIdentifiers }: PatientMessage): JsonObject => ({
+export const withPriorNumbers = ({ patient, birthOrder, priorIdentifiers }: PatientMessage): JsonObject => ({
   ...patient,
+  multipleBirthInteger: birthOrder,
   identifier: [...objectsOf(patient['identifier']), ...priorIdentifiers],
 });
+
+/**
+ * Triages the messages of one round. While a number is held with somebody else's details, it identifies nobody by
+ * itself. Discarding that message does not show whose the others are, so they stay held.
+ */
+export function triageAll(
+  readings: readonly Reading[],
+  census: Census,
+  init: Hl7FeedInit,
+): [Reading, Verdict][] {
+  const verdicts = readings.map((reading) => [reading, triage(reading, census, init)] as const);
+  const ids = readings.map(({ entry }) => entry.id);
+  const disputed = new Set(
+    verdicts.flatMap(([{ people }, verdict]) =>
+      'reason' in verdict && verdict.reason === 'details-differ' ? people.flatMap(numberLabels) : [],
+    ),
+  );
+  const isInDoubt = ({ entry, people: [sent = {}] }: Reading, patient: string): boolean =>
+    restsOnNumber(sent, census.person(patient) ?? {}) &&
+    (entry.reason === 'number-in-doubt' ||
+      numberLabels(sent).some((label) => disputed.has(label)) ||
+      init.inbox.heldAs('details-differ', numberLabels(sent)).some((id) => !ids.includes(id)));
+  return verdicts.map(([reading, verdict]) => [
+    reading,
+    'patient' in verdict && isInDoubt(reading, verdict.patient) ? { reason: 'number-in-doubt' } : verdict,
+  ]);
+}
 
 export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Verdict {
   const { entry, message, people } = reading;
   const [sent] = people;
+  const sources = census.holders(reading.prior);
   if (message === undefined || sent === undefined) {
-    const isKnown = people.some((one) => census.holders(one).length > 0 || census.resembles(one));
+    const isKnown =
+      sources.length > 0 || people.some((one) => census.holders(one).length > 0 || census.resembles(one));
     if (people.length > 0 && !isKnown) {
       const reason = strangerReason(reading, census, init);
       return { reason: reason === 'parked' || reason === null ? reason : 'unreadable' };
@@ -59,17 +91,16 @@ export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Ver
   const [patient, ...others] = census.holders(sent);
   if (others.length > 0)
     return { reason: message.priorIdentifiers.length > 0 ? 'merge-of-records' : 'several-patients' };
+  if (sources.some((source) => source !== patient)) return { reason: 'moved-from-patient' };
   const hasNumber = census.numbers.of(message.patient).length > 0;
-  if (patient !== undefined && hasNumber)
-    return isCertain(sent, census.person(patient) ?? {}, census) ? { patient } : { reason: 'details-differ' };
+  if (patient !== undefined && hasNumber) {
+    const reason = census.doubtAbout(sent, patient);
+    return reason === undefined ? { patient } : { reason };
+  }
   if (patient !== undefined || census.resembles(sent))
     return { reason: hasNumber ? 'unknown-patient' : 'no-number' };
   return { reason: strangerReason(reading, census, init) };
 }
-
-/** Whether both the patient number and the demographics match. */
-export const isCertain = (sent: JsonObject, stored: JsonObject, census: Census): boolean =>
-  census.hasNumber(sent, stored) && !contradicts(sent, stored) && !census.numbers.differ(sent, stored);
 
 /**
  * A sender's recurring format error must not fill the inbox, which would block the results of patients in

@@ -1,6 +1,7 @@
 /** Imports a file of HL7 v2 messages: bare, in batches (FHS, BHS), or with the MLLP framing of a captured feed. */
 import { utf8 } from '#crypto';
 import type { Origin } from '../identity/origin.ts';
+import { fileDetailsAgree } from '../identity/details.ts';
 import type { ByteSource, ParsedItem } from '../import/import-item.ts';
 import type { OpenRecordsOptions } from '../import/parse-file.ts';
 import { readAllBytes, type ByteCounter } from '../import/streams/byte-reader.ts';
@@ -119,16 +120,7 @@ class FileCharts {
     if (this.#digests.has(digest)) return;
     if (message.priorIdentifiers.length > 0)
       return yield refusal(line, 'a merge of patient numbers must go through the server');
-    // Patient numbers in a file are not known to be unique, so one number with two birth dates or given names
-    // is treated as two people.
-    const given = textOf([at(patient, 'name', 'given')].flat()[0])?.toUpperCase();
-    const [number] = objectsOf(patient['identifier']);
-    const id = derivedId(
-      number?.['system'],
-      number?.['value'] ?? patient['name'],
-      patient['birthDate'],
-      given,
-    );
+    const id = this.#patientIdOf(message);
     const subject = `Patient/${id}`;
     const chart = this.#charts.get(subject) ?? new Map<string, Resource>();
     if (chart.size > PATIENT_RESOURCES_MAX)
@@ -164,6 +156,25 @@ class FileCharts {
       yield { kind: 'reject', line, code: 'hl7-unconverted', about: { qualifier: unconverted.join(', ') } };
     for (const qualifier of problems)
       yield { kind: 'reject', line, code: 'hl7-problem', about: { qualifier } };
+  }
+
+  /** Patient numbers in a file are not known to be unique, so one number with conflicting details is two people. */
+  #patientIdOf(message: PatientMessage): string {
+    const { patient } = message;
+    const given = textOf([at(patient, 'name', 'given')].flat()[0])?.toUpperCase();
+    const [number] = objectsOf(patient['identifier']);
+    const id = derivedId(
+      number?.['system'],
+      number?.['value'] ?? patient['name'],
+      patient['birthDate'],
+      given,
+    );
+    const chart = new ChartDraft(`Patient/${id}`, this.#charts.get(`Patient/${id}`) ?? new Map());
+    // A message that was imported before keeps its ids.
+    if (chart.get(originalKey(chart, message)) !== undefined) return id;
+    return fileDetailsAgree(patient, chart.get(chart.subject) ?? {})
+      ? id
+      : derivedId(id, patient['name'], patient['gender']);
   }
 
   *items(): Generator<ParsedItem> {

@@ -64,6 +64,8 @@ export interface PatientMessage {
   readonly original: Uint8Array;
   /** The numbers, names, date of birth and sex, as a Patient. */
   readonly patient: Resource;
+  /** PID-25, which tells twins apart. */
+  readonly birthOrder: number | undefined;
   readonly demographics: JsonObject;
   /** The numbers that a merge retires. */
   readonly priorIdentifiers: readonly JsonObject[];
@@ -170,6 +172,7 @@ function readContent(
     );
   return {
     patient: compact({ resourceType: 'Patient', identifier, name, birthDate, gender }),
+    birthOrder: /^[1-9]$/.test(pid.at(25)) ? Number(pid.at(25)) : undefined,
     demographics: PATIENT_EVENTS.has(event) ? demographics : {},
     priorIdentifiers: MERGE_EVENTS.includes(event) ? readPrior(find('MRG'), context) : [],
     visit: readVisit(pid, find('PV1'), { event, occurred }, context),

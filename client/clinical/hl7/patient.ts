@@ -1,6 +1,5 @@
-/** Reads the PID and MRG segments, and compares the patient of a message with a stored one. */
-import { differInSex, isSamePerson } from '../identity/people.ts';
-import { lookupOwn, objectsOf, type JsonObject } from '../resource.ts';
+/** Reads the PID and MRG segments. */
+import { lookupOwn, type JsonObject } from '../resource.ts';
 import { compact, dateTime, localSystem, TERMINOLOGY } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import type { Field, Segment } from './segments.ts';
@@ -63,19 +62,6 @@ export function readIdentifiers(
         value: field.at(1),
       }),
     );
-}
-
-/**
- * Whether the date of birth, sex or name shows that two Patients are different people. Identifiers are
- * ignored.
- */
-export function contradicts(sent: JsonObject, stored: JsonObject): boolean {
-  // Compare only the first given name, because twins can share a middle name.
-  const name = objectsOf(sent['name']).map(({ family, given }) => ({
-    family,
-    given: [given].flat().slice(0, 1),
-  }));
-  return differInSex(sent, stored) || !isSamePerson({ name, birthDate: sent['birthDate'] }, stored);
 }
 
 function identifierSystem(field: Field, { authorities, facility }: SenderContext): string {

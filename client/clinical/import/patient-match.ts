@@ -1,3 +1,4 @@
+import { fileDetailsAgree } from '../identity/details.ts';
 import { comparePeople, isSamePerson, lacksNameOf, type PersonMatch } from '../identity/people.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
@@ -14,7 +15,8 @@ function compare(person: JsonObject, other: JsonObject): PersonMatch {
   const text = called['resourceType'] === undefined ? textOf(at(called, 'name', 'text')) : undefined;
   if (text !== undefined && called['birthDate'] === undefined && full['resourceType'] !== undefined)
     return lacksNameOf(text, full) ? 'unsure' : 'same';
-  return isSamePerson(person, other) ? 'same' : comparePeople(person, other);
+  if (!isSamePerson(person, other)) return comparePeople(person, other);
+  return fileDetailsAgree(person, other) ? 'same' : 'unsure';
 }
 
 /**

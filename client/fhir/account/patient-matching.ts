@@ -3,6 +3,8 @@
  * record.
  */
 import {
+  compareDetails,
+  detailsAgree,
   isSamePerson,
   objectsOf,
   PERSON_SYSTEM,
@@ -143,6 +145,13 @@ export function requireSamePerson(
       'conflict',
       `${place}: the patient with this number has a different date of birth; ${advice}`,
       `${place}.birthDate`,
+    );
+  if (foundBy === 'number' && !detailsAgree(compareDetails(sent, stored)))
+    throw fhirError(
+      422,
+      'conflict',
+      `${place}: the patient with this number has a different name, sex or birth order; ${advice}`,
+      place,
     );
   if (foundBy === 'alias' && !looksSame && !numbers.share(sent, stored))
     throw fhirError(

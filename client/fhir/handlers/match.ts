@@ -1,5 +1,5 @@
 /** http://hl7.org/fhir/R4/patient-operation-match.html */
-import { at, objectsOf, type Resource } from '#client/clinical';
+import { at, namesOf, objectsOf, type Resource } from '#client/clinical';
 import { discloseAmong } from '../account/disclosure.ts';
 import { PatientNumbers } from '../account/patient-matching.ts';
 import type { RecordSet } from '../account/record-set.ts';
@@ -9,7 +9,7 @@ import { TERMS } from '../institution/terms.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
-import { gradeMatch, namesOf, type MatchGrade } from './match-grade.ts';
+import { gradeMatch, type MatchGrade } from './match-grade.ts';
 
 const GRADE_EXTENSION = 'http://hl7.org/fhir/StructureDefinition/match-grade';
 const COUNT_DEFAULT = 10;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { buildImportOverview, openRecords } from '#client/clinical';
+import { pid, potassium } from '../../hl7/messages.ts';
 
 const maria = {
   resourceType: 'Patient',
@@ -58,4 +59,27 @@ it('identifies a Patient by its full URL in the Bundle', async () => {
     'Patient/me',
   );
   expect(people).toMatchObject([{ id: 'p', records: 2, isTaken: true }]);
+});
+
+it.each([
+  ['Okafor^Baby Girl A', 'Okafor^Baby Girl B'],
+  ['Okafor^Baby^A', 'Okafor^Baby^B'],
+  ['Hassan^Mohamed^Ali', 'Warsame^Mohamed'],
+])('does not take %s for %s, who has the same number and birthday', async (own, other) => {
+  const patientOf = (name: string) => {
+    const [family, ...given] = name.split('^');
+    const identifier = [{ system: 'urn:mrn', value: '7' }];
+    return { ...maria, id: 'a', identifier, name: [{ family, given }], birthDate: '2020-02-02' };
+  };
+  expect(await takenOf([patientOf(other)], [patientOf(own)])).toEqual([]);
+  const file = [own, other].map((name) => potassium(9, 'F', '4', {}, pid('7', { 5: name }))).join('\r');
+  const opened = await openRecords([Buffer.from(file)], {
+    name: 'r.hl7',
+    subject: 'Patient/me',
+    zone: 'UTC',
+  });
+  const { people } = await buildImportOverview(opened, 'Patient/me', {
+    knownOf: async () => [patientOf(own)],
+  });
+  expect(people).toMatchObject([{ isTaken: true }, { isTaken: false, isUnsure: true }]);
 });
