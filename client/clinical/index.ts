@@ -42,7 +42,7 @@ export {
   attributionPhrase,
   type KeyInformationGroup,
 } from './display/summary/key-information.ts';
-export { isOpenMedication } from './display/summary/medication-list.ts';
+export { isOpenMedication, isStoppedByName } from './display/summary/medication-list.ts';
 export { ownEntries } from './display/summary/entry.ts';
 export { EarlierRecords } from './hl7/earlier-records.ts';
 export { HL7_ID_PREFIX, isFromMessage, isOriginal as isHl7Original } from './hl7/names.ts';

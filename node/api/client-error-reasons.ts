@@ -36,6 +36,8 @@ export const CLIENT_ERROR_REASONS = {
   'range-number': ['input-invalid'],
   'range-reversed': ['input-invalid'],
   'entry-erased': ['input-invalid', 'this entry was stored before, and has been erased'],
+  'entry-outdated': ['refused', 'a later import has replaced this entry'],
+  'medicine-stopped': ['refused', 'this medicine was stopped or paused; to start it again, add a new entry'],
 
   // Sharing
   'share-over': ['no-access', 'share is over'],

@@ -14,6 +14,7 @@ import {
   isBareWithdrawal,
   isObject,
   isOpenMedication,
+  isStoppedByName,
   ownEntries,
   renderPhraseInline,
   type ChangeAction,
@@ -22,7 +23,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { readKeyRecords } from '../checkpoint/checked-reading.ts';
 import { keyContext } from '../checkpoint/short-reading.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -65,14 +66,14 @@ interface Revision {
 /** See `Chart.stopMedication`. */
 export async function changeEntry(
   context: ChartContext,
-  target: Uint8Array | string,
+  target: OpenedRecord | string,
   request: ChangeRequest,
   options: CallOptions,
 ): Promise<UploadedRecord[]> {
   const change = checkChange(request, context.now());
   const patient = await patientToChange(context, options);
   const now = new Date(context.now()).toISOString();
-  const opened = typeof target === 'string' ? undefined : await context.records.get(target, options);
+  const opened = typeof target === 'string' ? undefined : target;
   const { display, groups, recordOf } = await readLists(context, patient, opened, options);
   const types = isAboutMedicine(request) ? MEDICINE_TYPES : PROBLEM_TYPES;
   const isOpen = (resource: Resource): boolean => {
@@ -105,7 +106,10 @@ export async function changeEntry(
     const before = resource === own ? opened : recordOf.get(resource);
     return before ? revise(resource, before) : [];
   });
-  if (name !== undefined && revisions.length === 0) revisions.push(revise(newMedicine(name, patient, now)));
+  if (name !== undefined && change.action === 'dose') requireNotStopped(name, onLine.filter(isOpen), display);
+  // A new dose does not date the medicine, so that it cannot outrank a stop that is written at the same moment.
+  if (name !== undefined && revisions.length === 0)
+    revisions.push(revise(newMedicine(name, patient, change.action === 'stop' ? now : undefined)));
   // The entry has a newer version. Submit anyway, so that the caller gets the ledger's conflict error.
   if (opened && own && isReplaced(opened.hit))
     return await write(context, patient, [revise(own, opened)], options);
@@ -118,16 +122,25 @@ export async function changeEntry(
   return await write(context, patient, revisions, options);
 }
 
+/** Whoever gives a name may be reading an old letter, and may not know of a stop. */
+function requireNotStopped(name: string, open: readonly Resource[], display: RecordContext): void {
+  const entries = display.resources
+    .filter((resource) => MEDICINE_TYPES.includes(resource.resourceType) && !display.isSuperseded(resource))
+    .map((resource) => ({ resource, display: displayResource(resource, display) }))
+    .filter(({ display: { standing, about } }) => standing !== 'void' && about === null);
+  if (isStoppedByName(name, entries, open, display)) throw errorFor('medicine-stopped');
+}
+
 const english = (phrase: Parameters<typeof renderPhraseInline>[0]): string =>
   renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
 
-const newMedicine = (text: string, patient: Uint8Array, now: string): Resource => ({
+const newMedicine = (text: string, patient: Uint8Array, dateAsserted: string | undefined): Resource => ({
   resourceType: 'MedicationStatement',
   id: crypto.randomUUID(),
   status: 'active',
   medicationCodeableConcept: { text },
   subject: { reference: `Patient/${toHex(patient)}` },
-  dateAsserted: now,
+  dateAsserted,
 });
 
 function checkChange({ action, date, reason, dose }: ChangeRequest, nowMs: number): ClinicalChange {

@@ -1,4 +1,4 @@
-import { at, isObject, type ImportOverview } from '#client/clinical';
+import { at, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -34,6 +34,7 @@ import { undoImport, type UndoImportOptions, type UndoneImport } from './import/
 import { readKeyInformation, type KeyInformation, type KeyInformationOptions } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
+import { openVersionToChange } from './version-to-change.ts';
 import type { SharePreview, ShareScope } from './share-scope.ts';
 import { previewShare, revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
 
@@ -149,15 +150,11 @@ export class Chart {
     options: FilingOptions & CallOptions = {},
   ): Promise<UploadedRecord> {
     const patient = await patientToChange(this.#context, options);
-    const { hit } = await this.records.get(recordIdOf(entry), options);
-    // Do not overwrite a correction that the caller has not seen: pass the outdated hit, which the ledger
-    // refuses.
-    const seen = at(entry, 'hit');
-    const isUnseen = hit.upheld?.isErased === false && isObject(seen) && seen['amendedBy'] === null;
+    const { hit } = await openVersionToChange(this.records, recordIdOf(entry), entry, options);
     const written = await createResource(this.#context.client, resource, {
       ...options,
       patient,
-      amends: isUnseen ? { ...hit, upheld: undefined } : hit,
+      amends: hit,
     });
     await noteNewVersion(this.#context, hit, written, options);
     return written;
@@ -213,9 +210,12 @@ export class Chart {
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     const { changeEntry } = await loadActions();
+    await patientToChange(this.#context, options);
     return await changeEntry(
       this.#context,
-      typeof target === 'string' ? target : recordIdOf(target),
+      typeof target === 'string'
+        ? target
+        : await openVersionToChange(this.records, recordIdOf(target), target, options),
       change,
       options,
     );

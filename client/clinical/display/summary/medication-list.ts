@@ -110,7 +110,7 @@ export function buildMedicationList(
         ? { ...entry, remark: keyedPhrase('replaced-prescription') }
         : entry,
     )
-    .toSorted((a, b) => (fhirDateStartMs(b.date) ?? 0) - (fhirDateStartMs(a.date) ?? 0));
+    .toSorted((a, b) => (fhirDateStartMs(b.decided) ?? 0) - (fhirDateStartMs(a.decided) ?? 0));
   const drugs = groupByName(entries, (entry) => conceptOf(entry, context));
   const reader = { context, linksOf, sourcesOf, replaced, entries };
   const remarked = new Set(
@@ -149,7 +149,7 @@ const conceptOf = ({ resource }: Entry, context: RecordContext): unknown =>
  * overlap.
  */
 const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
-  (fhirDateEndMs(a.date ?? '') ?? Infinity) < (fhirDateStartMs(b.date) ?? -Infinity);
+  (fhirDateEndMs(a.decided ?? '') ?? Infinity) < (fhirDateStartMs(b.decided) ?? -Infinity);
 
 /**
  * Whether a stop or a pause may apply to an open entry. It is assumed to apply unless dates or references
@@ -210,6 +210,34 @@ function bearsOn(
     codeKeys(conceptOf(open, context)).some((code) => codes.includes(code)) ||
     mayBeSameDrug(stop, open, linksOf)
   );
+}
+
+/**
+ * Whether a medicine was stopped, paused or ended under this name or a longer or shorter one, and not started again.
+ * @param entries the current versions of all medicines
+ * @param open the open entries that have exactly this name
+ */
+export function isStoppedByName(
+  name: string,
+  entries: readonly Entry[],
+  open: readonly Resource[],
+  context: RecordContext,
+): boolean {
+  const linksOf = linkReader(entries, context);
+  const read = entries.map((entry) => medicationEntry(entry, context.nowMs));
+  const own = read.filter(({ resource }) => open.includes(resource));
+  return read
+    .filter(
+      ({ display: { statement } }) =>
+        !isEmptyPhrase(statement) && (isSaidIn(statement, name) || isSaidIn(name, statement)),
+    )
+    .some((entry) =>
+      entry.state === 'stopped'
+        ? own.every((one) => contradicts(entry, one, linksOf))
+        : own.length === 0 &&
+          ['paused', 'over', 'cancelled'].includes(entry.state) &&
+          !isFinishedCourse(entry, context.nowMs),
+    );
 }
 
 type DrugItem = MedicationList['items'][number];

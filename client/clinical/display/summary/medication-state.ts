@@ -36,6 +36,8 @@ export interface MedicationEntry extends Entry {
   readonly remark: Phrase;
   /** The latest FHIR date on which the entry is known to have been valid. */
   readonly date: string | undefined;
+  /** Like `date`, but ignoring a new dose, which is no decision to start the drug again. */
+  readonly decided: string | undefined;
   /** The FHIR date on which the entry was recorded. */
   readonly written: string | undefined;
   /** For a closed entry: the stated end, or else the latest FHIR date that it has. */
@@ -175,12 +177,13 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
   // An entry recorded after the use ended is dated by the end of use.
   const change = changeOf(resource);
-  const date =
-    change?.date ?? (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const stated = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const date = change?.date ?? stated;
+  const decided = change?.action === 'dose' ? stated : date;
   const changed = latest([date, validUntil(resource), at(resource, 'meta', 'lastUpdated')]);
   const ended = (change?.action === 'stop' ? change.date : statusChangeDate(resource)) ?? end;
   const isEndDated = (ended ?? resource['dateAsserted'] ?? at(resource, 'meta', 'lastUpdated')) !== undefined;
-  const dates = { date, written, closed: ended ?? changed, isEndDated };
+  const dates = { date, decided, written, closed: ended ?? changed, isEndDated };
   const closed = closedState(entry, isElapsed);
   const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
   // A prescription's line shows only its issue date, so add the end date.
