@@ -124,7 +124,11 @@ export class SummaryCollector<Name> {
     for (const [place, resources] of [...read].toSorted(([a], [b]) => a - b)) {
       for (const resource of resources) {
         const id = textOf(resource['id']) ?? '';
-        found.set(UUID.test(id) ? `urn:uuid:${id}` : freshUrl(), { resource, place });
+        const url = UUID.test(id) ? `urn:uuid:${id}` : freshUrl();
+        // Two current entries can share an id, such as a stop and a later import of its prescription.
+        const namesake = found.get(url);
+        if (namesake) found.set(freshUrl(), namesake);
+        found.set(url, { resource, place });
       }
     }
     return found;

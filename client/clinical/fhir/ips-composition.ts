@@ -52,8 +52,6 @@ function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [],
 }
 
 const LINES_MAX = 200;
-/** Maximum number of entries in a section; the newest are kept. */
-const SECTION_ENTRIES_MAX = 500;
 
 /**
  * The types that each IPS section may refer to, for sections where our summary has other types too
@@ -165,9 +163,7 @@ export function composeSummary(init: SummaryInit): {
   const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
     (section) => ({
       section,
-      entries: section.resources
-        .slice(0, SECTION_ENTRIES_MAX)
-        .flatMap((resource) => entryOf.get(resource) ?? []),
+      entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
     }),
   );
   const date = new Date(init.timeMs).toISOString();

@@ -1,4 +1,5 @@
 import {
+  authorshipOf,
   createRecordContext,
   isObject,
   isSamePerson,
@@ -53,6 +54,8 @@ export interface ResourceView {
   readonly updatedMs: number;
   /** A deleted resource keeps its id and its history. */
   readonly isDeleted: boolean;
+  /** For a patient's correction: the hex id of the clinician's record. */
+  readonly corrects?: string | undefined;
   readonly kept: StoredResource;
   /** Rewrites the references in a stored version to use this server's public ids. */
   readonly link: (stored: Resource) => Resource;
@@ -89,11 +92,11 @@ export function buildResourceViews(
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
     .map(([kept, key]) => {
-      const isCorrection = context.correctedEntry(newestResource(kept)) !== undefined;
-      const served = isCorrection ? (stored: Resource) => markCorrection(link(stored)) : link;
+      const corrected = context.correctedEntry(newestResource(kept));
+      const served = corrected ? (stored: Resource) => markCorrection(link(stored)) : link;
       const view = buildResourceView({ patient, key, kept, link: served });
       // A guardian's deletion is stored as a correction, so it stays visible to readers.
-      return isCorrection ? { ...view, isDeleted: false } : view;
+      return corrected ? { ...view, isDeleted: false, corrects: authorshipOf(corrected)?.record } : view;
     });
   return person === undefined ? [placeholderPatient(patient), ...views] : views;
 }

@@ -3,8 +3,15 @@ import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { subsetResource, type Page, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
-import type { ResourceView } from '../account/resource-view.ts';
-import { encodeSummary, type Resource } from '#client/clinical';
+import { newestResource, type ResourceView } from '../account/resource-view.ts';
+import {
+  authorshipOf,
+  encodeSummary,
+  originOf,
+  withAuthorship,
+  withOrigin,
+  type Resource,
+} from '#client/clinical';
 
 /**
  * The tag system that says whether a response is proven complete, for callers who rely on the absence of a
@@ -142,10 +149,9 @@ export function patientSummaryBundle(
       'incomplete',
       'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
     );
-  const entries = chart.all.map(({ key, resource }) => ({
-    fullUrl: `${base}/${key}`,
-    // The summary needs plain numbers rather than their written form.
-    resource: JSON.parse(JSON.stringify(resource)) as Resource,
+  const entries = chart.all.map((view) => ({
+    fullUrl: `${base}/${view.key}`,
+    resource: summarySource(view),
   }));
   const fullUrl = `${base}/Patient/${patient}`;
   const person = entries.find((entry) => entry.fullUrl === fullUrl);
@@ -159,4 +165,13 @@ export function patientSummaryBundle(
     entries: entries.filter((entry) => entry !== person),
   });
   return JSON.parse(new TextDecoder().decode(document)) as Resource;
+}
+
+/** A served resource with plain numbers, and with the author and source that its line in the chart names. */
+function summarySource({ resource, kept, corrects }: ResourceView): Resource {
+  const stored = newestResource(kept);
+  const author = authorshipOf(stored);
+  const { fullUrl: _url, corrects: _version, ...origin } = originOf(stored);
+  const plain = JSON.parse(JSON.stringify(resource)) as Resource;
+  return withAuthorship(withOrigin(plain, origin), author && { ...author, ...(corrects && { corrects }) });
 }

@@ -1,3 +1,4 @@
+import { hasCorrectionTag } from '../../identity/authorship.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { isStaffEntry } from '../../staff-entry.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
@@ -208,6 +209,8 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
   const { standing, intent, isReported, isElapsed } = prescriptionStanding(request, context.nowMs);
   const isOrder = standing === 'current' && !isReported && !isStaffEntry(request);
+  // An export marks a correction as reported, and its own label already says so.
+  const isCorrection = hasCorrectionTag(request) || context.correctedEntry(request) !== undefined;
   const valid = nonEmptyText(at(request, 'dispenseRequest', 'validityPeriod', 'end'));
   return {
     ...draft,
@@ -224,7 +227,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
     ],
     qualifiers: [
       ...(draft.qualifiers ?? []),
-      isReported && !isStaffEntry(request) ? keyedPhrase('reported') : '',
+      isReported && !isStaffEntry(request) && !isCorrection ? keyedPhrase('reported') : '',
       at(request, 'substitution', 'allowedBoolean') === false ? keyedPhrase('no-substitution') : '',
       valid === undefined ? '' : keyedPhrase('valid-until', { end: { date: valid } }),
       ...reasonPhrases(request, context.language),

@@ -94,11 +94,12 @@ export function patientSummarySections(
   // A revoked directive must not be listed among the results.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
-  const results = [...(bloodGroups?.items ?? []), ...newestResults(context, isOther)];
+  const results = newestResults(context, isOther);
+  const blood = keySection('', '', bloodGroups === undefined ? [] : [bloodGroups], words);
   const vitals = newestResults(context, isVital);
   const shown = countFindings([
     ...new Set([
-      ...held.flatMap(({ resources }) => resources),
+      ...[...held, ...blood].flatMap(({ resources }) => resources),
       ...[...results, ...vitals].map((one) => one.resource),
     ]),
   ]);
@@ -107,12 +108,10 @@ export function patientSummarySections(
     ...held,
     ...findingSection('Diagnostic results', '30954-2', results, words, {
       omitted: totals.results - shown.results,
-      remarks:
-        bloodGroups === undefined ? [] : sectionLines(bloodGroups).filter(({ kind }) => kind === 'warning'),
+      key: blood[0],
     }),
     ...findingSection('Vital signs', '8716-3', vitals, words, {
       omitted: totals.vitals - shown.vitals,
-      remarks: [],
     }),
     ...keySection('Rest of the record', '', rest === undefined ? [] : [rest], words).map((one) => ({
       ...one,
@@ -129,7 +128,7 @@ const shownResources = ({ items, absence }: KeyInformationGroup): Resource[] => 
 
 /**
  * Builds one section from key information groups. Lines keep their group's heading, except in the first
- * group.
+ * group of a section with a title.
  */
 function keySection(
   title: string,
@@ -139,7 +138,7 @@ function keySection(
 ): SummarySection[] {
   if (groups.length === 0) return [];
   const all = groups.flatMap((group, i) => {
-    const heading: Phrase = i === 0 ? '' : [keyedPhrase(`section.${group.section}`), ': '];
+    const heading: Phrase = i === 0 && title !== '' ? '' : [keyedPhrase(`section.${group.section}`), ': '];
     return sectionLines(group).map((line) => ({
       kind: line.kind,
       isNote: line.isNote,
@@ -168,27 +167,26 @@ function keySection(
   ];
 }
 
+/** @param init.key the key information that the section begins with */
 function findingSection(
   title: string,
   code: string,
   entries: readonly Entry[],
   words: DisplayMessages,
-  { omitted, remarks }: { readonly omitted: number; readonly remarks: readonly KeyInformationLine[] },
+  { omitted, key }: { readonly omitted: number; readonly key?: SummarySection | undefined },
 ): SummarySection[] {
-  if (entries.length === 0 && omitted <= 0) return [];
+  if (entries.length === 0 && omitted <= 0 && key === undefined) return [];
+  const resources = [...(key?.resources ?? []), ...entries.map(({ resource }) => resource)];
   const count = keyedPhrase('not-shown', { counts: keyedPhrase('omitted.results', { count: omitted }) });
   return [
     {
       title,
       code,
-      lines: [
-        ...entries.map(({ display }) => renderDisplayLine(display, words)),
-        ...remarks.map(({ text }) => renderPhraseInline(text, words)),
-      ],
+      lines: [...(key?.lines ?? []), ...entries.map(({ display }) => renderDisplayLine(display, words))],
       quotes: [],
       omitted: omitted > 0 ? [renderPhraseInline(count, words)] : [],
-      resources: entries.map(({ resource }) => resource),
-      empty: entries.length > 0 ? null : 'unavailable',
+      resources,
+      empty: resources.length > 0 ? null : 'unavailable',
     },
   ];
 }

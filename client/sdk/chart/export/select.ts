@@ -68,15 +68,16 @@ export async function selectCurrent(
   const roles = await chart.writerRoles([...readable, ...[...byResourceKey.values()].flat()], options);
   const stored = (hit: Hit): RecordContent => ({ ...spooled(hit), writerRole: roles.get(toHex(hit.writer)) });
   const superseded = new Set<Hit>();
-  const corrections = new Map<Hit, Uint8Array>();
+  const corrections = new Map<string, Uint8Array>();
   for (const namesakes of [...byResourceKey.values()].filter(({ length }) => length > 1)) {
     const versions = namesakes.map(stored);
     const current = new Set(currentRecords(versions));
     for (const record of versions) if (!current.has(record)) superseded.add(record.hit);
-    for (const [{ hit }, entry] of findCorrections(versions)) corrections.set(hit, entry.hit.recordId);
+    for (const [{ hit }, entry] of findCorrections(versions))
+      corrections.set(toHex(hit.recordId), entry.hit.recordId);
   }
   const load = (hit: Hit): RecordContent => {
-    const corrected = corrections.get(hit);
+    const corrected = corrections.get(toHex(hit.recordId));
     return corrected ? separateCorrection(stored(hit), corrected) : stored(hit);
   };
   return {

@@ -1,0 +1,123 @@
+/** Every line of the key information is in the exported patient summary, whoever exports it. */
+import { afterAll, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { CATEGORIES, encodeSummary, escapeMarkup } from '#client/clinical';
+import { FhirRouter, PersonAccount } from '#client/fhir';
+import { runExport } from '../../../../cli/commands/export/run.ts';
+import { createFhirClient } from '../../fhir/ward.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+
+const world = await World.open();
+afterAll(() => world[Symbol.dispose]());
+await world.assign('alice');
+await world.appoint('dad');
+const { patient } = world;
+const [pat, alice] = [await world.as('pat'), await world.as('alice')];
+await pat.carePeriods.setHomeTeam({ patient, team: await world.team('practice') });
+const [doctor, own] = [alice.chart({ patient }), pat.chart()];
+const subject = { reference: `Patient/${toHex(patient)}` };
+
+const drug = (text, dose) => ({
+  resourceType: 'MedicationRequest',
+  status: 'active',
+  intent: 'order',
+  subject,
+  medicationCodeableConcept: { text },
+  dosageInstruction: [{ text: dose }],
+});
+const bloodGroup = { text: 'Blood group', coding: [{ system: 'http://loinc.org', code: '882-1' }] };
+const corrected = [
+  [drug('Warfarin', '3 mg'), drug('Warfarin', '9 mg')],
+  [drug('Lithium', '400 mg'), { status: 'stopped' }],
+  [{ ...drug('Digoxin', 'one'), status: 'stopped' }, { status: 'active' }],
+  [
+    { resourceType: 'AllergyIntolerance', patient: subject, code: { text: 'Latex' } },
+    { criticality: 'high' },
+  ],
+  [{ resourceType: 'Condition', subject, code: { text: 'Asthma' } }, { code: { text: 'Bronchitis' } }],
+  [
+    { resourceType: 'Flag', subject, status: 'active', code: { text: 'MRSA' } },
+    { status: 'entered-in-error' },
+  ],
+  [
+    { resourceType: 'Observation', subject, status: 'final', code: bloodGroup, valueString: 'A positive' },
+    { valueString: 'O negative' },
+  ],
+];
+for (const [entry, change] of corrected) {
+  const resource = { ...entry, id: crypto.randomUUID() };
+  await own.update(await doctor.create(resource), { ...resource, ...change });
+}
+
+// A stop survives a later import of the same prescription, so two current entries have one id.
+const id = crypto.randomUUID();
+const send = (lastUpdated) => {
+  const resource = { ...drug('Naproxen', '500 mg'), id, meta: { lastUpdated } };
+  const entry = [{ fullUrl: `https://hospital.example/fhir/MedicationRequest/${id}`, resource }];
+  return doctor.import({ resourceType: 'Bundle', type: 'collection', entry });
+};
+await send('2020-01-01T00:00:00Z');
+await doctor.stopMedication('Naproxen', { reason: 'ulcer' });
+world.wait(1);
+await send(new Date(world.now).toISOString());
+await doctor.confirmMedication();
+await pat.emergencies.allow(patient);
+
+const lines = (await doctor.keyInformation()).sections.flatMap((section) => section.lines);
+/** The FHIR server gives every entry an id of its own. */
+const withoutIdRemark = (text) =>
+  text.replaceAll(/ \(another entry has the same ID[^)]*\)|, another entry has the same ID[^)]*/g, '');
+const parse = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
+const exportOf = async (name, target) =>
+  parse((await (await (await world.as(name)).chart(target).export()).summary()).bytes);
+
+it.each(
+  Object.entries({
+    'the patient': () => exportOf('pat', {}),
+    'her guardian': () => exportOf('dad', { patient }),
+    'her doctor': () => exportOf('alice', { patient }),
+    'her care team': () => exportOf('gp', { patient }),
+    'a delegate': async () =>
+      exportOf('bob', { grant: await world.share('pat', 'bob', { categories: CATEGORIES }) }),
+    'an emergency doctor': async () => exportOf('erik', { emergency: await world.emergency('erik') }),
+    async 'phr export'() {
+      const write = vi.fn();
+      await runExport({ client: pat, patient, format: 'ips', timeMs: world.now, options: {}, write });
+      return parse(write.mock.calls[0][0]);
+    },
+    async 'the FHIR server'() {
+      const onFailure = (error) => expect.unreachable(String(error));
+      const router = new FhirRouter({
+        account: new PersonAccount(alice, onFailure),
+        version: '1',
+        onFailure,
+      });
+      const { body } = await createFhirClient(router).get(`${subject.reference}/$summary`);
+      await router.close();
+      return body;
+    },
+  }),
+)('has every line and both versions of a corrected entry for %s', async (_, summarise) => {
+  const [composition, ...entries] = (await summarise()).entry;
+  const narrative = composition.resource.section.map(({ text }) => text.div).join('\n');
+  expect(
+    lines.filter((line) => !withoutIdRemark(narrative).includes(escapeMarkup(withoutIdRemark(line)))),
+    narrative,
+  ).toEqual([]);
+  for (const value of ['3 mg', '9 mg', 'Asthma', 'Bronchitis', 'A positive', 'O negative', 'ulcer'])
+    for (const text of [lines.join(), JSON.stringify(entries)]) expect(text).toContain(value);
+  expect(narrative).toMatch(/Blood group[^<]*A positive/);
+  expect(new Set(entries.map(({ fullUrl }) => fullUrl)).size).toBe(entries.length);
+});
+
+it('keeps a medicine that comes after hundreds of renewals of another', () => {
+  const url = () => `urn:uuid:${crypto.randomUUID()}`;
+  const [owner, ...entries] = [
+    { resourceType: 'Patient', id: toHex(patient) },
+    ...Array.from({ length: 510 }, () => drug('Metformin', '1 g')),
+    drug('Warfarin', '3 mg'),
+  ].map((resource) => ({ fullUrl: url(), resource }));
+  const ids = { documentId: url(), compositionId: url(), author: owner.fullUrl };
+  const { entry } = parse(encodeSummary({ ...ids, timeMs: world.now, patient: owner, entries }));
+  expect(entry.at(-1).resource.medicationCodeableConcept.text).toBe('Warfarin');
+});
