@@ -31,6 +31,8 @@ const PRIVATE_MODE = 0o600;
 const PRIVATE_DIRECTORY_MODE = 0o700;
 
 const UNCONFIRMED = 'the summary may be out of date: an allergy, medication or condition may be missing';
+const LIVE =
+  'the summary may be out of date, so the current allergies, medicines and conditions are in files of their own';
 /** Reasons why the opened records may be incomplete. */
 const GAPS: Readonly<Record<SummaryStatus, string>> = {
   current: 'only part of the emergency records was opened',
@@ -162,8 +164,8 @@ const open: Subcommand = async (client, { options, io }) => {
   for (const { node, code } of opened.refusals)
     io.err(`${node.slice(0, 16)} did not release its key share: ${code}\n`);
   for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released an invalid key share\n`);
-  const { complete, summary } = opened;
-  if (!complete) io.err(`warning: ${GAPS[summary]}\n`);
+  const { complete, summary, isLive } = opened;
+  if (!complete) io.err(`warning: ${isLive ? LIVE : GAPS[summary]}\n`);
   const report = {
     records: records.size,
     receipts: opened.receipts.length,

@@ -1,5 +1,5 @@
 /**
- * An emergency doctor's view of a chart: the entries of the emergency summary, and the records written since.
+ * An emergency doctor's view of a chart: the entries of the emergency summary, and the records opened with it.
  */
 import { scopeOfCategory, utf8 } from '#crypto';
 import {
@@ -17,7 +17,7 @@ import {
 } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
-import { newestSummary, SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
+import { isSummary, newestSummary, SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
@@ -40,9 +40,7 @@ export async function readEmergency(
   options: CallOptions,
 ): Promise<EmergencyReading> {
   const { records, complete } = await client.emergencies.open(emergency, options);
-  const summaries = records.filter(({ keywords }) =>
-    keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD),
-  );
+  const summaries = records.filter(isSummary);
   const summary = newestSummary(summaries);
   const quoted = summary ? quotedRecords(summary) : [];
   return {

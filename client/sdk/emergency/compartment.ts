@@ -19,6 +19,11 @@ export interface EmergencyOpening {
   readonly complete: boolean;
   readonly summary: SummaryStatus;
   /**
+   * True if the summary was outdated, and `records` has the chart's own details, allergies, medicines and conditions
+   * instead. The summary is then cut down to the rest, such as implants and quotes from documents.
+   */
+  readonly isLive: boolean;
+  /**
    * Receipt files for `verifyEmergencyReceipt`: one for the index, then one for every 64 records. Empty after
    * `emergencies.allow`.
    */

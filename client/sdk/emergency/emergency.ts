@@ -28,7 +28,6 @@ import { openSealedReason, storeSealedReason, type EmergencyReasonText } from '.
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
-import { openSummaryScope } from './open-summary-scope.ts';
 import type { UnusualEmergencyReport } from './unusual.ts';
 
 /** Emergency access (SCHEME 7): opting in and out, requesting, countersigning, ending and reviewing. */
@@ -146,7 +145,12 @@ export class Emergencies {
       return await openDeposit(this.#connection, found, keywords, options);
     if (found.phase !== 'open') throw new ClientError('no-access', { what: 'emergency not open' });
     const parts = { connection: this.#connection, records: this.#records, checkpoints: this.#checkpoints };
-    return await openSummaryScope(parts, { patient, keywords }, options);
+    const { openSummaryScope } = await import('./open-summary-scope.ts').catch(throwUnreachable);
+    return await openSummaryScope(
+      { ...parts, chart: this.#upkeep.parts.chart(patient) },
+      { patient, keywords },
+      options,
+    );
   }
 
   /** Lists the emergencies that the caller must know about or act on, newest first. */

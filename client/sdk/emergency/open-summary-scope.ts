@@ -1,58 +1,104 @@
 /** Opens an emergency under the network key, where the doctor reads the summary scope like any other reader. */
+import { scopeOfCategory } from '#crypto';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import { isQuoted } from '../chart/emergency-reading.ts';
+import { currentRecords, findCorrections, isReplaced, separateCorrection } from '../chart/versions.ts';
 import type { Checkpoints } from '../checkpoint/checkpoints.ts';
+import { readKeyPart } from '../checkpoint/key-records.ts';
+import { idOf } from '../checkpoint/key-sources.ts';
 import { withStateCache } from '../checkpoint/lists.ts';
+import { uniqueBy } from '../collections.ts';
 import type { Connection } from '../connection.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
 import type { Records } from '../records/records.ts';
 import type { SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
-import { SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
+import { hasOtherFormat, isSummary, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
+import { summaryRemainder } from './summary-remainder.ts';
 import { readSummaryStatus } from './summary-status.ts';
 
 interface Parts {
   readonly connection: Connection;
   readonly records: Records;
   readonly checkpoints: Checkpoints;
+  readonly chart: ChartRecords;
 }
 
 /**
  * Opens the stored summary, which also quotes entries outside the scope, such as a blood group or an implant.
- * If the summary is behind, the allergies, medicines and conditions written since are returned too.
+ * If it is behind or has another format, everything inside the scope is read from the chart instead.
  */
 export async function openSummaryScope(
   parts: Parts,
   { patient, keywords }: { readonly patient: Uint8Array; readonly keywords: string | readonly string[] },
   given: CallOptions,
 ): Promise<EmergencyOpening> {
-  const { connection, records } = parts;
+  const { connection, chart, records } = parts;
   const options = withStateCache(given);
-  const [summary, access] = await Promise.all([
+  const [status, access] = await Promise.all([
     readSummaryStatus(connection, patient, options),
     readSummaryState(connection, patient, 0, options),
   ]);
   const { category } = EMERGENCY_COMPARTMENT;
   const categories =
-    summary === 'current' ? [category] : [category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
+    status === 'current' ? [category] : [category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
   const isAll = [keywords].flat().every((one) => one === '*');
   const found =
     (isAll && access && (await searchSinceCheckpoint(parts, access, categories, options))) ||
     (await records.search({ patient, categories, keywords }, options));
   const coveredHeight = access?.coverage?.height ?? 0;
   const hits = found.hits.filter(
-    // An older release may have written the summary, and left out a clinician's entry that the patient corrected.
-    ({ amendedBy, upheld, compartment, height }) =>
-      upheld !== undefined ||
-      (amendedBy === null && (compartment.category === category || height >= coveredHeight)),
+    (hit) =>
+      !isReplaced(hit) && (!isAll || hit.compartment.category === category || hit.height >= coveredHeight),
   );
+  const stored = await chart.open(hits, options);
+  const summary = hasOtherFormat(stored) ? 'behind' : status;
+  const isCurrent =
+    summary === 'current' ||
+    (summary === 'devices' && hits.every(({ compartment }) => compartment.category === category));
+  const { entries, isLive } =
+    isAll && !isCurrent ? await readLive(chart, options) : { entries: [], isLive: false };
+  const all = withCorrectionsMarked(uniqueBy([...entries, ...stored], ({ hit }) => idOf(hit)));
   return {
-    records: await records.openAll(hits, options),
+    records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, all) : record)),
     complete: summary === 'current' && found.complete && isAll,
     summary,
+    isLive,
     receipts: [],
     liars: [],
     refusals: [],
   };
+}
+
+/** Opens the key information inside the scope. It replaces the summary's only if none of it is missing. */
+async function readLive(
+  chart: ChartRecords,
+  options: CallOptions,
+): Promise<{ entries: OpenedRecord[]; isLive: boolean }> {
+  const { records, missing, checkpoint } = await readKeyPart(chart, { part: 'key' }, options);
+  // The reading always lacks the keys outside the scope, so only a search inside it shows whether others are missing.
+  const scope = { categories: SUMMARY_SOURCE_CATEGORIES, isByPeople: true };
+  const { complete } = await chart.find(
+    { ...scope, ...(checkpoint && { sinceMs: checkpoint.timeMs + 1 }) },
+    options,
+  );
+  return {
+    entries: records.filter(
+      (record) => !isQuoted(record) && scopeOfCategory(record.hit.compartment.category) === 'summary',
+    ),
+    isLive: complete && missing.every(({ reason }) => reason === 'keys-missing'),
+  };
+}
+
+/** The current versions. A correction is tagged, because `phr` and programs hand out the bare resources. */
+function withCorrectionsMarked(records: readonly OpenedRecord[]): OpenedRecord[] {
+  const corrections = findCorrections(records);
+  return currentRecords(records).map((record) => {
+    const corrected = corrections.get(record);
+    return corrected ? separateCorrection(record, corrected.hit.recordId) : record;
+  });
 }
 
 /**

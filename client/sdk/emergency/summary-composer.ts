@@ -18,7 +18,13 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { EMERGENCY_COMPARTMENT } from './compartment.ts';
-import { jsonOf, SUMMARY_KEYWORD, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
+import {
+  hasOtherFormat,
+  jsonOf,
+  SUMMARY_FORMAT_KEYWORD,
+  SUMMARY_KEYWORD,
+  SUMMARY_SOURCE_CATEGORIES,
+} from './summary-document.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
@@ -53,7 +59,8 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   const isGrown = isAllKept && kept.size > new Set(was).size;
   // Counts and "none known" appear only in the narrative, and only a client that sees the whole record can
   // determine them.
-  const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
+  const isReworded =
+    before !== undefined && (hasOtherFormat([before]) || textsOf(before.resource) !== textsOf(resource));
   if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
   return summaryRecord(resource, before?.hit);
 }
@@ -88,16 +95,22 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
     resource,
     category: EMERGENCY_COMPARTMENT.category,
     month: EMERGENCY_COMPARTMENT.period,
-    keywords: ['type:bundle', SUMMARY_KEYWORD],
+    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD],
     ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }
 
 function compose({ patient, sources, history, before, timeMs }: SummaryInit): Uint8Array {
   const corrections = findCorrections(sources);
+  const urls = new Set<string>();
   const entries = currentRecords(sources).flatMap((record) => {
     const corrected = corrections.get(record)?.hit.recordId;
-    return entryOf(corrected ? separateCorrection(record, corrected) : record) ?? [];
+    const entry = entryOf(corrected ? separateCorrection(record, corrected) : record);
+    if (entry === undefined) return [];
+    // Two current entries can share an id, such as a stop and a later import of its prescription.
+    if (urls.has(entry.fullUrl)) return { ...entry, fullUrl: urlOf(record.hit.recordId) };
+    urls.add(entry.fullUrl);
+    return entry;
   });
   const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
   const owner = entries.find(({ resource }) => isOwner(resource, patient)) ?? {

@@ -7,10 +7,24 @@ import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
 /** A search treats a word that contains a colon as a single keyword. */
 export const SUMMARY_KEYWORD = 'summary:emergency';
+/**
+ * Marks a summary that was composed by today's rules. Raise the number when a summary of the same chart would tell a
+ * doctor something else. Releases up to 0.4.0 wrote no number.
+ */
+export const SUMMARY_FORMAT_KEYWORD = 'summary-format:1';
 /** Every record in these categories is read for the summary, whatever its keywords. */
 export const SUMMARY_SOURCE_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
 
 const SUMMARY_SOURCE_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
+
+export const isSummary = ({ keywords }: OpenedRecord): boolean =>
+  keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD);
+
+/** Whether the newest summary among these records was composed by other rules. */
+export const hasOtherFormat = (records: readonly OpenedRecord[]): boolean =>
+  newestSummary(records.filter(isSummary))?.keywords.every(
+    ({ keyword }) => keyword !== SUMMARY_FORMAT_KEYWORD,
+  ) ?? false;
 
 /** Whether writing this record can change the summary. A new version may replace anything. */
 export function mayChangeSummary({

@@ -39,6 +39,8 @@ interface Update {
    */
   readonly unrelated: readonly UploadedRecord[];
   isCheckpointDue: boolean;
+  /** Whether to look for a summary that an older release has confirmed. Uploads are spared that search. */
+  checksFormat: boolean;
 }
 
 const DEFERRED_STEPS = ['erasure', 'extracts'] as const;
@@ -164,7 +166,13 @@ export class EmergencySummaryUpdater {
     return this.inTurn(patient, async () => {
       const { keyrings } = this.parts;
       if (keyrings.remembered(patient).seeds.length === 0 || keyrings.status(patient).cannotRenew) return;
-      const update: Update = { uploaded: [], unrelated: [], ...written, isCheckpointDue: false };
+      const update: Update = {
+        uploaded: [],
+        unrelated: [],
+        ...written,
+        isCheckpointDue: false,
+        checksFormat: written === undefined,
+      };
       for (let round = 1; round <= ROUNDS_MAX; round += 1) {
         try {
           const state = await this.#read(patient, options);
@@ -205,8 +213,11 @@ export class EmergencySummaryUpdater {
     // Count before searching, so that the search sees every record that is counted.
     const counts = await countRecords(this.parts.connection, state, options);
     const status = computeSummaryStatus(state, counts);
-    if (status === 'current' || (status === 'devices' && !this.#writer.hasClinicalDevice(patient)))
+    const isCovered =
+      status === 'current' || (status === 'devices' && !this.#writer.hasClinicalDevice(patient));
+    if (isCovered && !(update.checksFormat && (await this.#writer.hasOtherFormat(patient, options))))
       return false;
+    update.checksFormat = false;
     if (coverage !== undefined) {
       const { length: added } = unrelated.filter(({ height }) => height > coverage.height);
       if (added > 0 && coverage.byPeople + added === counts.byPeople) {

@@ -16,7 +16,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from './compartment.ts';
 import type { SummaryInit } from './summary-composer.ts';
-import { newestSummary, SUMMARY_KEYWORD, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
+import {
+  newestSummary,
+  SUMMARY_FORMAT_KEYWORD,
+  SUMMARY_KEYWORD,
+  SUMMARY_SOURCE_CATEGORIES,
+} from './summary-document.ts';
 
 const OWN_RECORDS_MAX = 1_000;
 
@@ -54,6 +59,22 @@ export class SummaryWriter {
     return devices.some(({ categories }) =>
       categories.some((one) => SUMMARY_SOURCE_CATEGORIES.includes(one)),
     );
+  }
+
+  /** Whether the newest summary lacks today's format. Search tags show this, so nothing is opened. */
+  async hasOtherFormat(patient: Uint8Array, given: CallOptions): Promise<boolean> {
+    const [chart, options] = [this.chartOf(patient), withStateCache(given)];
+    const { hits } = await findListed(chart, 'summaries', options);
+    if (hits.length === 0) return false;
+    const { category, period } = EMERGENCY_COMPARTMENT;
+    const sinceMs = hits.reduce((newest, { timeMs }) => Math.max(newest, timeMs), 0);
+    const query = {
+      categories: [category],
+      months: [period],
+      keywords: [SUMMARY_FORMAT_KEYWORD],
+      isByPeople: true,
+    };
+    return (await chart.find({ ...query, sinceMs }, options)).hits.every(isReplaced);
   }
 
   /**

@@ -27,6 +27,7 @@ import {
 import { askCurrentHolders, readHolders } from '../../threshold/collect-shares.ts';
 import { search, type Hit } from '../../search/search.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
+import { hasOtherFormat } from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../collections.ts';
 
@@ -77,10 +78,13 @@ export async function openDeposit(
     });
   }
   const falseAnswers = batches.flatMap(({ releases }) => releases.lies);
+  const records = batches.flatMap((batch) => batch.records);
+  const status = hasOtherFormat(records) ? 'behind' : summary;
   return {
-    records: batches.flatMap(({ records }) => records),
-    complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
-    summary,
+    records,
+    complete: status === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    summary: status,
+    isLive: false,
     receipts: batches.map(({ receipt }) => receipt),
     liars: uniqueBy(falseAnswers, ({ node }) => toHex(node)),
     refusals: batches.at(-1)?.releases.refusals ?? [],

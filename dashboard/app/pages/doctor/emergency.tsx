@@ -216,7 +216,7 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
 function Opened({ opened }: { opened: EmergencyOpened }) {
   const { summary, gap, records, livePatient } = opened;
   // An outdated summary is shown after the entries that it may be missing.
-  const sheet = summary === null ? null : <PatientSummarySheet summary={summary} />;
+  const sheet = summary === null ? null : <PatientSummarySheet summary={summary} isLive={gap === 'live'} />;
   return (
     <div class="stack">
       {gap === null ? null : (
@@ -227,7 +227,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           <a href={`/doctor/patients/${livePatient}`}>{t('doctor.emergency.chart')}</a>
         </p>
       )}
-      {gap === null ? sheet : null}
+      {gap === 'behind' ? null : sheet}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>
           <ul class="lines">
@@ -250,7 +250,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           )}
         </Panel>
       ))}
-      {gap === null ? null : sheet}
+      {gap === 'behind' ? sheet : null}
     </div>
   );
 }

@@ -11,9 +11,12 @@ import { ResourceRow } from './resource-row.tsx';
 export function PatientSummarySheet({
   summary,
   isAlone = true,
+  isLive = false,
 }: {
   summary: SummaryView;
   isAlone?: boolean;
+  /** Whether it also lists entries from after its date. */
+  isLive?: boolean;
 }) {
   const { asOfMs, banner, sections, others } = summary;
   return (
@@ -23,7 +26,7 @@ export function PatientSummarySheet({
         <strong>
           {t('record.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
         </strong>{' '}
-        <span class="soft">{t('record.summary.later')}</span>
+        {isLive ? null : <span class="soft">{t('record.summary.later')}</span>}
       </p>
       <KeyInformationSections sections={sections} />
       {sections.some(({ section }) => section === 'contacts') ? null : (

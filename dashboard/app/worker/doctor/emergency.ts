@@ -12,7 +12,7 @@ import {
   type EmergencyRows,
 } from '../emergencies.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
-import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
+import { liveSummaryView, patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import { resourceSourceText } from '../record/safe-content.ts';
 import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
@@ -163,10 +163,10 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
 export interface EmergencyOpened extends OpeningReceipts {
   summary: SummaryView | null;
   /**
-   * What the summary may be missing: entries of any kind (`behind`), or only device readings (`devices`).
-   * Null if it is complete.
+   * What the summary may be missing: entries of any kind (`behind`), only entries outside the summary scope
+   * (`live`), or only device readings (`devices`). Null if it is complete.
    */
-  gap: 'behind' | 'devices' | null;
+  gap: 'behind' | 'live' | 'devices' | null;
   /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
   /** The patient's id, if the chart can also be opened with the summary scope. */
@@ -184,18 +184,23 @@ export async function openEmergencyAsDoctor(
   const setting = found && (await readEmergencySetting(client, found.patient, options));
   const opened = await client.emergencies.open(parseHexId(input.id), options);
   const { height } = await client.head(options);
-  const { records: current, complete } = opened;
-  const summaries = current
+  const { records: current, complete, isLive } = opened;
+  const listed = current.filter(
+    (record) => isLive && record.hit.compartment.category !== 'emergency' && parseRecordResource(record),
+  );
+  const live = listed.flatMap((record) => parseRecordResource(record) ?? []);
+  const rest = current.filter((record) => !listed.includes(record));
+  const summaries = rest
     .flatMap((record) => {
-      const view = patientSummaryView(record);
+      const view = patientSummaryView(record, live);
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
   const displayContext = buildDisplayContext(current, undefined);
   return {
-    summary: summaries[0]?.view ?? null,
-    gap: complete ? null : opened.summary === 'devices' ? 'devices' : 'behind',
-    records: current
+    summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live) : null),
+    gap: complete ? null : isLive ? 'live' : opened.summary === 'devices' ? 'devices' : 'behind',
+    records: rest
       .filter((record) => record !== summaries[0]?.record)
       .map((record) => {
         const [id, resource] = [toHex(record.hit.recordId), parseRecordResource(record)];

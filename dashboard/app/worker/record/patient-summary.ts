@@ -28,8 +28,14 @@ export interface SummaryView extends Omit<KeyInformationView, 'proof'> {
 /** Types that frame the document or that its entries only refer to. */
 const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practitioner', 'PractitionerRole'];
 
-/** The summary in a FHIR document; undefined for any other record. */
-export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
+/**
+ * The summary in a FHIR document; undefined for any other record.
+ * @param live entries from the chart, to list together with the document's
+ */
+export function patientSummaryView(
+  record: OpenedRecord,
+  live: readonly Resource[] = [],
+): SummaryView | undefined {
   const document = parseRecordResource(record);
   if (document?.resourceType !== 'Bundle') return undefined;
   // Identify our own summaries by their keyword, because an uploaded document can claim any author.
@@ -50,10 +56,11 @@ export function patientSummaryView(record: OpenedRecord): SummaryView | undefine
   if (composition === undefined) return undefined;
   const urls = new Map(entries.map(({ url, resource }) => [url, resource]));
   const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
-  const displayContext = createRecordContext(
-    entries.map(({ resource }) => resource),
-    { nowMs: Date.now(), urls, ...(known === undefined ? {} : { known }) },
-  );
+  const displayContext = createRecordContext([...entries.map(({ resource }) => resource), ...live], {
+    nowMs: Date.now(),
+    urls,
+    ...(known === undefined ? {} : { known }),
+  });
   const asOfMs = Date.parse(textOf(composition['date']) ?? '');
   const { held, ...keyInformation } = buildKeyInformationView(displayContext, [], null);
   return {
@@ -64,4 +71,15 @@ export function patientSummaryView(record: OpenedRecord): SummaryView | undefine
       .map(({ resource }) => resourceDisplayView(resource, displayContext))
       .filter(({ struck }) => struck === null),
   };
+}
+
+/** The same view for a chart that has no stored summary. */
+export function liveSummaryView(live: readonly Resource[]): SummaryView {
+  const nowMs = Date.now();
+  const { held: _held, ...keyInformation } = buildKeyInformationView(
+    createRecordContext(live, { nowMs }),
+    [],
+    null,
+  );
+  return { ...keyInformation, asOfMs: nowMs, others: [] };
 }

@@ -140,8 +140,8 @@ it('a summary team and an emergency doctor can read the current allergies, and n
   });
   expect(await failureCode(read(doctor))).toBe('no-access');
   await administratorsAt(network, 2)[0].submit('emergency.countersign', { emergency });
-  // The summary team cannot update the stored summary, so its entry is returned separately until a carer with
-  // full access updates the summary.
+  // The summary team cannot update the stored summary, so the Patient and both allergies are returned beside
+  // the rest of it, until a carer with full access updates it.
   const opened = async () => {
     const { records, complete } = await doctor.emergencies.open(emergency);
     return [
@@ -151,7 +151,7 @@ it('a summary team and an emergency doctor can read the current allergies, and n
         .toSorted(),
     ];
   };
-  expect(await opened()).toEqual([false, 'latex', 'penicillin']);
+  expect(await opened()).toEqual([false, '', '', 'latex', 'penicillin']);
   await gp.emergencies.refresh(patient);
   expect(await opened()).toEqual([true, 'latex,penicillin']);
   await doctor.carePeriods.open({ patient, team });

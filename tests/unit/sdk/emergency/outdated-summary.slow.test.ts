@@ -1,0 +1,116 @@
+/** An emergency doctor sees the chart's allergies, medicines and conditions, whatever the stored summary says. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { Options } from '#cli';
+import { toHex } from '#crypto';
+import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
+import { EMERGENCY_ACTIONS } from '../../../../cli/commands/emergency.ts';
+import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/emergency.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { allergyFixture, fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'phr-emergency-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const drug = (text, dose) => ({
+  resourceType: 'MedicationRequest',
+  status: 'active',
+  intent: 'order',
+  medicationCodeableConcept: { text },
+  dosageInstruction: [{ text: dose }],
+});
+
+/** A chart with a stop, a patient's correction, and two entries outside the summary scope. */
+async function openChart({ isDeposit = false } = {}) {
+  const world = await World.open();
+  onTestFinished(() => world[Symbol.dispose]());
+  await world.assign('alice');
+  const { patient } = world;
+  const [pat, alice] = [await world.as('pat'), await world.as('alice')];
+  const chart = alice.chart({ patient });
+  await chart.stopMedication(await chart.create(drug('Warfarin', '2 mg')), { reason: 'bleed' });
+  await pat.chart().update(await chart.create(drug('Oxycodone', '5 mg')), drug('Oxycodone', '40 mg'));
+  await chart.create({ resourceType: 'Procedure', status: 'completed', code: { text: 'Splenectomy' } });
+  const text = { status: 'additional', div: '<div xmlns="http://www.w3.org/1999/xhtml">Iodine</div>' };
+  await chart.create({
+    resourceType: 'Composition',
+    status: 'final',
+    title: 'Letter',
+    section: [{ title: 'Allergies', text }],
+  });
+  await (isDeposit ? pat.emergencies.optIn({ patient }) : pat.emergencies.allow(patient));
+  return { world, patient, alice, chart };
+}
+
+/** What the page, the SDK and `phr` show in a new emergency. */
+async function read(world) {
+  const [emergency, erik] = [await world.emergency('erik'), await world.fresh('erik')];
+  const id = toHex(emergency);
+  const page = await openEmergencyAsDoctor(fakeWorkerContext(erik, 'doctor'), { id });
+  const { sections, complete } = await erik.chart({ emergency }).keyInformation();
+  const io = { out() {}, err() {}, cwd: folder, signal: new AbortController().signal };
+  await EMERGENCY_ACTIONS.open(erik, { options: new Options({ emergency: id, out: id }, folder), io });
+  await erik.emergencies.end(emergency);
+  const english = ({ text }) => renderPhraseInline(text, ENGLISH_DISPLAY_MESSAGES);
+  return {
+    page,
+    complete,
+    files: readdirSync(join(folder, id)).map((name) => readFileSync(join(folder, id, name), 'utf8')),
+    texts: [
+      page.summary.sections.flatMap(({ lines }) => lines.map(english)).join('\n'),
+      sections.flatMap(({ lines }) => lines).join('\n'),
+    ],
+  };
+}
+
+function expectChart({ page, texts, files }) {
+  expect(page.records).toEqual([]);
+  for (const text of texts) expect(text).toMatch(/^Oxycodone: 5 mg.*\n.*not confirmed.*40 mg/m);
+  for (const text of [...texts, files.join()])
+    for (const word of ['5 mg', 'bleed', 'Latex', 'Splenectomy', 'Iodine']) expect(text).toContain(word);
+  expect(files.filter((file) => file.includes('40 mg'))).toEqual([
+    expect.stringContaining('patient-correction'),
+  ]);
+}
+
+it.each(INSTALLED_RELEASES)(
+  'reads the chart until a summary of release %s has been rewritten',
+  async (release) => {
+    const { world, patient, alice } = await openChart();
+    await alice.emergencies.refresh(patient);
+    await (
+      await releasedClient(release, world, 'alice')
+    ).createResource(allergyFixture('Latex'), { patient });
+    const before = await read(world);
+    expectChart(before);
+    expect(before).toMatchObject({ complete: false, page: { gap: 'live' } });
+    await alice.emergencies.refresh(patient);
+    const after = await read(world);
+    expectChart(after);
+    expect(after).toMatchObject({ complete: true, page: { gap: null } });
+  },
+);
+
+it('shows no stale line of a summary that is behind', async () => {
+  const { world, chart } = await openChart();
+  await chart.update(await chart.create(drug('Lithium', '800 mg')), drug('Lithium', '200 mg'), {
+    summary: 'later',
+  });
+  await chart.create(allergyFixture('Latex'), { summary: 'later' });
+  const seen = await read(world);
+  expectChart(seen);
+  for (const text of [...seen.texts, seen.files.join()]) expect(text.match(/\d00 mg/g)).toEqual(['200 mg']);
+});
+
+it('warns about an older summary in a deposit, which opens nothing else', async () => {
+  const { world, patient, alice } = await openChart({ isDeposit: true });
+  await (await releasedClient('0.3.0', world, 'alice')).createResource(allergyFixture('Latex'), { patient });
+  expect(await read(world)).toMatchObject({ complete: false, page: { gap: 'behind' } });
+  await alice.emergencies.refresh(patient);
+  const after = await read(world);
+  expectChart(after);
+  expect(after.complete).toBe(true);
+});
