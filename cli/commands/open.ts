@@ -56,6 +56,7 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const chart = client.chart(grant ? { grant } : { patient: patient ?? client.keys.id });
   const callOptions: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
   const { files, missing } = await currentFiles(chart, when, callOptions);
+  await chart.repairShares(callOptions);
   const isWanted = ({ file }: AttachedFile): boolean => file === wanted;
   const current = files.find(isWanted);
   if (current === undefined) for (const { reason } of missing) io.err(gapWarning(reason));

@@ -74,6 +74,32 @@ const BY_TYPE: Readonly<Record<string, Category>> = {
   ExplanationOfBenefit: 'administrative',
 };
 
+/** The second category of the clinical types whose main one is `other`. */
+export const ADDED_BY_TYPE: Readonly<Record<string, Category>> = {
+  Flag: 'condition',
+  DetectedIssue: 'condition',
+  ImmunizationEvaluation: 'immunization',
+  MolecularSequence: 'laboratory',
+  ImagingSelection: 'imaging',
+  BiologicallyDerivedProduct: 'procedure',
+  AppointmentResponse: 'encounter',
+  DeviceRequest: 'device',
+  VisionPrescription: 'device',
+  SupplyRequest: 'device',
+  SupplyDelivery: 'device',
+  NutritionOrder: 'care-plan',
+  RequestGroup: 'care-plan',
+  Task: 'care-plan',
+  BodyStructure: 'document',
+  DocumentManifest: 'document',
+  GuidanceResponse: 'document',
+  List: 'document',
+  NutritionIntake: 'document',
+  ResearchSubject: 'document',
+  RiskAssessment: 'document',
+  Substance: 'document',
+};
+
 /** Codes of observation-category and of diagnostic service sections (HL7 table 0074). */
 const BY_CODE: Readonly<Record<string, Category>> = {
   'vital-signs': 'vital-signs',
@@ -100,7 +126,8 @@ function categoryByCode(resource: unknown): Category | undefined {
 }
 
 /**
- * The sharing category of a FHIR resource.
+ * The main category of a FHIR resource. The ids of imported records depend on it, so it never changes. A directive,
+ * an alert or a clinical entry under `other` is filed under a second category too.
  *
  * Observations and reports are classified by their category codes. Failing that, an Observation is classified by its LOINC
  * code if it is a vital sign. Other resources are classified by type, and anything unrecognised is `other`.
@@ -122,7 +149,8 @@ export const isLabResult = (resource: unknown): boolean =>
 /** The categories in which resources of a type are normally filed. */
 export function categoriesOfType(resourceType: string): Category[] {
   const isFiledByCode = resourceType === 'Observation' || resourceType === 'DiagnosticReport';
-  return [categoryAsWritten({ resourceType }), ...(isFiledByCode ? Object.values(BY_CODE) : [])];
+  const added = lookupOwn(ADDED_BY_TYPE, resourceType) ?? [];
+  return [categoryAsWritten({ resourceType }), isFiledByCode ? Object.values(BY_CODE) : added].flat();
 }
 
 /** The code of the List in which a clinician confirms the medication. It is filed with the medicines. */

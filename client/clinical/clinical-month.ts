@@ -1,5 +1,7 @@
+import { DAY_MS } from '#base';
 import { toR4 } from './fhir-versions/to-r4.ts';
-import { at, lookupOwn, resourceTypeOf, textOf } from './resource.ts';
+import { at, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
+import { originOf } from './identity/origin.ts';
 
 type Path = readonly string[];
 
@@ -107,6 +109,41 @@ function dateAsWritten(resource: unknown): string {
     if (text !== undefined) return text;
   }
   return '';
+}
+
+/**
+ * The month of whatever a resource describes. `clinicalMonthOf` cannot change, because the ids of imported records
+ * depend on it, so this adds the dates that it ignores. A year alone counts as its January, since only a share that
+ * reaches back so far is sure to cover it.
+ */
+export function eventMonthOf(input: unknown, nowMs: number): string {
+  const resource = toR4(input);
+  const date = dateAsWritten(resource) || (originOf(resource).date ?? latestDateIn(resource, nowMs));
+  const [, year, month = '01'] = LOOSE_DATE.exec(date) ?? [];
+  const exact = clinicalMonthAsWritten({ date });
+  return exact === PERIOD_ALL && year !== undefined ? `${year}-${month}` : exact;
+}
+
+const LOOSE_DATE = /^((?:19|20)\d\d)(?:$|[-/]?(0[1-9]|1[0-2]))/;
+const DATE_MEMBER =
+  /^(?!value|born|birth|deceased|expir).*(date|time|instant)$|^(date[A-Z].*|start|started|end|event|issued|sent|received|recorded(On)?|authored(On)?|created|creation|detected|lastOccurrence|lastModified|timestamp|(onset|performed|occurrence|abatement)String)$/i;
+/** Members whose dates are not those of the event. */
+const ASIDE_MEMBER = /^(meta|contained|entry|identifier|extension|value.*|born.*)$/;
+
+/** The latest past date in a resource, or '' if it has none. */
+function latestDateIn(resource: unknown, nowMs: number): string {
+  if (lookupOwn(DATES, resourceTypeOf(resource)) === NONE) return '';
+  const tomorrow = new Date(nowMs + DAY_MS).toISOString();
+  const pending = [...objectsOf(resource)];
+  let latest = '';
+  for (const element of pending)
+    for (const [member, value] of Object.entries(element)) {
+      if (!ASIDE_MEMBER.test(member)) for (const inner of objectsOf(value)) pending.push(inner);
+      for (const date of DATE_MEMBER.test(member) ? [value].flat() : [])
+        if (typeof date === 'string' && LOOSE_DATE.test(date) && date > latest && date < tomorrow)
+          latest = date;
+    }
+  return latest;
 }
 
 /**

@@ -1,15 +1,30 @@
 /**
- * The filing rule: the month under which a resource is encrypted, and so which shares can open it.
+ * The filing rule: the months and categories under which a resource is encrypted, and so which shares can open it.
  *
  * Most resources describe an event and are filed under its month. An allergy, medicine or condition describes the present.
- * Filed under its onset, an allergy since 2010 would never reach a colleague whose share began this year.
+ * Filed under its onset, an allergy since 2010 would never reach a colleague whose share began this year. The same
+ * goes for a directive or an alert.
  */
 import { DAY_MS } from '#base';
-import { clinicalMonthOf } from './clinical-month.ts';
+import { clinicalMonthOf, eventMonthOf } from './clinical-month.ts';
 import { absenceStatement } from './meaning/absence.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
-import { at, resourceTypeOf, textOf, type Resource } from './resource.ts';
+import {
+  at,
+  lookupOwn,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from './resource.ts';
 import { standingOf } from './meaning/standing.ts';
+import { ADDED_BY_TYPE, categoryOf, type Category } from './category.ts';
+import { keyInformationSectionFor } from './meaning/sections.ts';
+import { isCoded } from './meaning/directive.ts';
+import { createRecordContext, type RecordContext } from './meaning/record-context.ts';
+import { identifyTest, parentsOf } from './meaning/test-identity.ts';
+import { isBloodPressurePanel } from './measurement/known-tests.ts';
 
 /** The categories of the allergy, medication and problem lists, which are only safe to use when they are complete. */
 export const LIST_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
@@ -30,6 +45,63 @@ export function isCurrentListEntry(input: unknown, nowMs: number): boolean {
   return absenceStatement(resource) !== undefined || !['ended', 'excluded', 'not-done'].includes(standing);
 }
 
+/** The list with which a directive, an alert or an answer about allergies is shared, whatever its own type. */
+export function warningListOf(resource: Resource): Category | undefined {
+  if (LIST_TYPES.has(resource.resourceType)) return undefined;
+  const section = keyInformationSectionFor(resource);
+  if (section === 'allergies' || resource.resourceType === 'AdverseEvent') return 'allergy';
+  return section === 'directives' || section === 'alerts' ? 'condition' : undefined;
+}
+
+/** Whether an R4 resource is a list entry, a directive or an alert that still applies, and so belongs to the present. */
+export const isCurrentEntry = (resource: Resource, nowMs: number): boolean =>
+  warningListOf(resource) === undefined
+    ? isCurrentListEntry(resource, nowMs)
+    : absenceStatement(resource) !== undefined ||
+      ['current', 'planned', 'proposed'].includes(standingOf(resource, nowMs));
+
+/** Where a clinical entry goes if nothing says what it is. The share form warns that documents can mention anything. */
+export const CATCH_ALL_CATEGORY = 'document';
+
+/**
+ * The category by which an R4 resource is shared. It is `other` only for messages and for records that are not clinical.
+ * @param context gives the record around a result, whose report or specimen may say what it is
+ */
+export function sharingCategoryOf(
+  resource: Resource,
+  context: () => RecordContext = () => createRecordContext([resource], { nowMs: 0 }),
+): Category {
+  const category = warningListOf(resource) ?? categoryOf(resource);
+  if (category !== 'other') return category;
+  const { resourceType, scope, type } = resource;
+  if (resourceType === 'Observation') return resultCategoryOf(resource, context());
+  const isDocument =
+    (resourceType === 'Consent' && isCoded(scope, ['treatment'])) ||
+    (resourceType === 'Bundle' && type === 'document');
+  return isDocument ? CATCH_ALL_CATEGORY : (lookupOwn(ADDED_BY_TYPE, resourceType) ?? 'other');
+}
+
+function resultCategoryOf(result: Resource, context: RecordContext): Category {
+  const categoryOfValue = (part: JsonObject): Category | undefined => {
+    const { test } = identifyTest(part, result, context);
+    if (test?.analyte) return 'laboratory';
+    return test && (test.sign || isBloodPressurePanel(test.code)) ? 'vital-signs' : undefined;
+  };
+  if (result['specimen'] !== undefined || keyInformationSectionFor(result) === 'blood-group')
+    return 'laboratory';
+  if (isCoded(result['category'], ['sdoh'])) return 'social-history';
+  // One pulse among the components does not make an examination a vital sign.
+  const [ofComponents, ...others] = new Set(objectsOf(result['component']).map(categoryOfValue));
+  return (
+    categoryOfValue(result) ??
+    (others.length === 0 ? ofComponents : undefined) ??
+    parentsOf(result, context)
+      .map(categoryOf)
+      .find((one) => one !== 'other') ??
+    CATCH_ALL_CATEGORY
+  );
+}
+
 /** The UTC month of a time, as `YYYY-MM`. */
 export const monthAt = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
@@ -39,17 +111,18 @@ const JUST_RECORDED_MS = 31 * DAY_MS;
 /**
  * Returns the month under which a resource is filed if it is entered at `nowMs`. That is the month of entry for a current
  * list entry, and for an ended one that somebody has just recorded, such as "no longer takes warfarin". Everything else
- * is filed under its clinical month.
+ * is filed under the month of its event.
  */
 export function filingMonthOf(
   resource: unknown,
   { nowMs, isImported = false }: { readonly nowMs: number; readonly isImported?: boolean },
 ): string {
-  // Handle `sent` here. `clinicalMonthOf` ignores it and must not change, because the ids of imported records
-  // depend on it.
   if (resourceTypeOf(resource) === 'Communication') return clinicalMonthOf({ date: at(resource, 'sent') });
-  if (!isListEntry(resource)) return clinicalMonthOf(resource);
+  // An implant that is in use is as undated as its Device.
+  if (resourceTypeOf(resource) === 'DeviceUseStatement' && at(resource, 'status') === 'active')
+    return clinicalMonthOf(resource);
+  if (!isListEntry(resource)) return eventMonthOf(resource, nowMs);
   const recordedMs = Date.parse(textOf(at(resource, 'recordedDate') ?? at(resource, 'dateAsserted')) ?? '');
   const isNews = !isImported && nowMs - recordedMs < JUST_RECORDED_MS;
-  return isNews || isCurrentListEntry(resource, nowMs) ? monthAt(nowMs) : clinicalMonthOf(resource);
+  return isNews || isCurrentListEntry(resource, nowMs) ? monthAt(nowMs) : eventMonthOf(resource, nowMs);
 }

@@ -14,7 +14,18 @@ export {
   isLabResult,
   type Category,
 } from './category.ts';
-export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
+export {
+  CATCH_ALL_CATEGORY,
+  filingMonthOf,
+  isCurrentEntry,
+  isCurrentListEntry,
+  isListEntry,
+  LIST_CATEGORIES,
+  monthAt,
+  sharingCategoryOf,
+  warningListOf,
+} from './filing.ts';
+export { isPart, PART_TYPES, partFinder, partIdsOf, partReferencesOf } from './parts.ts';
 export {
   correctionOrigin,
   findVersions,
@@ -49,7 +60,13 @@ export { HL7_ID_PREFIX, isFromMessage, isOriginal as isHl7Original } from './hl7
 export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';
-export { clinicalMonthAsWritten, clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';
+export {
+  clinicalMonthAsWritten,
+  clinicalMonthOf,
+  eventMonthOf,
+  monthsBetween,
+  PERIOD_ALL,
+} from './clinical-month.ts';
 export { unitText } from './datatypes/value.ts';
 export { completeQueryYear } from './search/query-dates.ts';
 export {

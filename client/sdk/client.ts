@@ -58,6 +58,7 @@ import { Chart } from './chart/chart.ts';
 import { createChartContext, type ChartTarget } from './chart/context.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
 import { searchResources, type ResourceQuery, type ResourceSearchResult } from './chart/search-resources.ts';
+import { ShareUpkeep } from './repair/share-upkeep.ts';
 
 /**
  * The client of one person or device. Its keys never leave it. It verifies the node's answers against the genesis, and
@@ -237,10 +238,15 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
   const rosterEntries = new RosterEntries(connection, keyrings.unlocker.teamKeys);
-  const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, rosterEntries, () => client);
+  const { records, upkeep, limits, shares } = recordsWithUpkeep(
+    connection,
+    keyrings,
+    rosterEntries,
+    () => client,
+  );
   const carePeriods = new CarePeriods(connection, keyrings, upkeep, rosterEntries, records);
   const checkpoints = new Checkpoints(connection, keyrings);
-  const sharing = new Sharing(connection, keyrings, records);
+  const sharing = new Sharing(connection, keyrings, records, shares);
   const files = new Files({ connection, keyrings, records, sharing });
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
   const keyChange = { connection, keyrings, access: accountAccess(init, connection), client: () => client };
@@ -285,6 +291,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
           () => connection.clock.now(),
           (patient, chart) => upkeep.borrow(patient, chart),
         ),
+        shares,
       ),
     createResource: (resource, options) => createResource(client, resource, options),
     searchResources: (query, options) => searchResources(client, query, options),
@@ -345,7 +352,8 @@ function recordsWithUpkeep(
   keyrings: Keyrings,
   roster: RosterEntries,
   client: () => PhrClient,
-): { records: Records; upkeep: EmergencySummaryUpdater; limits: LimitsStore } {
+): { records: Records; upkeep: EmergencySummaryUpdater; limits: LimitsStore; shares: ShareUpkeep } {
+  const shares = new ShareUpkeep(connection, client);
   const limits = new LimitsStore(connection, keyrings, client);
   const idempotent = new IdempotentUploader(connection, keyrings);
   const uploader = {
@@ -377,6 +385,7 @@ function recordsWithUpkeep(
         opened.filter(({ hit }) => isInTeam(hit.patient)),
         options,
       ),
+    { limits, shares },
   );
   const upkeep: EmergencySummaryUpdater = new EmergencySummaryUpdater({
     connection,
@@ -386,7 +395,7 @@ function recordsWithUpkeep(
     uploader,
   });
   keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));
-  return { records, upkeep, limits };
+  return { records, upkeep, limits, shares };
 }
 
 /** Binds own and inherited methods, so that programs can detach them: `const { upload } = client.records`. */

@@ -209,3 +209,5 @@ export { detailsOf as patientDetailsOf, type PatientDetails } from './teams/pati
 export type { CareTeam, PendingAct } from './teams/teams.ts';
 export type { ShareCoverage } from './chart/share-source.ts';
 export { hidesEntry, isWithheld } from './withholding/marks.ts';
+export { linkKeywords } from './records/placement.ts';
+export { originalOf } from './records/refiled.ts';

@@ -34,6 +34,12 @@ export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
     ),
   );
 
+/** Names who refiled an entry, e.g. `refiled by the patient`. Returns '' if its author's own record was read. */
+export function refilingPhrase(resource: JsonObject): Phrase {
+  const kind = authorshipOf(resource)?.refiledBy;
+  return kind === undefined ? '' : keyedPhrase('refiled-by', { who: authorNamePhrase({ kind }) });
+}
+
 /**
  * Describes the latest change, e.g. `dose changed on 29-Dec-2026 (drowsy), before: 2 at night`. A stop is
  * shown in the entry's status and period instead.

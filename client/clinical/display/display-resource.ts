@@ -2,7 +2,7 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from
 import { HL7_REPLACED_URL } from '../hl7/names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
 import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
-import { changePhrase } from './authorship.ts';
+import { changePhrase, refilingPhrase } from './authorship.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   conceptName,
@@ -173,6 +173,7 @@ export function displayResource(
       isStaffEntry(json) ? keyedPhrase('staff-entry') : '',
       ...(draft.qualifiers ?? []),
       correctionPhrase(json, context),
+      refilingPhrase(json),
       ...warnings,
     ].filter((one): one is Phrase => !isEmptyPhrase(one)),
     value: unsaid(

@@ -20,6 +20,8 @@ export interface Authorship {
   readonly previous?: string;
   /** For a patient's or guardian's version: the clinician's record that it is attached to. */
   readonly corrects?: string;
+  /** Who wrote the refiled version that was read instead of this record. The reader relies on that person for its content. */
+  readonly refiledBy?: AuthorKind;
 }
 
 /** The property key for authorship. A symbol survives `{ ...resource }` but is not serialised to JSON. */

@@ -121,7 +121,9 @@ export class AlertLister {
     const { hits, complete } = await this.#search(source, wanted, options);
     // Old results that were merely imported recently need no review.
     const firstMonth = monthAt(nowMs - 31 * DAY_MS);
-    const recent = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= firstMonth);
+    const recent = hits.filter(
+      (hit) => !isReplaced(hit) && !hit.refiled && hit.compartment.period >= firstMonth,
+    );
     const seen = await this.acknowledgements(
       recent.map(({ recordId }) => recordId),
       options,

@@ -37,6 +37,7 @@ import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-c
 import { openVersionToChange } from './version-to-change.ts';
 import type { SharePreview, ShareScope } from './share-scope.ts';
 import { previewShare, revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
+import type { ShareUpkeep } from '../repair/share-upkeep.ts';
 
 /** Entries of a chart, and any reasons why they may be incomplete. */
 export interface ChartEntries extends Completeness {
@@ -54,9 +55,11 @@ export class Chart {
   /** The records behind the entries, with all their versions. */
   readonly records: ChartRecords;
   readonly #context: ChartContext;
+  readonly #upkeep: ShareUpkeep | undefined;
   readonly #journals = new MemoryJournals();
 
-  constructor(context: ChartContext) {
+  constructor(context: ChartContext, upkeep?: ShareUpkeep) {
+    this.#upkeep = context.records.share || context.emergency ? undefined : upkeep;
     this.#context = context;
     this.records = context.records;
   }
@@ -75,6 +78,7 @@ export class Chart {
     const reading = emergency
       ? searchEmergency(await readEmergency(client, emergency, options), query)
       : await readCurrent(this.records, query, options);
+    await this.repairShares(options);
     return await this.#entries(reading, options);
   }
 
@@ -89,7 +93,18 @@ export class Chart {
    */
   async keyInformation(options: KeyInformationOptions = {}): Promise<KeyInformation> {
     await checkShare(this.#context, options);
-    return await readKeyInformation(this.#context, options);
+    const information = await readKeyInformation(this.#context, options);
+    await this.repairShares(options);
+    return information;
+  }
+
+  /**
+   * Makes the running shares open what their terms say, although older programs filed some records differently. It runs
+   * before every new share and with `search`, `keyInformation` and `export`. It does nothing for somebody who may not share.
+   * @returns false if it could not finish. It then waits five minutes, or for the chart to change.
+   */
+  async repairShares(options: CallOptions = {}): Promise<boolean> {
+    return (await this.#upkeep?.repair(this.#context, options)) ?? true;
   }
 
   /**
@@ -274,7 +289,9 @@ export class Chart {
    */
   async export(scope: ExportScope = {}, options: ExportOptions = {}): Promise<ChartExport> {
     const { exportChart } = await import('./export/export.ts');
-    return await exportChart(this.#context, scope, options);
+    const exported = await exportChart(this.#context, scope, options);
+    await this.repairShares(options);
+    return exported;
   }
 
   /**
@@ -309,7 +326,7 @@ export class Chart {
    * @throws ClientError `not-found`; `no-access` without the right to share; `input-invalid` (`withholding-needs-vote`)
    */
   async withhold(entry: EntryRef, options: WithholdOptions = {}): Promise<WithholdResult> {
-    return await (await loadWithholding()).markEntry(this.#context, recordIdOf(entry), 'chosen', options);
+    return await this.#mark(entry, 'chosen', options);
   }
 
   /**
@@ -317,7 +334,14 @@ export class Chart {
    * @throws ClientError as `withhold` does; `no-access` (`withheld-by-patient`) for a doctor if the patient withheld it
    */
   async stopWithholding(entry: EntryRef, options: WithholdOptions = {}): Promise<WithholdResult> {
-    return await (await loadWithholding()).markEntry(this.#context, recordIdOf(entry), 'lifted', options);
+    return await this.#mark(entry, 'lifted', options);
+  }
+
+  async #mark(entry: EntryRef, mark: 'chosen' | 'lifted', options: WithholdOptions): Promise<WithholdResult> {
+    const result = await (await loadWithholding()).markEntry(this.#context, recordIdOf(entry), mark, options);
+    // A drug or a file that several entries have may now belong in other shares.
+    if (options.dryRun !== true) await this.repairShares(options);
+    return result;
   }
 
   /**

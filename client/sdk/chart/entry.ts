@@ -12,6 +12,7 @@ import { isWithheld } from '../withholding/marks.ts';
 import type { ChartContext } from './context.ts';
 import { isQuoted } from './emergency-reading.ts';
 import { authorKindOf, findCorrections, parseRecordResource } from './versions.ts';
+import { originalOf } from '../records/refiled.ts';
 
 /** The account that signed a record. The ledger proves its id and role, whatever the resource claims. */
 export interface ChartAuthor {
@@ -43,6 +44,8 @@ export interface ChartEntry {
    * entries stay current.
    */
   readonly corrects?: Uint8Array;
+  /** For a delegate: who refiled the author's record so that the share covers it. That person vouches for its content. */
+  readonly refiledBy?: ChartAuthor;
   /** When the network committed it. */
   readonly timeMs: number;
   /** The underlying record, for the methods of `client.records` and `client.files`. */
@@ -55,7 +58,7 @@ export async function readAuthors(
   hits: readonly Hit[],
   options: CallOptions,
 ): Promise<(hit: Hit) => ChartAuthor | undefined> {
-  const writers = uniqueIds(hits.map(({ writer }) => writer));
+  const writers = uniqueIds(hits.flatMap((hit) => [hit.writer, originalOf(hit).writer]));
   const { get } = await client.read(writers.map(stateKeys.person), options);
   const people = writers.flatMap((id) => readPerson(get, id) ?? []);
   const authors = new Map(
@@ -94,14 +97,17 @@ export async function entriesOf(
       const [{ hit }, resource] = [record, parseRecordResource(record)];
       if (resource === undefined) return [];
       const corrects = corrections.get(record)?.hit.recordId ?? hit.corrects;
+      const { writer, timeMs } = originalOf(hit);
+      const refiledBy = authorshipOf(resource)?.refiledBy && authorOf(hit);
       const entry: ChartEntry = {
         id: hit.recordId,
         resource: structuredClone(resource),
-        author: isQuoted(record) ? undefined : authorOf(hit),
+        author: isQuoted(record) ? undefined : authorOf({ ...hit, writer }),
         isImported: authorshipOf(resource)?.isImported ?? false,
         isWithheld: marks !== undefined && !isQuoted(record) && isWithheld(marks, hit.recordId),
         ...(corrects && { corrects }),
-        timeMs: hit.timeMs,
+        ...(refiledBy && { refiledBy }),
+        timeMs,
         hit,
       };
       return [[resource, entry]];

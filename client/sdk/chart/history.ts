@@ -12,7 +12,9 @@ import {
   currentRecords,
   findCorrections,
   oldestFirst,
+  withoutRepeats,
 } from './versions.ts';
+import { entryIdOf } from '../records/refiled.ts';
 
 /**
  * Opens every version of the entry with this record id: the current version first, then the rest from newest
@@ -40,12 +42,14 @@ export async function readHistory(
   );
   const hits = [...new Set([id, ...imported.map(({ hit }) => hit.recordId)].flatMap(chainOf))];
   const newestFirst = hits.toSorted(oldestFirst).toReversed();
-  const { records, unavailable } = await chart.openAvailable(newestFirst, options);
+  const { records: opened, unavailable } = await chart.openAvailable(newestFirst, options);
+  const records = withoutRepeats(opened);
   const corrections = findCorrections(records);
   const current = currentRecords(records).find((record) => !corrections.has(record));
   const { erased } = chart;
+  const reached = new Set(found.hits.map((hit) => entryIdOf(hit)));
   const isCut = hits.some(
-    ({ previous }) => previous && !chains.has(toHex(previous)) && !erased.has(toHex(previous)),
+    ({ previous }) => previous && !reached.has(toHex(previous)) && !erased.has(toHex(previous)),
   );
   return {
     records: current ? [current, ...records.filter((record) => record !== current)] : records,

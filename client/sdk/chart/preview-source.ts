@@ -136,7 +136,7 @@ class PreviewSource extends ShareSource {
     options: CallOptions,
   ): Promise<SearchResult> {
     const searches = narrow(scope, query).map((part) =>
-      this.#client.records.search({ ...query, ...part, patient }, options),
+      this.#client.records.search({ ...query, ...part, patient, withRefiled: true }, options),
     );
     const found = joinSearches(await Promise.all(searches));
     return grant ? await withinGenerations(this.#client, grant, found, options) : found;

@@ -40,11 +40,9 @@ export async function searchResources(
     throw invalid('a query has only patient, grant, type, text, categories, months and limit');
   if (patient !== undefined && grant !== undefined) throw invalid('give either patient or grant');
   checkQuery(query);
-  const { records, complete, missing } = await readCurrent(
-    client.chart({ patient, grant }).records,
-    query,
-    options,
-  );
+  const chart = client.chart({ patient, grant });
+  const { records, complete, missing } = await readCurrent(chart.records, query, options);
+  await chart.repairShares(options);
   const parsed = records.flatMap(({ hit, resource: bytes }) => {
     const resource = tryParseResource({ resource: bytes });
     return resource ? { hit, resource } : [];

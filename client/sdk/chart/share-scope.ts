@@ -2,34 +2,37 @@
  * Computes the months of a new share, and which of the allergy, medication and problem lists those months
  * cover completely.
  */
-import { toHex } from '#crypto';
-import {
-  buildKeyInformation,
-  categoryOf,
-  isCurrentListEntry,
-  LIST_CATEGORIES,
-  monthAt,
-  PERIOD_ALL,
-} from '#client/clinical';
-import { KEY_INFORMATION_QUERY } from '../checkpoint/key-records.ts';
-import { hasSeveralMonths } from '../records/filing.ts';
-import type { OpenedRecord } from '../records/open-record.ts';
-import { monthsUntil } from '../sharing/grant-issuer.ts';
+import type { GrantCondition } from '#crypto';
+import { categoryOf, LIST_CATEGORIES, monthAt, PERIOD_ALL } from '#client/clinical';
+import { monthsUntil, TREATMENT } from '../sharing/grant-issuer.ts';
 import { scopeOf } from '../sharing/scope.ts';
 import type { GrantInit } from '../sharing/sharing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartContext } from './context.ts';
 import type { ShareInit } from './share.ts';
-import { buildDisplayContext, currentRecords, isReplaced, parseRecordResource } from './versions.ts';
-
-/** The categories to which `includeCurrent` applies. */
-const LASTING_CATEGORIES = [...LIST_CATEGORIES, 'immunization'];
+import { parseRecordResource } from './versions.ts';
+import { entryIdOf } from '../records/refiled.ts';
+import { LASTING_CATEGORIES, readCurrentEntries, withoutVersionsOf } from './current-entries.ts';
+import { repairChart, type NextShare } from '../repair/repair.ts';
+import type { Hit } from '../search/search.ts';
+import { idOf } from '../checkpoint/key-sources.ts';
+import { findExtracts } from '../extracts/find-extracts.ts';
 
 interface PlannedScope extends Pick<GrantInit, 'months' | 'further'> {
   readonly completeLists: readonly string[];
   readonly incompleteLists: readonly string[];
   /** The categories that have records outside the scope. */
   readonly reduced: readonly string[];
+  /** The hex ids of the other records in the months that were added for current entries. */
+  readonly surplus: readonly string[];
+}
+
+type PlanInit = ShareScope & Pick<ShareInit, 'includeNew' | 'expiresAtMs' | 'purpose'>;
+
+/** A share that is ready to be signed. */
+export interface PreparedShare extends Omit<PlannedScope, 'reduced' | 'surplus'> {
+  /** The records in its compartments that it must not open. Empty before rules version 6. */
+  readonly withheld: readonly Uint8Array[];
 }
 
 /** The fields of `ShareInit` that decide which existing records a share covers. */
@@ -53,26 +56,57 @@ export async function previewScope(
   const { months, further = [], reduced, incompleteLists } = plan;
   const doubtful = reduced.filter((name) => !further.some(({ categories }) => categories.includes(name)));
   if (doubtful.length === 0) return { emptyCategories: [], incompleteLists };
-  const { hits } = await context.records.source.search({ categories: doubtful, months }, options);
+  const { hits } = await context.records.source.search(
+    { categories: doubtful, months, withRefiled: true },
+    options,
+  );
   const filled = new Set(hits.map(({ compartment }) => compartment.category));
   return { emptyCategories: doubtful.filter((name) => !filled.has(name)), incompleteLists };
 }
 
-export async function planScope(
+/** Repairs the chart, which may write to it, and plans a share. */
+export async function prepareShare(
   context: ChartContext,
-  init: ShareScope & Pick<ShareInit, 'includeNew' | 'expiresAtMs'>,
+  init: PlanInit,
   options: CallOptions,
-): Promise<PlannedScope> {
+): Promise<PreparedShare> {
+  const { categories, includeEarlier = false, includeCurrent = false } = init;
+  const months = monthsOf(init, context.now());
+  const isOpenEnded = init.months === undefined || includeEarlier;
+  let plan: PlannedScope | undefined;
+  const next: NextShare = {
+    scope: [isOpenEnded ? { categories } : { categories, months }],
+    isLimited: !isOpenEnded || !months.includes(monthAt(context.now())),
+    includeCurrent,
+    isForTreatment: init.purpose === TREATMENT,
+    async settle(reading) {
+      plan = await planScope(context, init, reading);
+      return { scope: [{ categories, months }, ...(plan.further ?? [])], surplus: plan.surplus };
+    },
+  };
+  const { withheld, incomplete } = await repairChart(context, next, options);
+  const completeLists = plan?.completeLists.filter((name) => !incomplete.includes(name)) ?? [];
+  const incompleteLists = LIST_CATEGORIES.filter(
+    (name) => categories.includes(name) && !completeLists.includes(name),
+  );
+  return { months, further: plan?.further ?? [], completeLists, incompleteLists, withheld };
+}
+
+function monthsOf({ months, includeNew, expiresAtMs }: PlanInit, nowMs: number): string[] {
+  const ahead = includeNew === true ? monthsUntil(nowMs, expiresAtMs) : [];
+  return [...new Set([...(months ?? defaultMonths(nowMs)), ...ahead])];
+}
+
+async function planScope(context: ChartContext, init: PlanInit, options: CallOptions): Promise<PlannedScope> {
   const { source } = context.records;
   const { categories, includeEarlier = false, includeCurrent = false } = init;
   const nowMs = context.now();
-  const ahead = init.includeNew === true ? monthsUntil(nowMs, init.expiresAtMs) : [];
-  const months = [...new Set([...(init.months ?? defaultMonths(nowMs)), ...ahead])];
+  const months = monthsOf(init, nowMs);
   const isEverything = init.months === undefined;
   const [first = ''] = months.filter((month) => month !== PERIOD_ALL).toSorted();
   const isAdded = (month: string): boolean => isEverything || (includeEarlier && month < first);
 
-  const query = { categories, isByPeople: !isEverything && !includeEarlier };
+  const query = { categories, isByPeople: !isEverything && !includeEarlier, withRefiled: true };
   const all = await source.search(query, options);
   const outside = all.hits.filter(({ compartment }) => !months.includes(compartment.period));
   const { added = [], left = [] } = Object.groupBy(outside, ({ compartment }) =>
@@ -82,29 +116,46 @@ export async function planScope(
   const candidates = left.filter(({ compartment }) => LASTING_CATEGORIES.includes(compartment.category));
   const current = candidates.length === 0 ? undefined : await readCurrentEntries(context, options);
   const entries = candidates.flatMap((hit) => {
-    const record = current?.records.get(toHex(hit.recordId));
+    const record = current?.records.get(entryIdOf(hit));
     return record === undefined ? [] : [{ hit, record }];
   });
+  const listed = async (scope: GrantCondition): Promise<Hit[]> => {
+    const found = await Promise.all(
+      scope.map((one) => source.search({ ...query, ...one, isByPeople: true }, options)),
+    );
+    return found.flatMap(({ hits }) => hits);
+  };
+  // The extracts of documents are kept under the present month.
+  const lacksExtracts = includeCurrent && init.purpose === TREATMENT && !months.includes(monthAt(nowMs));
+  const extracts = (lacksExtracts ? await findExtracts(context.records, options) : []).filter(
+    ({ compartment: { category, period } }) => categories.includes(category) && period === monthAt(nowMs),
+  );
   // A hit names only one of its record's months. Searching the shared months is slow in a long chart, so do
   // it only if needed.
-  const mayBeInside = entries.some(({ record }) => hasSeveralMonths(record));
-  const inside = mayBeInside ? (await source.search({ ...query, months }, options)).hits : [];
-  const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
-  const missing = new Set<string>();
-  for (const { hit, record } of entries) {
-    if (covered.has(toHex(hit.recordId))) continue;
-    if (includeCurrent) added.push(hit);
-    else missing.add(hit.compartment.category).add(categoryOf(parseRecordResource(record)));
-  }
+  const inside =
+    entries.length + extracts.length === 0 ? [] : [...added, ...(await listed([{ categories, months }]))];
+  const covered = new Set(inside.map(entryIdOf));
+  const lacking = entries.filter(({ hit }) => !covered.has(entryIdOf(hit)));
+  const missing = new Set(
+    includeCurrent
+      ? []
+      : lacking.flatMap(({ hit, record }) => [
+          hit.compartment.category,
+          categoryOf(parseRecordResource(record)),
+        ]),
+  );
+  const brought = includeCurrent ? [...lacking.map(({ hit }) => hit), ...extracts] : [];
+  const neighbours = await listed(scopeOf(brought.map(({ compartment }) => compartment)));
+  const surplus = withoutVersionsOf([...inside, ...brought], neighbours, current?.opened ?? []).map(idOf);
 
   const isCertain = all.complete && current?.complete !== false && months.includes(monthAt(nowMs));
   const { completeLists = [], incompleteLists = [] } = Object.groupBy(
     LIST_CATEGORIES.filter((name) => categories.includes(name)),
     (name) => (isCertain && !missing.has(name) ? 'completeLists' : 'incompleteLists'),
   );
-  const further = scopeOf(added.map(({ compartment }) => compartment));
+  const further = scopeOf([...added, ...brought].map(({ compartment }) => compartment));
   const reduced = [...new Set(left.map(({ compartment }) => compartment.category))];
-  return { months, further, completeLists, incompleteLists, reduced };
+  return { months, further, completeLists, incompleteLists, reduced, surplus };
 }
 
 /**
@@ -116,33 +167,3 @@ const defaultMonths = (nowMs: number): string[] => [
   ...monthsUntil(nowMs, nowMs),
   PERIOD_ALL,
 ];
-
-/**
- * Reads the records from which the current lists are built, by hex id. It opens all lists, not only the
- * shared ones, so that the downloads do not tell the node which are shared.
- */
-async function readCurrentEntries(
-  { records: chart, now }: ChartContext,
-  options: CallOptions,
-): Promise<{ records: Map<string, OpenedRecord>; complete: boolean }> {
-  const nowMs = now();
-  const found = await chart.find({ ...KEY_INFORMATION_QUERY, categories: LASTING_CATEGORIES }, options);
-  const opened = await chart.openAvailable(
-    found.hits.filter((hit) => !isReplaced(hit)),
-    options,
-  );
-  const records = currentRecords(opened.records);
-  const display = buildDisplayContext(records, undefined, { nowMs });
-  const shown = buildKeyInformation(display).flatMap(({ items }) => items.flatMap(({ entries }) => entries));
-  const entries = [
-    ...shown.map(({ resource }) => resource),
-    ...display.resources.filter((resource) => isCurrentListEntry(resource, nowMs)),
-  ];
-  const drugs = entries.flatMap((entry) => display.candidatesFor(entry['medicationReference'], entry));
-  const needed = new Set<unknown>([...entries, ...drugs]);
-  const kept = records.filter((record) => needed.has(parseRecordResource(record)));
-  return {
-    records: new Map(kept.map((record) => [toHex(record.hit.recordId), record])),
-    complete: found.complete && opened.unavailable.length === 0,
-  };
-}

@@ -28,8 +28,8 @@ export interface ShareInit extends Pick<
   /** Adds every month before `months` that has records. */
   readonly includeEarlier?: boolean;
   /**
-   * Adds each month outside `months` that has a current allergy, medicine, condition or vaccination, or a Medication to which
-   * one of them refers. This shares the category's other entries of that month too.
+   * Adds the current allergies, medicines, conditions, directives, alerts and vaccinations, whatever their dates. Before
+   * rules version 6, this shares their categories' other entries of the same months too.
    */
   readonly includeCurrent?: boolean;
   /** See `GrantInit.includeNew`. It defaults to true for a treatment share without `months`. */
@@ -89,12 +89,7 @@ export async function planShare(
   const includeNew = init.includeNew ?? (months === undefined && purpose === TREATMENT ? true : undefined);
   const wanted = { ...init, patient, purpose, ...(includeNew !== undefined && { includeNew }) };
   const letter = { ...(await patientInLetter(context, wanted, options)), ...init.letter };
-  const {
-    incompleteLists,
-    reduced: _reduced,
-    ...scope
-  } = await (await loadScope()).planScope(context, wanted, options);
-  return { ...wanted, ...scope, letter, incompleteLists };
+  return { ...wanted, ...(await (await loadScope()).prepareShare(context, wanted, options)), letter };
 }
 
 /** See `Chart.previewShare`. */

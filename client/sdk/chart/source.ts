@@ -17,6 +17,8 @@ export interface RecordQuery extends Pick<
   readonly months?: readonly string[];
   /** Keywords that must all match. */
   readonly keywords?: readonly string[];
+  /** Lets a key holder find refiled versions, as a delegate always does; see `Hit.refiled`. */
+  readonly withRefiled?: boolean;
 }
 
 export type FoundRecords = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;

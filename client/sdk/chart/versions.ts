@@ -24,6 +24,7 @@ import {
 } from '#client/clinical';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
+import { entryIdOf, originalOf } from '../records/refiled.ts';
 
 /** A decrypted record without its keywords. */
 export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin' | 'writerRole'> & {
@@ -41,7 +42,8 @@ export const successorOf = ({ amendedBy, upheld }: Hit): Uint8Array | undefined 
  */
 export const isReplaced = (hit: Hit): boolean => successorOf(hit) !== undefined;
 
-export const oldestFirst = (a: Hit, b: Hit): number => a.height - b.height || a.sequence - b.sequence;
+export const oldestFirst = (a: Hit, b: Hit): number =>
+  originalOf(a).height - originalOf(b).height || originalOf(a).sequence - originalOf(b).sequence;
 
 /** How a writer with this role on the ledger is related to the patient. Only a guardian writes for another patient. */
 export function authorKindOf(
@@ -61,15 +63,17 @@ export function recordAuthorship(
 ): Authorship | undefined {
   const { hit, writerRole, origin, quotedAuthorship } = record;
   if (writerRole === undefined) return quotedAuthorship;
-  const { previous, corrects, timeMs } = hit;
+  const { patient, previous, corrects } = hit;
+  const { recordId, writer, timeMs, writerRole: role = writerRole } = originalOf(hit);
   // A result that was not imported can have an origin too, for its local codes.
   const hasSource = origin !== undefined && Object.keys(origin).join() !== 'local';
   return {
-    kind: authorKindOf(hit, writerRole),
-    writer: toHex(hit.writer),
+    kind: authorKindOf({ patient, writer }, role),
+    writer: toHex(writer),
     isImported: hasSource && previous === null,
-    record: toHex(hit.recordId),
+    record: toHex(recordId),
     timeMs,
+    ...(!equalBytes(writer, hit.writer) && { refiledBy: authorKindOf(hit, writerRole) }),
     ...(previous && { previous: toHex(previous) }),
     ...(corrects && { corrects: toHex(corrects) }),
   };
@@ -97,8 +101,18 @@ function parse(bytes: Uint8Array): Resource | undefined {
   }
 }
 
+/** Leaves out each refiled version whose original, or an earlier refiled version of it, is among the records. */
+export function withoutRepeats<T extends Pick<RecordContent, 'hit'>>(records: readonly T[]): readonly T[] {
+  if (!records.some(({ hit }) => hit.refiled)) return records;
+  const same = Map.groupBy(records, ({ hit }) => entryIdOf(hit));
+  const rank = ({ hit }: T): number => (hit.refiled ? hit.height : 0);
+  return records.filter((record) =>
+    same.get(entryIdOf(record.hit))?.every((other) => rank(other) >= rank(record)),
+  );
+}
+
 const unreplacedResources = (records: readonly RecordContent[]): Resource[] =>
-  records
+  withoutRepeats(records)
     .filter(({ hit }) => !isReplaced(hit))
     .toSorted((a, b) => oldestFirst(a.hit, b.hit))
     .flatMap((record) => parseRecordResource(record) ?? []);
@@ -108,8 +122,14 @@ export function currentRecords<T extends RecordContent>(
   records: readonly T[],
   others: readonly RecordContent[] = [],
 ): T[] {
-  const { superseded } = findVersions(unreplacedResources([...records, ...others]));
-  return records.filter((record) => !isReplaced(record.hit) && !superseded.has(parseRecordResource(record)));
+  const idOf = ({ hit }: RecordContent): string => entryIdOf(hit);
+  const refiled = new Set(records.filter(({ hit }) => hit.refiled).map(idOf));
+  const { superseded } = findVersions(
+    unreplacedResources([...records, ...others.filter((one) => !refiled.has(idOf(one)))]),
+  );
+  return withoutRepeats(records).filter(
+    (record) => !isReplaced(record.hit) && !superseded.has(parseRecordResource(record)),
+  );
 }
 
 /**
@@ -166,9 +186,14 @@ export function buildDisplayContext(
  */
 export function correctionChains(hits: readonly Hit[]): Hit[][] {
   const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
+  const byOriginal = new Map(
+    hits.flatMap((hit) => (hit.refiled ? [[toHex(hit.refiled.recordId), hit]] : [])),
+  );
   const byPrevious = new Map(hits.flatMap((hit) => (hit.previous ? [[toHex(hit.previous), hit]] : [])));
   const next = ({ amendedBy }: Hit): Hit | undefined =>
-    amendedBy === null ? undefined : (byId.get(toHex(amendedBy)) ?? byPrevious.get(toHex(amendedBy)));
+    amendedBy === null
+      ? undefined
+      : (byId.get(toHex(amendedBy)) ?? byOriginal.get(toHex(amendedBy)) ?? byPrevious.get(toHex(amendedBy)));
   const later = new Set(hits.map(next));
   return [...byId.values()]
     .filter((hit) => !later.has(hit))

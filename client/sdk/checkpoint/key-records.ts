@@ -15,7 +15,7 @@ import { readQuotesOutsideScope } from '../chart/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps } from '../chart/gaps.ts';
 import type { Reading } from '../chart/read-current.ts';
 import type { FoundRecords, RecordQuery } from '../chart/source.ts';
-import { isReplaced } from '../chart/versions.ts';
+import { isReplaced, recordAuthorship } from '../chart/versions.ts';
 import { uniqueBy } from '../collections.ts';
 import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { Hit } from '../search/search.ts';
@@ -141,7 +141,8 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
     ...quotes,
     records: [
       ...uniqueBy([...entries.records, ...originals.records], ({ hit }) => idOf(hit)),
-      ...quotes.records,
+      // A directive is filed with the conditions too, so it may have been read already.
+      ...quotes.records.filter((quote) => !hits.some((hit) => idOf(hit) === recordAuthorship(quote)?.record)),
       ...(extracts?.records ?? []),
     ],
     height,

@@ -1,6 +1,6 @@
 import { DAY_MS } from '#base';
 import { concatBytes, equalBytes, recordIdOf, slotFor, toHex, utf8, type Compartment } from '#crypto';
-import { compactJson, isGloballyUnique, monthAt, soleNameOf } from '#client/clinical';
+import { CATEGORIES, compactJson, isGloballyUnique, monthAt, soleNameOf } from '#client/clinical';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
@@ -13,9 +13,10 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
 import { toSearchHit } from '../search/remote-search.ts';
-import type { Hit } from '../search/search.ts';
+import { search, type Hit } from '../search/search.ts';
 import { tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
+import { searchSeedsFor } from '../search/search-compartments.ts';
 
 /** The records that still need anchoring, and the stored ones that were opened to find that out. */
 export interface UnanchoredRecords {
@@ -98,6 +99,7 @@ export async function findUnanchored(
     options,
   );
   const opened: Hit[] = [];
+  const locate = locator(connection, keyrings, patient, options);
   // `again` collects the records whose id belongs to an erased record. They get the nonce of the next
   // attempt.
   const [again, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
@@ -111,7 +113,7 @@ export async function findUnanchored(
     if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
     let isTwin = false;
     for (const hit of anchors) {
-      const stored = await contentOf(connection, keyrings, hit, record.month, options);
+      const stored = await contentOf(connection, keyrings, hit, { month: record.month, locate }, options);
       if (stored === undefined) continue;
       opened.push(hit);
       if (!isSameContent(stored, record)) continue;
@@ -191,18 +193,39 @@ function findAnchors(
   return found;
 }
 
+type Locator = (recordId: Uint8Array) => Promise<Compartment | undefined>;
+
+/** Finds a record's compartment. The patient's records are listed at most once. */
+function locator(
+  connection: Connection,
+  keyrings: Keyrings,
+  patient: Uint8Array,
+  options: CallOptions,
+): Locator {
+  let listing: Promise<Map<string, Hit>> | undefined;
+  const list = async (): Promise<Map<string, Hit>> => {
+    const seeds = searchSeedsFor(keyrings.remembered(patient), CATEGORIES, keyrings.kitSerial(patient));
+    const { hits } = await search(connection, { patient, seeds, keywords: '*', isByPeople: true }, options);
+    return new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
+  };
+  return async (recordId) => {
+    const hit = (await (listing ??= list())).get(toHex(recordId));
+    return hit && keyrings.compartment(patient, hit.compartment);
+  };
+}
+
 /** Allows for a writer's clock being in a different month from the block. */
 const CLOCK_MARGIN_MS = 28 * DAY_MS;
 
 /**
  * Opens a record by trying the compartment that its nonce came from, then `month`, then its month of entry.
- * Returns undefined if it is in none of them.
+ * A part is filed with its entries instead, and has to be searched for.
  */
 async function contentOf(
   connection: Connection,
   keyrings: Keyrings,
   { key, ...hit }: KeyedHit,
-  month: string,
+  { month, locate }: { readonly month: string; readonly locate: Locator },
   options: CallOptions,
 ): Promise<RecordContent | undefined> {
   try {
@@ -213,7 +236,8 @@ async function contentOf(
     const months = [0, -CLOCK_MARGIN_MS, CLOCK_MARGIN_MS].map((offsetMs) => monthAt(hit.timeMs + offsetMs));
     const compartment = opens(key)
       ? key
-      : [...keyrings.compartments(hit.patient, [key.name.category], [month, ...months])].find(opens);
+      : ([...keyrings.compartments(hit.patient, [key.name.category], [month, ...months])].find(opens) ??
+        (await locate(hit.recordId)));
     return compartment && (await openContent(connection, header, { kind: 'owner', compartment }, options));
   } catch (error) {
     if (error instanceof ClientError && error.code === 'record-invalid') return undefined;

@@ -3,6 +3,10 @@ import { xmlOriginalsOf } from '#client/clinical';
 import type { Hit } from '../search/search.ts';
 import type { OpenedRecord } from './open-record.ts';
 import { tryParseResource } from './resource-record.ts';
+import { originalOf } from './refiled.ts';
+
+/** A document that is a directive is filed with the conditions too. */
+const DOCUMENT_CATEGORIES = ['document', 'condition'];
 
 /**
  * Finds the Binary records that hold the XML of the CDA documents among `records`, so that summaries can quote them.
@@ -19,15 +23,18 @@ export async function findDocumentOriginals(
 ): Promise<Hit[]> {
   const documents = records.filter(
     (record) =>
-      record.hit.compartment.category === 'document' &&
+      DOCUMENT_CATEGORIES.includes(record.hit.compartment.category) &&
       xmlOriginalsOf(tryParseResource(record) ?? {}).length > 0,
   );
   if (documents.length === 0) return [];
-  const found = await search({ categories: ['document'], anyOf: ['type:binary'] });
-  const binaries = found.toSorted((a, b) => a.sequence - b.sequence);
-  const nearest = documents.flatMap(({ hit: { writer, sequence } }) => {
+  const found = await search({ categories: DOCUMENT_CATEGORIES, anyOf: ['type:binary'] });
+  const binaries = found
+    .map((hit) => ({ ...originalOf(hit), hit }))
+    .toSorted((a, b) => a.sequence - b.sequence);
+  const nearest = documents.flatMap(({ hit }) => {
+    const { writer, sequence } = originalOf(hit);
     const own = binaries.filter((binary) => equalBytes(binary.writer, writer));
     return [own.find((one) => one.sequence > sequence), own.findLast((one) => one.sequence < sequence)];
   });
-  return [...new Set(nearest)].filter((hit) => hit !== undefined);
+  return [...new Set(nearest)].flatMap((one) => one?.hit ?? []);
 }

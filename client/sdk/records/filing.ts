@@ -4,23 +4,31 @@
  * A record has one slot for each compartment that can open it. A new version gets slots in its predecessor's compartments
  * as well as its own. Otherwise a colleague would keep the prescription and never see that it was stopped.
  */
-import { decodeRecordHeader, equalBytes, RECORD_SLOTS_MAX, sha256, slotFor, toHex, utf8 } from '#crypto';
+import { decodeRecordHeader, equalBytes, slotFor, toHex } from '#crypto';
 import {
+  at,
+  CATCH_ALL_CATEGORY,
   CATEGORIES,
   categoryOf,
-  clinicalMonthOf,
   correctionOrigin,
   createRecordContext,
+  eventMonthOf,
   filingMonthOf,
   findVersions,
-  isCurrentListEntry,
+  isCurrentEntry,
   isListEntry,
-  KEYWORDS_MAX,
-  LIST_CATEGORIES,
+  isPart,
   monthAt,
-  MORE_WORDS_KEYWORD,
+  NON_CLINICAL_CATEGORIES,
+  objectsOf,
+  partReferencesOf,
+  sharingCategoryOf,
+  textOf,
   toR4,
   versionKeyOf,
+  warningListOf,
+  withLocalCodes,
+  type RecordContext,
   type Resource,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -36,37 +44,35 @@ import type { OpenedRecord } from './open-record.ts';
 import type { Records } from './records.ts';
 import { isFiledByRule, tryParseResource } from './resource-record.ts';
 import { isLabel, type QueuedRecord, type UploadInit } from './seal-and-upload.ts';
-
-/** The compartments of a record: each of its categories and labels, in each of its months. */
-export interface Placement {
-  readonly categories: readonly string[];
-  readonly labels: readonly string[];
-  readonly months: readonly string[];
-}
-
-/** A version of a resource that is stored, or that is part of the same upload. */
-interface Version {
-  readonly resource: Resource | undefined;
-  readonly placement: Placement;
-}
-
-/** A record's slots share its 64 search tags, so an entry that changes every month keeps only its first and latest months. */
-const MONTHS_MAX = 4;
-/**
- * Prefix of the keyword that lists a record's months, if it has several. The header cannot provide this list:
- * its slots can only be tested against a given month.
- */
-const MONTHS_KEYWORD = 'filed:';
-
-export const hasSeveralMonths = ({ keywords }: OpenedRecord): boolean =>
-  keywords.some(({ keyword }) => keyword.startsWith(MONTHS_KEYWORD));
+import {
+  digestKeyword,
+  distinct,
+  fitKeywords,
+  joined,
+  monthsOf,
+  placed,
+  placementOfQueued,
+  type Placement,
+  type Version,
+} from './placement.ts';
+import { readRefiled } from './refiled.ts';
+import { fileInUrl } from '../files/manifest.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
+import type { LimitsStore } from '../alerts/limits-store.ts';
 
 export class Filing {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #records: Records;
+  readonly #localCodes: LimitsStore['localCodes'];
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    records: Records,
+    localCodes: LimitsStore['localCodes'],
+  ) {
+    this.#localCodes = localCodes;
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#records = records;
@@ -75,37 +81,106 @@ export class Filing {
   /** Returns the records of an upload, in the same order, with their final compartments. */
   async place({ patient, records }: UploadInit, options: CallOptions): Promise<QueuedRecord[]> {
     const nowMs = this.#connection.clock.now();
-    const drafts = records.map((record) => draftOf(record, nowMs));
+    const drafts = await this.#drafts(patient, records, options);
     // Hand-entered current entries are corrected with `amends`. Imports and stops may name their predecessor only by id.
     const unlinked = drafts.filter(
       ({ record, resource, idKeyword }) =>
-        idKeyword !== undefined &&
+        resource &&
+        idKeyword &&
         record.amends === undefined &&
-        (record.origin !== undefined || !isCurrentListEntry(resource, nowMs)),
+        (record.origin !== undefined || isEnding(resource, nowMs)),
     );
     const amended = await this.#amended(patient, records, options);
     const namesakes = await this.#namesakes(patient, unlinked, options);
-    const drugs = prescribedDrugs(drafts, nowMs);
-    return drafts.map((draft) => {
-      const { record, idKeyword } = draft;
+    const entries = drafts.map((draft) => {
+      const { record, idKeyword, placement } = draft;
       const previous = record.amends && amended.get(toHex(record.amends.recordId));
       if (previous !== undefined) {
         const next = withSource(atEndOfChain(record), previous);
         return placed(next, correctionPlacement(draft, previous, nowMs));
       }
-      if (record.amends) return atEndOfChain(record);
-      if (drugs.has(draft.resource))
-        return placed(record, { ...draft.placement, months: [record.month, monthAt(nowMs)] });
-      const versions = namesakes.get(idKeyword) ?? [];
-      return versions.length > 1 ? placed(record, importPlacement(draft, versions)) : record;
+      const versions = record.amends ? [] : (namesakes.get(idKeyword) ?? []);
+      if (versions.length > 1) return placed(record, importPlacement(draft, versions, nowMs));
+      const isPlain = placement.categories.length === 1 && placement.months.length === 1;
+      return isPlain ? atEndOfChain(record) : placed(atEndOfChain(record), placement);
+    });
+    const linked = await this.#afterRefiled(patient, entries, options);
+    const resources = drafts.map(({ resource }) => resource);
+    if (!resources.some((one) => one && (isPart(one) || partReferencesOf(one).length > 0))) return linked;
+    const { placeParts } = await import('./part-filing.ts').catch(throwUnreachable);
+    return await placeParts(linked, resources, (anyOf) => this.#current(patient, anyOf, options));
+  }
+
+  async #drafts(
+    patient: Uint8Array,
+    records: readonly QueuedRecord[],
+    options: CallOptions,
+  ): Promise<Draft[]> {
+    const { clock, keys } = this.#connection;
+    const nowMs = clock.now();
+    const parsed = records.map(resourceToFile);
+    const isUnsorted = (one: Resource | undefined): one is Resource =>
+      one?.resourceType === 'Observation' && categoryOf(one) === 'other';
+    const local = parsed.some(isUnsorted) ? await this.#localCodes(options) : undefined;
+    const resources = parsed.map((one) => (isUnsorted(one) ? withLocalCodes(one, local) : one));
+    let context: RecordContext | undefined;
+    const contextOf = (): RecordContext => (context ??= createRecordContext(resources, { nowMs }));
+    const drafts = records.map((record, i) => draftOf(record, resources[i], contextOf, nowMs));
+    const isWider = ({ placement }: Draft): boolean =>
+      placement.categories.length * placement.months.length > 1;
+    if (equalBytes(patient, keys.id) || !drafts.some(isWider)) return drafts;
+    // A device has kits for only some categories and months.
+    const { seeds, kits } = await this.#keyrings.load(patient, options);
+    const canWrite = ({ categories, months }: Placement): boolean =>
+      categories.every(
+        (category) =>
+          seeds.some((seed) => seed.category === category) ||
+          months.every((month) =>
+            kits.some(({ name }) => name.category === category && name.period === month),
+          ),
+      );
+    return drafts.map((draft) =>
+      canWrite(draft.placement) ? draft : { ...draft, placement: placementOfQueued(draft.record) },
+    );
+  }
+
+  /** Makes each correction follow the refiled versions of its predecessor on the ledger, and keep their readers. */
+  async #afterRefiled(
+    patient: Uint8Array,
+    records: readonly QueuedRecord[],
+    options: CallOptions,
+  ): Promise<QueuedRecord[]> {
+    const corrections = records.filter(
+      (record) => record.amends && !isRefiling(record) && !NON_CLINICAL_CATEGORIES.includes(record.category),
+    );
+    const chains = await readRefiled(
+      this.#connection.state,
+      corrections.flatMap(({ amends }) => amends?.recordId ?? []),
+      options,
+    );
+    const last = new Map(corrections.map((record, i) => [record, chains[i]?.at(-1)]));
+    const ids = new Set([...last.values()].flatMap((entry) => (entry ? toHex(entry.id) : [])));
+    const hits = ids.size === 0 ? [] : await this.#find(patient, { categories: CATEGORIES }, options);
+    const versions = await this.#open(
+      patient,
+      hits.filter(({ recordId }) => ids.has(toHex(recordId))),
+      options,
+    );
+    return records.map((record) => {
+      const entry = last.get(record);
+      if (entry === undefined) return record;
+      const own = placementOfQueued(record);
+      const { placement = own } = versions.get(toHex(entry.id)) ?? {};
+      const amends = { recordId: entry.id, header: entry.header };
+      return placed({ ...record, amends }, joined(own, { ...placement, labels: [] }));
     });
   }
 
   /** Finds all compartments of a stored record, as far as this client has their keys. */
-  async placementOf({ hit, keywords }: OpenedRecord, options: CallOptions): Promise<Placement> {
+  async placementOf(record: OpenedRecord, options: CallOptions): Promise<Placement> {
+    const { hit } = record;
     const { patient, compartment } = hit;
-    const listed = keywords.find(({ keyword }) => keyword.startsWith(MONTHS_KEYWORD))?.keyword;
-    const months = distinct([...(listed?.slice(MONTHS_KEYWORD.length).split('.') ?? []), compartment.period]);
+    const months = monthsOf(record);
     const header = decodeRecordHeader(await this.#connection.blocks.get(hit.header, options));
     const keyring = this.#keyrings.remembered(patient);
     const held = header.slots.length === 1 ? [] : distinct(keyring.seeds.map(({ category }) => category));
@@ -164,11 +239,16 @@ export class Filing {
   ): Promise<Map<string | undefined, Version[]>> {
     if (drafts.length === 0) return new Map();
     const anyOf = drafts.flatMap(({ idKeyword }) => idKeyword ?? []);
-    const hits = await this.#find(patient, { categories: LIST_CATEGORIES, anyOf, isByPeople: true }, options);
-    const newest = hits.filter((hit) => !isReplaced(hit)).toReversed();
-    const stored = await this.#open(patient, newest, options);
-    const versions = [...stored.values(), ...drafts].filter(({ resource }) => idKeywordOf(resource));
+    const stored = await this.#current(patient, anyOf, options);
+    const versions = [...stored, ...drafts].filter(({ resource }) => idKeywordOf(resource));
     return Map.groupBy(versions, ({ resource }) => idKeywordOf(resource));
+  }
+
+  /** The stored records that have one of these keywords and no correction, oldest first. */
+  async #current(patient: Uint8Array, anyOf: readonly string[], options: CallOptions): Promise<Version[]> {
+    const hits = await this.#find(patient, { categories: CATEGORIES, anyOf, isByPeople: true }, options);
+    const newest = hits.filter((hit) => !isReplaced(hit)).toReversed();
+    return [...(await this.#open(patient, newest, options)).values()];
   }
 
   /** Finds nothing for a writer who cannot read, such as a device. */
@@ -179,7 +259,8 @@ export class Filing {
   ): Promise<readonly Hit[]> {
     const unlogged = { ...withoutProgress(options), reports: 'openings' } as const;
     try {
-      return (await this.#records.search({ ...query, patient, keywords: '*' }, unlogged)).hits;
+      return (await this.#records.search({ ...query, patient, keywords: '*', withRefiled: true }, unlogged))
+        .hits;
     } catch (error) {
       if (error instanceof ClientError && error.code === 'no-access') return [];
       throw error;
@@ -205,74 +286,54 @@ export class Filing {
   }
 }
 
-/**
- * Assigns these compartments to a record, as far as its slots allow. Readers who lose access see that it was
- * replaced.
- */
-export function placed<T extends QueuedRecord>(record: T, placement: Placement): T {
-  const labels = distinct(placement.labels);
-  const [category = record.category, ...categories] = distinct(placement.categories);
-  const names = 1 + categories.length + labels.length;
-  const room = Math.max(1, Math.min(MONTHS_MAX, Math.floor(RECORD_SLOTS_MAX / names)));
-  const all = distinct(placement.months);
-  const kept = all.length > room ? all.toSpliced(Math.max(1, room - 1), all.length - room) : all;
-  const [month = record.month, ...months] = kept;
-  const keywords = record.keywords.filter((keyword) => !keyword.startsWith(MONTHS_KEYWORD));
-  if (months.length > 0) keywords.unshift(MONTHS_KEYWORD + kept.join('.'));
-  return {
-    ...record,
-    category,
-    month,
-    labels,
-    alsoIn: { categories, months },
-    keywords: fitKeywords(keywords, names * kept.length),
-  };
-}
-
 /** A record that is being prepared for upload. `resource` is parsed only where filing depends on it. */
 interface Draft extends Version {
   readonly record: QueuedRecord;
   readonly idKeyword: string | undefined;
 }
 
+/** Parses a record if its filing can depend on its content. Classified measurements come by the thousand, and are skipped. */
+function resourceToFile(record: QueuedRecord): Resource | undefined {
+  const { resource, category, keywords, amends } = record;
+  const isMeasurement =
+    ['vital-signs', 'laboratory'].includes(category) && keywords.includes('type:observation');
+  const isNeeded = isFiledByRule(record)
+    ? amends !== undefined || !isMeasurement
+    : category === 'other' && !isRefiling(record);
+  return isNeeded && resource instanceof Uint8Array && record.isUnlisted !== true
+    ? toR4(tryParseResource({ ...record, resource }))
+    : undefined;
+}
+
 /** The rule is applied again here, because a record may have waited in the outbox since last month. */
-function draftOf(given: QueuedRecord, nowMs: number): Draft {
-  const { resource: bytes, origin, category, labels = [] } = given;
-  const isNeeded = isFiledByRule(given) && (given.amends !== undefined || LIST_CATEGORIES.includes(category));
-  const resource =
-    isNeeded && bytes instanceof Uint8Array
-      ? toR4(tryParseResource({ ...given, resource: bytes }))
-      : undefined;
+function draftOf(
+  given: QueuedRecord,
+  parsed: Resource | undefined,
+  context: () => RecordContext,
+  nowMs: number,
+): Draft {
+  const { origin, category, labels = [] } = given;
+  const resource = isFiledByRule(given) ? parsed : undefined;
   const month = resource ? filingMonthOf(resource, { nowMs, isImported: origin !== undefined }) : given.month;
+  // A category that the writer chose is kept, and a stored file is looked up where its document is found.
+  const isOpen = parsed !== undefined && category === categoryOf(parsed) && !hasStoredFile(parsed);
+  const categories = distinct([category, isOpen ? sharingCategoryOf(parsed, context) : category]);
+  const isCurrent = isOpen && resource !== undefined && isCurrentEntry(resource, nowMs);
+  const months = distinct([month, isCurrent ? monthAt(nowMs) : month]);
   const idKeyword = idKeywordOf(resource);
   const keywords = idKeyword
     ? fitKeywords([idKeyword, ...given.keywords], 1 + labels.length)
     : given.keywords;
   const record = resource ? { ...given, month, keywords } : given;
-  return { record, resource, idKeyword, placement: { categories: [category], labels, months: [month] } };
+  const placement = joined({ categories, labels, months }, placementOfQueued(record));
+  return { record, resource, idKeyword, placement };
 }
 
-/**
- * Finds the Medication resources to which an upload's current entries refer. They have no date, but a share
- * of those entries must include them.
- */
-function prescribedDrugs(drafts: readonly Draft[], nowMs: number): Set<unknown> {
-  const resources = drafts.flatMap(({ resource }) => resource ?? []);
-  if (!resources.some(({ resourceType }) => resourceType === 'Medication')) return new Set();
-  const context = createRecordContext(resources, { nowMs });
-  return new Set(
-    resources
-      .filter((resource) => isCurrentListEntry(resource, nowMs))
-      .flatMap((entry) => context.candidatesFor(entry['medicationReference'], entry))
-      .filter(({ resourceType }) => resourceType === 'Medication'),
-  );
-}
+const hasStoredFile = ({ content }: Resource): boolean =>
+  objectsOf(content).some((one) => fileInUrl(textOf(at(one, 'attachment', 'url')) ?? '') !== undefined);
 
-const joined = (a: Placement, b: Placement): Placement => ({
-  categories: distinct([...a.categories, ...b.categories]),
-  labels: distinct([...a.labels, ...b.labels]),
-  months: distinct([...a.months, ...b.months]),
-});
+const isEnding = (resource: Resource, nowMs: number): boolean =>
+  (isListEntry(resource) || warningListOf(resource) !== undefined) && !isCurrentEntry(resource, nowMs);
 
 /**
  * Makes a new version of an upheld record amend the patient's correction, because versions form a single
@@ -320,50 +381,68 @@ function correctionPlacement(
   // Never move a DocumentReference to another month, because its stored file is looked up in that month.
   const isRedated =
     resource.resourceType !== 'DocumentReference' &&
-    clinicalMonthOf(resource) !== clinicalMonthOf(before.resource);
+    eventMonthOf(resource, nowMs) !== eventMonthOf(before.resource, nowMs);
+  const main = isRecategorised || categories.includes(record.category) ? [record.category] : [];
   return {
     labels,
-    categories: isRecategorised ? [record.category, ...categories] : categories,
-    months: isRedated || isCurrentListEntry(resource, nowMs) ? [record.month, ...months] : months,
+    categories: withAddedCategories([...main, ...categories], placement),
+    months: isRedated || isCurrentEntry(resource, nowMs) ? [...placement.months, ...months] : months,
   };
 }
+
+/** A result that took its report's category keeps that, although it would be unclassified by itself. */
+const withAddedCategories = (
+  inherited: readonly string[],
+  { categories: [, ...added] }: Placement,
+): string[] => [
+  ...inherited,
+  ...added.filter((one) => one !== CATCH_ALL_CATEGORY || inherited.every((name) => name === 'other')),
+];
 
 /**
  * An imported version is filed with the versions that it supersedes. A version that is already superseded is
  * filed as history.
  */
-function importPlacement({ resource, placement }: Draft, versions: readonly Version[]): Placement {
+function importPlacement(
+  { record, resource, placement }: Draft,
+  versions: readonly Version[],
+  nowMs: number,
+): Placement {
   if (resource === undefined) return placement;
   let { labels, months } = placement;
+  const categories = [record.category];
   for (const other of versions.toReversed()) {
     if (other.resource === undefined || other.resource === resource) continue;
     const isLater = versions.indexOf(other) > versions.findIndex((one) => one.resource === resource);
     const { superseded } = findVersions(isLater ? [resource, other.resource] : [other.resource, resource]);
-    if (superseded.has(resource)) return { ...placement, months: [clinicalMonthOf(resource)] };
+    if (superseded.has(resource)) return { ...placement, months: [eventMonthOf(resource, nowMs)] };
     if (!superseded.has(other.resource)) continue;
+    categories.push(...other.placement.categories);
     labels = [...labels, ...other.placement.labels];
     // A superseded version of the same upload goes under its clinical month.
-    months = [...months, ...('record' in other ? [clinicalMonthOf(other.resource)] : other.placement.months)];
+    months = [
+      ...months,
+      ...('record' in other ? [eventMonthOf(other.resource, nowMs)] : other.placement.months),
+    ];
   }
-  return { ...placement, labels, months };
+  return { categories: withAddedCategories(categories, placement), labels, months };
 }
 
-/** The keyword that lets a later version of a list entry find this version without opening the whole list. */
-function idKeywordOf(resource: Resource | undefined): string | undefined {
-  if (!isListEntry(resource)) return undefined;
-  const id = versionKeyOf(resource);
-  return id === undefined ? undefined : `id:${toHex(sha256(utf8(id))).slice(0, 16)}`;
+/** The types that can be a directive or an alert. A version that ends one may have little more than its id. */
+const WARNING_TYPES = /^(Consent|Flag|DetectedIssue|AdverseEvent|ServiceRequest|CarePlan|Observation)$/;
+
+/** The keyword that lets a later version of an entry find this version without opening the whole list. */
+export function idKeywordOf(resource: Resource | undefined): string | undefined {
+  if (resource === undefined) return undefined;
+  const isFollowed =
+    WARNING_TYPES.test(resource.resourceType) ||
+    warningListOf(resource) !== undefined ||
+    isListEntry(resource);
+  const id = isFollowed ? versionKeyOf(resource) : undefined;
+  return id === undefined ? undefined : digestKeyword('id', id);
 }
 
-/**
- * Truncates the keywords to fit each slot. A record that loses some is marked, so that a word search opens
- * it.
- */
-function fitKeywords(keywords: readonly string[], slots: number): string[] {
-  const [room, all] = [Math.floor(KEYWORDS_MAX / slots), distinct(keywords)];
-  return all.length <= room ? all : distinct([MORE_WORDS_KEYWORD, ...all]).slice(0, room);
-}
-
+const isRefiling = ({ amends, nonce }: QueuedRecord): boolean =>
+  amends !== undefined && nonce !== undefined && equalBytes(nonce, amends.recordId);
 const isHit = (amends: NonNullable<QueuedRecord['amends']>): amends is Hit => 'compartment' in amends;
-const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 const withoutProgress = (options: CallOptions): CallOptions => ({ ...options, onProgress: () => undefined });

@@ -4,6 +4,7 @@ import {
   clinicalMonthOf,
   compactJson,
   LIST_CATEGORIES,
+  PERIOD_ALL,
   referencesIn,
   type ImportItem,
 } from '#client/clinical';
@@ -76,9 +77,10 @@ export async function withoutEqualContent(
   const compared = records.filter(({ origin }) => origin !== undefined && origin.server === undefined);
   const stored = new Set<string>();
   for (const [category, group] of Map.groupBy(compared, (record) => record.category)) {
-    const months = [...new Set(group.map(({ month }) => month))];
-    // A list entry can be filed under any month in which somebody entered it.
-    const scope = LIST_CATEGORIES.includes(category) ? {} : { months };
+    const months = [...new Set([PERIOD_ALL, ...group.map(({ month }) => month)])];
+    // A list entry can be filed under any month in which somebody entered it, and a Binary under that of its entry.
+    const hasBinary = group.some(({ keywords }) => keywords.includes('type:binary'));
+    const scope = LIST_CATEGORIES.includes(category) || hasBinary ? {} : { months };
     const { hits } = await reader.search(
       { patient, categories: [category], ...scope, keywords: '*' },
       options,

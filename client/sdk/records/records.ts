@@ -43,9 +43,13 @@ import { WritePrefetcher } from './write-prefetcher.ts';
 import { patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
-import { Filing, placed } from './filing.ts';
+import { Filing } from './filing.ts';
 import { MarkReader, type MarkQuery, type Marks } from '../withholding/marks.ts';
 import { asksAboutContent, withUntagged } from '../withholding/untagged.ts';
+import { isRefiled } from './refiled.ts';
+import { placed } from './placement.ts';
+import type { LimitsStore } from '../alerts/limits-store.ts';
+import type { ShareUpkeep } from '../repair/share-upkeep.ts';
 
 /** The number of attempts at a batch that another import by the same writer is storing concurrently. */
 const IMPORT_ATTEMPTS_MAX = 4;
@@ -72,6 +76,7 @@ export class Records {
   readonly #prefetcher: WritePrefetcher;
   readonly #reports: AccessReports;
   readonly #filing: Filing;
+  readonly #shares: ShareUpkeep | undefined;
   readonly #marks: MarkReader;
   readonly #afterOpening: OpeningStep | undefined;
 
@@ -80,6 +85,7 @@ export class Records {
     keyrings: Keyrings,
     uploader: Pick<Uploader, 'upload'>,
     afterOpening?: OpeningStep,
+    writing?: { readonly limits: LimitsStore; readonly shares: ShareUpkeep },
   ) {
     this.#afterOpening = afterOpening;
     this.#connection = connection;
@@ -88,7 +94,13 @@ export class Records {
     this.#prefetcher = new WritePrefetcher(connection, keyrings);
     this.#reports = new AccessReports(connection, keyrings);
     this.#marks = new MarkReader(connection.state);
-    this.#filing = new Filing(connection, keyrings, this);
+    this.#filing = new Filing(
+      connection,
+      keyrings,
+      this,
+      async (options) => await writing?.limits.localCodes(options),
+    );
+    this.#shares = writing?.shares;
   }
 
   /**
@@ -109,14 +121,23 @@ export class Records {
         { patient: init.patient, records: columns },
         { ...options, onProgress: () => undefined },
       );
-    const records = await this.#filing.place(init, options);
+    const filed = { ...init, records: await this.#filing.place(init, options) };
+    const send = (ready: UploadInit): Promise<UploadedRecord[]> => this.#send(ready, options);
+    return await (this.#shares?.aroundUpload(filed, send, options) ?? send(filed));
+  }
+
+  async #send(init: UploadInit, options: CallOptions): Promise<UploadedRecord[]> {
     return await this.#prefetcher.run(init.patient, options, async (ownKeyring, prefetched) => {
       if (equalBytes(init.patient, this.#connection.keys.id)) {
-        const names = records.flatMap(({ category, labels = [] }) => [category, ...labels]);
+        const names = init.records.flatMap(({ category, alsoIn, labels = [] }) => [
+          category,
+          ...(alsoIn?.categories ?? []),
+          ...labels,
+        ]);
         this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
       }
       if (!ownKeyring.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, prefetched);
-      return await this.#uploader.upload({ ...init, records }, prefetched);
+      return await this.#uploader.upload(init, prefetched);
     });
   }
 
@@ -221,6 +242,8 @@ export class Records {
   async search(
     init: Omit<RecordSelection, 'months'> & {
       months?: readonly string[];
+      /** Also finds the versions that were only refiled for shares; see `Hit.refiled`. */
+      withRefiled?: boolean;
     } & Pick<
         SearchInit,
         | 'keywords'
@@ -235,7 +258,7 @@ export class Records {
       >,
     options: CallOptions = {},
   ): Promise<SearchResult> {
-    const { categories, months, ...wanted } = init;
+    const { categories, months, withRefiled = false, ...wanted } = init;
     const { patient } = wanted;
     const keyring = await this.#keyrings.load(patient, options);
     const held = (names: readonly string[]): SearchSeed[] =>
@@ -259,7 +282,9 @@ export class Records {
     const found =
       isPartial || (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
     if (options.reports !== 'openings') await this.#reports.searched(patient, options);
-    return found;
+    const isOriginal = (hit: Hit): boolean =>
+      init.isErased ? !isRefiled({ ...hit, id: hit.recordId }) : hit.refiled === undefined;
+    return withRefiled ? found : { ...found, hits: found.hits.filter(isOriginal) };
   }
 
   /** Searches by tags, and also matches the restricted entries, which have no tags for their content. */

@@ -1,5 +1,6 @@
 import { utf8 } from '#crypto';
 import {
+  at,
   categoryOf,
   clinicalMonthOf,
   filingMonthOf,
@@ -44,8 +45,9 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
     month = filingMonthOf(resource, { nowMs: Date.now() }),
     labels,
   } = init;
-  // Each label adds a lane with the same keywords, and all lanes share the record's tags.
-  const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
+  // Each label, and the second category of an unclassified result, adds a lane with the same keywords, and all lanes share the record's tags.
+  const categories = category === 'other' && at(resource, 'resourceType') === 'Observation' ? 2 : 1;
+  const keywordsMax = Math.floor(KEYWORDS_MAX / (categories + new Set(labels).size));
   // A date search uses the clinical date, whichever month the record is filed under.
   const searchMonth = init.month === undefined && isListEntry(resource) ? clinicalMonthOf(resource) : month;
   const derived = keywordsOf(resource, { ...init, category, month: searchMonth, keywordsMax });

@@ -108,6 +108,13 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   /** Further categories and months whose readers can open it; see `Filing`. */
   readonly alsoIn?: { readonly categories: readonly string[]; readonly months: readonly string[] };
   /**
+   * Set if filing alone cannot give running shares the right parts: on an `entry` whose part is not in this upload, on a
+   * `part` that lacks a compartment of its entries, and on an `orphan`, to which no entry refers yet.
+   */
+  readonly loose?: 'entry' | 'part' | 'orphan';
+  /** Grants from which the record is withheld before its anchor. */
+  readonly withheldFrom?: readonly Uint8Array[];
+  /**
    * Called when the node has stored a block of a large body. The next block waits for the returned promise.
    */
   readonly onStored?: (bytes: number) => Promise<void>;
@@ -181,6 +188,7 @@ interface SealedUpload {
   readonly journalled: readonly JournalRecord[];
   readonly raisesNotice: boolean;
   readonly mark: AutomaticMark | undefined;
+  readonly withheldFrom: readonly Uint8Array[];
   readonly screening: UploadedRecord['screening'];
   readonly blocks: readonly StoredBlock[];
   readonly taken: readonly { name: string; n: number }[];
@@ -378,6 +386,7 @@ export class Uploader {
       raisesNotice: record.raisesNotice === true,
       screening: record.screening,
       mark: record.mark,
+      withheldFrom: record.withheldFrom ?? [],
       blocks: [...blocks, { codec: 'dag-cbor', bytes: header, cid: headerCid }],
       taken,
     };
@@ -407,14 +416,23 @@ export class Uploader {
 
   /** Commits the marks before the anchor, so that there is no block in which a delegate could open the records. */
   async #mark(patient: Uint8Array, sealed: readonly SealedUpload[], options: CallOptions): Promise<void> {
-    for (const [mark, same] of Map.groupBy(sealed, (one) => one.mark)) {
-      if (mark === undefined) continue;
+    const commit = (
+      same: readonly SealedUpload[],
+      how: { mark: AutomaticMark; grants?: Uint8Array[] },
+    ): Promise<void> => {
       const [records, nonces] = [
         same.map(({ recordId }) => recordId),
         same.map(({ anchored }) => anchored.nonce),
       ];
-      await setMarks(this.#connection.submission, { patient, records, mark, nonces }, options);
-    }
+      return setMarks(this.#connection.submission, { patient, records, nonces, ...how }, options);
+    };
+    for (const [mark, same] of Map.groupBy(sealed, (one) => one.mark))
+      if (mark !== undefined) await commit(same, { mark });
+    for (const grant of new Set(sealed.flatMap(({ withheldFrom }) => withheldFrom)))
+      await commit(
+        sealed.filter(({ withheldFrom }) => withheldFrom.includes(grant)),
+        { mark: 'evidence', grants: [grant] },
+      );
   }
 
   async #anchor(

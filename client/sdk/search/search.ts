@@ -1,3 +1,4 @@
+import type { Person } from '#consensus/ledger';
 import { HOUR_MS } from '#base';
 import { normaliseKeyword, toHex, type CID, type CompartmentName, type DelegateCompartment } from '#crypto';
 import { rangeFaultOf, searchKeywordsOf, searchTermsOf } from '#client/clinical';
@@ -39,6 +40,15 @@ export interface Hit {
    * corrects.
    */
   readonly corrects?: Uint8Array | undefined;
+  /**
+   * Set on a version that only files an earlier record in further compartments, for a share. It names that record, whose
+   * links to other versions this hit has.
+   */
+  readonly refiled?:
+    | (Pick<Hit, 'recordId' | 'writer' | 'sequence' | 'height' | 'timeMs'> & {
+        readonly writerRole?: Person['role'] | undefined;
+      })
+    | undefined;
   readonly height: number;
   readonly timeMs: number;
   readonly compartment: CompartmentName;
@@ -168,7 +178,12 @@ export async function search(
     search: async (keyword) =>
       (await searchFor(connection, { ...unlimited, terms: [[keyword]] }, options)).hits,
   };
-  return { ...found, hits: await markUpheld(connection, hits, lookup, options) };
+  const marked = await markUpheld(connection, hits, lookup, options);
+  // Refiling does not make an entry new.
+  return {
+    ...found,
+    hits: marked.filter(({ refiled }) => !refiled || refiled.timeMs >= (init.sinceMs ?? 0)),
+  };
 }
 
 async function searchFor(

@@ -2,7 +2,7 @@
  * Marks the clinicians' records that a patient or guardian has corrected. The ledger links such a correction
  * like any other new version, but the clinician's record stays current, and the correction is shown alongside
  * it. Every search goes through this module, so the rule is the same for every reader, whichever program
- * wrote the records.
+ * wrote the records. Refiled versions are skipped here for the same reason.
  */
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, readRecord, stateKeys, type Person, type RecordEntry } from '#consensus/ledger';
@@ -11,9 +11,13 @@ import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Hit } from './search.ts';
+import { isRefiled } from '../records/refiled.ts';
 
 /** The ledger's data for one version. */
-export type VersionLink = Pick<RecordEntry, 'id' | 'header' | 'writer' | 'previous' | 'amendedBy'>;
+export type VersionLink = Pick<
+  RecordEntry,
+  'id' | 'header' | 'writer' | 'previous' | 'amendedBy' | 'sequence' | 'height' | 'timeMs'
+>;
 
 export interface VersionLookup {
   /** The records that the device knows already. The others are read from the ledger. */
@@ -47,7 +51,7 @@ export async function readRoles(
   return roles;
 }
 
-/** Returns the hits in their order, with `upheld` and `corrects` where they apply. */
+/** Returns the hits in their order, with `upheld`, `corrects` and `refiled` where they apply. */
 export async function markUpheld(
   connection: Connection,
   hits: readonly Hit[],
@@ -65,11 +69,13 @@ export async function markUpheld(
     const appointments = new Set((await lookup.search(APPOINTMENT_KEYWORD)).map(idOf));
     versioned = versioned.filter((hit) => !appointments.has(idOf(hit)));
   }
-  const walker = new VersionWalker(connection, versioned, lookup, options);
+  const [first] = versioned;
+  if (first === undefined) return hits;
+  const walker = new VersionWalker(connection, versioned, { ...lookup, patient: first.patient }, options);
   const marked = new Map(
     await Promise.all(versioned.map(async (hit) => [hit, await walker.mark(hit)] as const)),
   );
-  return marked.size === 0 ? hits : hits.map((hit) => marked.get(hit) ?? hit);
+  return hits.map((hit) => marked.get(hit) ?? hit);
 }
 
 const idOf = ({ recordId }: Hit): string => toHex(recordId);
@@ -78,13 +84,18 @@ const linkOf = (hit: Hit): VersionLink => ({ ...hit, id: hit.recordId });
 class VersionWalker {
   readonly #connection: Connection;
   readonly #hits: ReadonlyMap<string, Hit>;
-  readonly #lookup: VersionLookup;
+  readonly #lookup: VersionLookup & Pick<Hit, 'patient'>;
   readonly #options: CallOptions;
-  readonly #isClinician = new Map<string, Promise<boolean>>();
+  readonly #roles = new Map<string, Promise<Person['role'] | undefined>>();
   /** The records requested in this turn of the event loop, which share one ledger request. */
   #batch: { readonly ids: Uint8Array[]; readonly read: ReturnType<Connection['state']['read']> } | undefined;
 
-  constructor(connection: Connection, hits: readonly Hit[], lookup: VersionLookup, options: CallOptions) {
+  constructor(
+    connection: Connection,
+    hits: readonly Hit[],
+    lookup: VersionLookup & Pick<Hit, 'patient'>,
+    options: CallOptions,
+  ) {
     this.#connection = connection;
     this.#hits = new Map(hits.map((hit) => [idOf(hit), hit]));
     this.#lookup = lookup;
@@ -92,7 +103,52 @@ class VersionWalker {
   }
 
   async mark(hit: Hit): Promise<Hit> {
-    return hit.amendedBy === null ? await this.#markCorrection(hit) : await this.#markUpheld(hit);
+    const {
+      id: recordId,
+      writer,
+      sequence,
+      height,
+      timeMs,
+      previous,
+      amendedBy,
+    } = await this.#withoutRefiled(linkOf(hit));
+    const original = { ...hit, recordId, writer, previous, amendedBy };
+    const marked =
+      amendedBy === null ? await this.#markCorrection(original) : await this.#markUpheld(original);
+    if (equalBytes(recordId, hit.recordId)) return marked;
+    const refiled = { recordId, writer, sequence, height, timeMs, writerRole: await this.#roleOf(writer) };
+    return { ...marked, recordId: hit.recordId, writer: hit.writer, refiled };
+  }
+
+  /** A version as it would be if nothing had been refiled. */
+  async #withoutRefiled(link: VersionLink): Promise<VersionLink> {
+    const original = await this.#originalOf(link);
+    const before = original.previous && (await this.#read(original.previous));
+    let { amendedBy } = link;
+    while (amendedBy !== null) {
+      const next = await this.#read(amendedBy);
+      if (next === undefined || !this.#isRefiled(next)) break;
+      ({ amendedBy } = next);
+    }
+    return {
+      ...original,
+      amendedBy,
+      previous: before ? (await this.#originalOf(before)).id : original.previous,
+    };
+  }
+
+  async #originalOf(link: VersionLink): Promise<VersionLink> {
+    const before = link.previous && this.#isRefiled(link) && (await this.#read(link.previous));
+    // Ask again, because reading the predecessor may show that it is erased.
+    return before && this.#isRefiled(link) ? await this.#originalOf(before) : link;
+  }
+
+  /** A version that outlives its original is an ordinary one. Otherwise delegates would read what the patient cannot. */
+  #isRefiled(link: VersionLink): boolean {
+    return (
+      isRefiled({ ...link, patient: this.#lookup.patient }) &&
+      ![link.id, link.previous].some((id) => id && this.#connection.erased.has(toHex(id)))
+    );
   }
 
   async #markUpheld(hit: Hit): Promise<Hit> {
@@ -127,16 +183,24 @@ class VersionWalker {
   }
 
   async #byClinician({ writer }: Pick<Hit, 'writer'>, patient: Uint8Array): Promise<boolean> {
-    if (equalBytes(writer, patient)) return false;
+    return !equalBytes(writer, patient) && isClinicianKind(await this.#roleOf(writer));
+  }
+
+  async #roleOf(writer: Uint8Array): Promise<Person['role'] | undefined> {
     const name = toHex(writer);
     const answer =
-      this.#isClinician.get(name) ??
-      readRoles(this.#connection, [writer], this.#options).then((roles) => isClinicianKind(roles.get(name)));
-    this.#isClinician.set(name, answer);
+      this.#roles.get(name) ??
+      readRoles(this.#connection, [writer], this.#options).then((roles) => roles.get(name));
+    this.#roles.set(name, answer);
     return await answer;
   }
 
   async #find(id: Uint8Array): Promise<VersionLink | undefined> {
+    const link = await this.#read(id);
+    return link && (await this.#withoutRefiled(link));
+  }
+
+  async #read(id: Uint8Array): Promise<VersionLink | undefined> {
     const hit = this.#hits.get(toHex(id));
     const known = hit ? linkOf(hit) : this.#lookup.known?.(id);
     if (known) return known;

@@ -94,6 +94,10 @@ export async function usableGrants(
   return grants.filter((grant) => stateOf(grant) === 'running');
 }
 
+/** Whether any of these grants is neither revoked nor expired. */
+export const hasLiveGrants = (grants: readonly Grant[], nowMs: number): boolean =>
+  grants.some(({ revokedHeight, expiresAtMs }) => revokedHeight === null && nowMs < expiresAtMs);
+
 /** The part that determines a share's state: one that was not revoked, if there is any. */
 export const leadingPart = (head: Grant, parts: readonly Grant[]): Grant =>
   parts.find(({ revokedHeight }) => revokedHeight === null) ?? head;

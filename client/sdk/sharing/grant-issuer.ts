@@ -52,6 +52,7 @@ import { splitScope } from './scope.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { setMarks } from '../withholding/marks.ts';
 
 /** The treatment purpose. By default, only grants with this purpose are extended to new key generations. */
 export const TREATMENT = 'TREAT';
@@ -66,7 +67,11 @@ const ZONE_AHEAD_MS = 14 * HOUR_MS;
 type Granted = Submitted & { grant: Uint8Array };
 
 /** A grant whose issuer may have checked that it holds every current entry of some lists. */
-type CheckedInit = GrantInit & { readonly completeLists?: readonly string[] };
+export type CheckedInit = GrantInit & {
+  readonly completeLists?: readonly string[];
+  /** The records in its compartments that it must not open. Default: those that the repair step finds. */
+  readonly withheld?: readonly Uint8Array[];
+};
 
 interface Plan {
   readonly condition: GrantCondition;
@@ -118,7 +123,7 @@ export class GrantIssuer {
     const [first, ...rest] = splitScope([...found.names, ...found.fallback], sizeMax);
     if (first === undefined || rest.length === 0)
       return await this.#issue(init, { ...plan, listed: { ...found, serial: wanted.serial } }, options);
-    const key = JSON.stringify([init, wanted.serial, first, rest]);
+    const key = JSON.stringify([{ ...init, withheld: [] }, wanted.serial, first, rest]);
     const done = this.#unfinished.get(key) ?? [];
     this.#unfinished.set(key, done);
     const head = (done[0] ??= await this.#issue(
@@ -187,6 +192,12 @@ export class GrantIssuer {
     if (box && !isRunning) await this.#recordCopy(patient, grant, box, options);
     const running = link === undefined ? {} : { running: { condition: link, serial, parts } };
     const body = { ...sealed, expiresAtMs, request: init.request ?? null, ...running };
+    // The marks come first, so that there is no block in which the grant opens these records.
+    await setMarks(
+      submission,
+      { patient, records: init.withheld ?? [], mark: 'evidence', grants: [grant] },
+      options,
+    );
     const submitted = await submission.submit('grant.create', body, options);
     vault.grants.push({
       grant,

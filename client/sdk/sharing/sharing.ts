@@ -41,7 +41,7 @@ import { withGap } from '../search/search-gaps.ts';
 import { GivenShares, type GivenShare } from './given-shares.ts';
 import { isAllShared, scopeOf } from './scope.ts';
 import { parseGrantCoverage } from './grant-compartments.ts';
-import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
+import { GrantIssuer, monthsUntil, TREATMENT, type CheckedInit } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
 import { compartmentText } from '../search/search-compartments.ts';
@@ -49,6 +49,7 @@ import { followState } from '../ledger/follow-state.ts';
 import { uniqueIds } from '../collections.ts';
 import { patientLogCacheFor } from '../search/record-log.ts';
 import { searchShared, type SharedQuery } from '../withholding/shared-search.ts';
+import type { ShareUpkeep } from '../repair/share-upkeep.ts';
 
 /** The terms of a new grant. `sharing.grant` has defaults for `months` and `purpose`. */
 export interface GrantInit extends RecordSelection {
@@ -89,8 +90,10 @@ export class Sharing {
   readonly #issuer: GrantIssuer;
   readonly #received: ReceivedGrants;
   readonly #records: Records;
+  readonly #upkeep: ShareUpkeep;
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+  constructor(connection: Connection, keyrings: Keyrings, records: Records, upkeep: ShareUpkeep) {
+    this.#upkeep = upkeep;
     this.#records = records;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -265,8 +268,29 @@ export class Sharing {
     const { months, purpose = TREATMENT } = init;
     if (!Number.isSafeInteger(init.expiresAtMs))
       throw new ClientError('input-invalid', { what: 'expiresAtMs must be a time in milliseconds' });
-    const scope = months === undefined ? await this.#defaultScope(init, options) : { months };
-    return await this.#issuer.issue({ ...init, ...scope, purpose }, options);
+    const { patient, categories, further = [] } = init;
+    if (months !== undefined)
+      return await this.#issuer.issue(await this.#repaired({ ...init, months, purpose }, options), options);
+    checkCategories(categories);
+    const next = {
+      scope: [{ categories }, ...further],
+      isLimited: false,
+      isForTreatment: purpose === TREATMENT,
+    };
+    const { withheld, incomplete } = await this.#upkeep.beforeGrant(patient, next, options);
+    const scope = await this.#defaultScope(init, options);
+    const completeLists = scope.completeLists.filter((name) => !incomplete.includes(name));
+    return await this.#issuer.issue({ ...init, ...scope, completeLists, purpose, withheld }, options);
+  }
+
+  async #repaired(init: CheckedInit, options: CallOptions): Promise<CheckedInit> {
+    const { patient, categories, months, further = [] } = init;
+    const { withheld } = await this.#upkeep.beforeGrant(
+      patient,
+      { scope: [{ categories, months }, ...further], isForTreatment: init.purpose === TREATMENT },
+      options,
+    );
+    return { ...init, withheld };
   }
 
   /**
@@ -275,10 +299,13 @@ export class Sharing {
    * pass only categories that you have checked.
    */
   async grantInParts(
-    init: GrantInit & { readonly completeLists?: readonly string[] },
+    init: CheckedInit,
     options: CallOptions = {},
   ): Promise<Submitted & { grant: Uint8Array }> {
-    return await this.#issuer.issueInParts(init, options);
+    return await this.#issuer.issueInParts(
+      init.withheld ? init : await this.#repaired(init, options),
+      options,
+    );
   }
 
   /** The current month, and for each category the months in which it has records. */
@@ -286,8 +313,10 @@ export class Sharing {
     { patient, categories, further = [] }: Pick<GrantInit, 'patient' | 'categories' | 'further'>,
     options: CallOptions,
   ): Promise<Pick<GrantInit, 'months' | 'further'> & { completeLists: string[] }> {
-    checkCategories(categories);
-    const { hits, complete } = await this.#records.search({ patient, categories, keywords: '*' }, options);
+    const { hits, complete } = await this.#records.search(
+      { patient, categories, keywords: '*', withRefiled: true },
+      options,
+    );
     const filled = scopeOf(hits.map(({ compartment }) => compartment));
     const completeLists = LIST_CATEGORIES.filter((name) => complete && categories.includes(name));
     const nowMs = this.#connection.clock.now();

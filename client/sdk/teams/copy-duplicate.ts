@@ -4,7 +4,15 @@
  */
 import { recordIdOf, toHex, utf8 } from '#crypto';
 import { readRecord, readWriters, STATE, type RecordEntry } from '#consensus/ledger';
-import { CATEGORIES, isListEntry, LIMITS_RECORD, messageKeyword } from '#client/clinical';
+import {
+  CATEGORIES,
+  categoryOf,
+  isListEntry,
+  LIMITS_RECORD,
+  messageKeyword,
+  sharingCategoryOf,
+  toR4,
+} from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../collections.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
@@ -149,8 +157,9 @@ function copyOf(original: OpenedRecord, survivor: Uint8Array): UploadRecord | un
   const bytes = utf8(
     new TextDecoder().decode(original.resource).replaceAll(toHex(hit.patient), toHex(survivor)),
   );
-  // The survivor's running shares must get the duplicate's current allergies.
-  const filing = isListEntry(resource) ? { category } : { category, month };
+  // The survivor's running shares must get the duplicate's current allergies and directives.
+  const isRuled = category !== categoryOf(resource) && category === sharingCategoryOf(toR4(resource));
+  const filing = isRuled ? {} : isListEntry(resource) ? { category } : { category, month };
   return { ...resourceRecord(resource, { ...filing, bytes, keywords }), origin };
 }
 

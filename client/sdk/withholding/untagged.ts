@@ -18,7 +18,7 @@ import { parseTerms, type Hit, type SearchInit, type SearchResult } from '../sea
 
 const UNTAGGED_KEYWORD = 'text:none';
 const STRUCTURAL =
-  /^(?:\*|hl7$|flag:abnormal$|(?:type|category|month|author|alert|text|id|filed|replaces|summary|message|marks|file[\w-]*):)/;
+  /^(?:\*|hl7$|flag:abnormal$|(?:type|category|month|author|alert|text|id|link|filed|replaces|summary|message|marks|file[\w-]*):)/;
 /** Programs of earlier releases find a directive or a blood group for the emergency summary only by these. */
 const KEY_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
 

@@ -11,6 +11,7 @@ import type { Hit } from '../../search/search.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartRecords } from '../chart-records.ts';
 import type { FoundRecords, RecordQuery } from '../source.ts';
+import { readRefiled } from '../../records/refiled.ts';
 
 /** A record that holds an entry, or a copy of it. */
 export interface EntryCopy {
@@ -81,6 +82,23 @@ export async function readChains(
       .filter((id) => !known.has(toHex(id)));
   }
   return [...known.values()].toSorted((a, b) => a.height - b.height || a.sequence - b.sequence);
+}
+
+/** Adds each record's refiled versions behind it. */
+export async function withRefiledVersions<T extends Pick<EntryCopy, 'id'>>(
+  client: PhrClient,
+  copies: readonly T[],
+  options: CallOptions,
+): Promise<T[]> {
+  const refiled = await readRefiled(
+    client,
+    copies.map(({ id }) => id),
+    options,
+  );
+  return copies.flatMap((copy, i) => [
+    copy,
+    ...(refiled[i] ?? []).flatMap(({ id, erasedHeight }) => (erasedHeight === null ? { ...copy, id } : [])),
+  ]);
 }
 
 /**

@@ -13,9 +13,10 @@ import type { ChartGap } from '../gaps.ts';
 import { readHistory } from '../history.ts';
 import { leavesTrace } from '../removed.ts';
 import { currentRecords, findCorrections } from '../versions.ts';
-import { findSummaries, readChains, type EntryCopy, type FoundCopy } from './copies.ts';
+import { findSummaries, readChains, withRefiledVersions, type EntryCopy, type FoundCopy } from './copies.ts';
 import { CopyFinder } from './copy-finder.ts';
 import { withRights, type ErasureRight } from './rights.ts';
+import { isRefiled } from '../../records/refiled.ts';
 
 export interface ErasureContext extends Pick<ChartContext, 'client' | 'records'> {
   readonly patient: Uint8Array;
@@ -55,7 +56,7 @@ export async function planEntryErasure(
   options: EraseOptions,
 ): Promise<ErasurePlan> {
   const { client, records, patient } = context;
-  const chain = await readChains(client, [id], options);
+  const chain = withoutRefiled(await readChains(client, [id], options));
   if (!chain.some((entry) => equalBytes(entry.patient, patient)))
     throw new ClientError('not-found', { what: 'record' });
   const last = chain.findLast(({ erasedHeight }) => erasedHeight === null);
@@ -68,7 +69,7 @@ export async function planEntryErasure(
       throw error;
     }));
   const known = history?.records.map(({ hit }) => hit.recordId) ?? [];
-  const all = await readChains(client, [id, ...known], options);
+  const all = withoutRefiled(await readChains(client, [id, ...known], options));
   const versions = ownVersionsOf(id, all, history?.records ?? []) ?? all;
   const isLast = (entry: RecordEntry): number => Number(equalBytes(entry.id, last?.id ?? id));
   const ordered = versions.toSorted((a, b) => isLast(a) - isLast(b));
@@ -80,6 +81,16 @@ export async function planEntryErasure(
     : plan.copies.filter(({ isDue, isRequested }) => isDue || isRequested);
   return { ...plan, copies, gaps: [...plan.gaps, ...(history?.missing ?? [])] };
 }
+
+/** A refiled version is erased with its original, and counts by itself only if it has outlived that. */
+const withoutRefiled = (versions: readonly RecordEntry[]): RecordEntry[] =>
+  versions.filter(
+    (one) =>
+      !isRefiled(one) ||
+      versions.some(
+        ({ amendedBy, erasedHeight }) => erasedHeight !== null && amendedBy && equalBytes(amendedBy, one.id),
+      ),
+  );
 
 /**
  * The patient's own versions of a corrected entry, which are erased without the clinician's entry. Undefined
@@ -130,7 +141,9 @@ export async function planErasure(
   const summaries = Number.isFinite(quotedSince) ? await findSummaries(records, quotedSince, options) : [];
   const own = versions.map(({ id }): EntryCopy => ({ id, kind: 'version' }));
   const isOther = ({ id }: EntryCopy): boolean => !ids.has(toHex(id));
-  const copies = distinct([...[...summaries, ...attached].filter(isOther), ...own]);
+  const copies = distinct(
+    await withRefiledVersions(client, [...[...summaries, ...attached].filter(isOther), ...own], options),
+  );
   return {
     copies: await withRights(client, patient, copies, options),
     kept: distinct([...kept.values(), ...opened.flatMap(duplicateOf)]),

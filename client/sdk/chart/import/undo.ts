@@ -16,6 +16,7 @@ import { loadErasure } from '../erase/load.ts';
 import type { ErasureContext } from '../erase/plan.ts';
 import { isPatientOrGuardian, withRights } from '../erase/rights.ts';
 import { readLastImport, type ImportJournal } from './journal.ts';
+import { readRefiled } from '../../records/refiled.ts';
 
 /** Options of `chart.undoImport`. */
 export interface UndoImportOptions extends Omit<CallOptions, 'onProgress' | 'known' | 'summary'> {
@@ -67,12 +68,27 @@ export async function undoImport(
         done += group.length;
         onProgress?.({ done, total: all.length });
       }
+      const amended = entries.flatMap((entry) => (entry?.amendedBy ? entry : []));
+      const refiled = await readRefiled(
+        client,
+        amended.map(({ id }) => id),
+        options,
+      );
+      for (const group of chunks(
+        refiled.flat().filter(({ erasedHeight }) => erasedHeight === null),
+        ERASE_RECORDS_MAX,
+      ))
+        await client.erasure.erase(
+          patient,
+          group.map(({ id }) => id),
+          options,
+        );
       count += left.length;
       firstHeight = Math.min(firstHeight, ...entries.flatMap((entry) => entry?.height ?? []));
-      changedSince += entries.filter(
-        (entry) =>
-          entry?.amendedBy && last.record.has(toHex(entry.id)) && !last.withdrawn.has(toHex(entry.amendedBy)),
-      ).length;
+      changedSince += amended.filter((entry, i) => {
+        const { amendedBy } = refiled[i]?.at(-1) ?? entry;
+        return amendedBy && last.record.has(toHex(entry.id)) && !last.withdrawn.has(toHex(amendedBy));
+      }).length;
     }
     return count;
   };

@@ -324,6 +324,7 @@ export const recordDisplayAr: DisplayMessages = {
   'patient-correction': 'تصحيح من المريض، لم يؤكده أحد من الطاقم الطبي',
   'guardian-correction': 'تصحيح من الوصي، لم يؤكده أحد من الطاقم الطبي',
   'stated-by': 'أفاد به {who}',
+  'refiled-by': 'أعاد تصنيفه {who}',
   'imported-by': 'استورده {who}',
   'confirmed-by': 'أكّدها {who}',
   'author.doctor': 'طبيب',

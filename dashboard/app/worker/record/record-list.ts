@@ -1,6 +1,6 @@
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
+import { originalOf, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import {
   addedSearchNames,
   at,
@@ -204,13 +204,13 @@ export async function recordRows(
   entries: ReadonlyMap<OpenedRecord, readonly OpenedRecord[]> = foldReports(records, displayContext),
 ): Promise<RecordListRow[]> {
   const { client, options } = chart;
-  const writers = records.map(({ hit }) => hit.writer);
+  const writers = records.map(({ hit }) => originalOf(hit).writer);
   const [who, withheld] = await Promise.all([lookUpPeople(client, writers, options), withheldEntries(chart)]);
   const rows = [...entries].map(([record, behind]) => ({
     ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
-    ...writerFacts(chart, who(record.hit.writer)),
+    ...writerFacts(chart, who(originalOf(record.hit).writer)),
     isWithheld: withheld.has(toHex(record.hit.recordId)),
-    isByPatient: equalBytes(record.hit.writer, record.hit.patient),
+    isByPatient: equalBytes(originalOf(record.hit).writer, record.hit.patient),
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: seriesSummary(parseRecordResource(record)),
   }));

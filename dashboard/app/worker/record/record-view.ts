@@ -2,6 +2,8 @@ import { decodeRecordHeader, equalBytes, toHex } from '#crypto';
 import {
   buildDisplayContext,
   isReplaced,
+  linkKeywords,
+  originalOf,
   parseRecordResource,
   successorOf,
   type Hit,
@@ -10,6 +12,7 @@ import {
 import {
   at,
   attachedText,
+  clinicalMonthOf,
   isGloballyUnique,
   isHl7Original,
   objectsOf,
@@ -88,7 +91,7 @@ export async function recordView(
   const opened = await recordById(chart, input.record);
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
-  const writer = toHex(hit.writer);
+  const writer = toHex(originalOf(hit).writer);
   const [author, withholding, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     withholdingView(chart, hit.recordId),
@@ -171,8 +174,8 @@ function originalView(original: JsonObject): AttachmentView[] {
 }
 
 /**
- * Finds an attachment's content, inline or in a Binary. Our own Binaries are filed under their document's
- * month; imported ones have no date, and so no month.
+ * Finds an attachment's content, inline or in a Binary. A Binary is usually filed with its document. It is
+ * undated if it came first or from an earlier release, and may be filed with another entry that refers to it.
  */
 async function attached(
   chart: ChartAccess,
@@ -208,7 +211,17 @@ async function attached(
     );
     if (beside.length > 0) return beside;
   }
-  return among((await findAndOpenRecords(chart, query)).records);
+  const linked = from && { keywords: query.keywords, anyOf: linkKeywords(from) };
+  const documents = {
+    ...query,
+    categories: ['document'],
+    months: [...new Set([clinicalMonthOf(from), PERIOD_ALL])],
+  };
+  for (const place of [query, ...(linked?.anyOf.length ? [linked] : []), documents]) {
+    const found = among((await findAndOpenRecords(chart, place)).records);
+    if (found.length > 0) return found;
+  }
+  return [];
 }
 
 const isNextTo = (hit: Hit, document: Hit): boolean =>

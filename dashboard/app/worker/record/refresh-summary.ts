@@ -9,7 +9,7 @@ const running = mapPerClient<Promise<void>>();
 
 /**
  * Updates the emergency summary in the background, to pick up records from programs that do not update it
- * themselves. Then writes the chart's checkpoint if one is due.
+ * themselves. Then writes the chart's checkpoint if one is due, and repairs its shares.
  */
 export function refreshSummaryInBackground({ client, patient }: ChartAccess, isCheckpointDue = false): void {
   const chart = {
@@ -20,6 +20,7 @@ export function refreshSummaryInBackground({ client, patient }: ChartAccess, isC
   const refresh = async (): Promise<void> => {
     await tryRefreshSummary(chart);
     if (isCheckpointDue) await chartOf(chart).updateCheckpoint(chart.options).catch(ignoreFailure);
+    await chartOf(chart).repairShares(chart.options);
   };
   const tasks = running(client);
   tasks.set(toHex(patient), (tasks.get(toHex(patient)) ?? Promise.resolve()).then(refresh, refresh));

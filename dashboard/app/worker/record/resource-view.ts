@@ -1,4 +1,4 @@
-import { isReplaced, parseRecordResource, type OpenedRecord, type PhrClient } from '#client/sdk';
+import { isReplaced, originalOf, parseRecordResource, type OpenedRecord, type PhrClient } from '#client/sdk';
 import {
   at,
   authorshipOf,
@@ -146,10 +146,10 @@ export function recordFacts(
   return {
     id: toHex(hit.recordId),
     header: hit.header.toString(),
-    writer: toHex(hit.writer),
+    writer: toHex(originalOf(hit).writer),
     isOwn: equalBytes(hit.writer, client.keys.id),
     height: hit.height,
-    anchoredMs: hit.timeMs,
+    anchoredMs: originalOf(hit).timeMs,
     category: hit.compartment.category,
     period: hit.compartment.period,
     mediaType,

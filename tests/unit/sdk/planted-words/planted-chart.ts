@@ -1,5 +1,4 @@
 /** A chart full of planted words, and the comparison of its shares with their forms. */
-import fc from 'fast-check';
 import { expect } from 'vitest';
 import { openRecords } from '#client/clinical';
 import { fileInUrl, toHex } from '#node/client';
@@ -17,6 +16,7 @@ import { releasedClient, releasedSdk, type InstalledRelease } from '../../../sup
 import { openEverything, textOf } from './open-everything.ts';
 import { Words, wordsIn } from './words.ts';
 import { WRITERS } from './writers.ts';
+import { fc } from '../../../seeded.ts';
 
 const LONG_AGO = '2014-03-10';
 /** Release 0.3.0 read no HL7 files, and its SDK had no call for tables or documents. */
@@ -58,7 +58,7 @@ export class PlantedChart {
           today,
           plant,
           importFile,
-          isReleased: release !== undefined,
+          release,
         });
       }
     }

@@ -16,7 +16,7 @@ export interface Writing {
   /** The day of the events, and the day on which they are entered. */
   readonly day: string;
   readonly today: string;
-  readonly isReleased: boolean;
+  readonly release: string | undefined;
   readonly plant: (name: string, ...places: Place[]) => string;
   readonly importFile: (name: string, text: string) => Promise<unknown>;
 }
@@ -27,17 +27,17 @@ const loinc = (code) => coded('http://loinc.org', code);
 const kind = (code) => ({ category: [coded(`${HL7}observation-category`, code)] });
 const RESTRICTED = { security: coded(`${HL7}v3-Confidentiality`, 'R').coding };
 
-function toolsOf({ day, today, plant }: Writing) {
+function toolsOf({ day, today, release, plant }: Writing) {
+  // Release 0.3.0 filed a current entry under its own date, so only that month is sure to have it.
+  const [filed, other] = release === '0.3.0' ? [day, today] : [today, day];
   return {
     time: `${day}T00:00:00Z`,
     stamp: `${day.replaceAll('-', '')}000000+0000`,
     dated: (name, category) => plant(name, { category, day }),
-    current: (name, category) => plant(name, { category, day: today, isCurrent: true }, since(category)),
+    current: (name, category) =>
+      plant(name, { category, day: filed, isCurrent: true }, { category, day: other, isOptional: true }),
     quoted: (name, category) => plant(name, { category: 'document', day }, { category, isQuoted: true }),
   };
-  function since(category): Place {
-    return { category, day, isOptional: true };
-  }
 }
 
 async function forms(writing: Writing) {
@@ -264,10 +264,10 @@ async function cda(writing: Writing) {
 }
 
 async function tables(writing: Writing) {
-  const { day, isReleased, plant, importFile } = writing;
+  const { day, release, plant, importFile } = writing;
   const { dated } = toolsOf(writing);
   // Earlier releases copied unread columns into the readings, which the threat model lists as a limit.
-  const unread = (name, category) => (isReleased ? dated(name, category) : plant(name));
+  const unread = (name, category) => (release ? dated(name, category) : plant(name));
   await importFile(
     'diary.csv',
     `time,systolic,diastolic,comment,intakes\n${day} 00:00,142,91,${dated('comment', 'vital-signs')},${unread('intakes', 'vital-signs')}\n`,

@@ -1,0 +1,135 @@
+/**
+ * The repair step. Nodes cannot read a chart, so whoever may share it makes its shares open what their terms say,
+ * whichever release stored the records. It never moves a record: it takes one out with a mark, and brings one in with a
+ * refiled version. It compares what is with what should be, so it can be interrupted and repeated.
+ */
+import { fromHex, toHex } from '#crypto';
+import { LIST_CATEGORIES, PERIOD_ALL } from '#client/clinical';
+import type { QueuedRecord } from '../records/seal-and-upload.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
+import { bringInEntries, withholdMisdated } from './entries.ts';
+import { StoredParts } from './parts.ts';
+import { reaches, RepairRun, type RepairContext, type RepairedShare } from './repair-run.ts';
+import { updateExtracts } from '../extracts/update-extracts.ts';
+import { findExtracts } from '../extracts/find-extracts.ts';
+import { idOf } from '../checkpoint/key-sources.ts';
+import { repairMarks } from '../withholding/repair.ts';
+import { trimAddedMonths } from './added-months.ts';
+
+/** Refusals which show that somebody else is repairing or correcting the same records. */
+const RACES = ['previous-amended', 'record-exists', 'record-erased'];
+const ATTEMPTS_MAX = 3;
+
+/** A share that is about to be given. */
+export interface NextShare extends Pick<RepairedShare, 'scope' | 'isLimited' | 'includeCurrent'> {
+  /** Only a share for treatment gets the extracts of documents. */
+  readonly isForTreatment: boolean;
+  /** Chooses the final compartments once the entries are refiled. `surplus` has the hex ids of what they open needlessly. */
+  readonly settle?: (
+    options: CallOptions,
+  ) => Promise<Pick<RepairedShare, 'scope'> & { readonly surplus: readonly string[] }>;
+}
+
+export interface Repair {
+  /** What must be withheld from the next share before it is given. */
+  readonly withheld: readonly Uint8Array[];
+  /** The categories that lack an entry which could not be refiled. */
+  readonly incomplete: readonly string[];
+  /** See `RepairRun.isSettled`. */
+  readonly isSettled: boolean;
+}
+
+export async function repairChart(
+  context: RepairContext,
+  next: NextShare | undefined,
+  options: CallOptions,
+): Promise<Repair> {
+  return await retryOnRefusal(RACES, ATTEMPTS_MAX, async () => {
+    const { missing } = await repairMarks(context, options);
+    const run = await RepairRun.begin(context, options);
+    const planned = next && {
+      ...next,
+      grants: [],
+      timeMs: context.now(),
+      height: Infinity,
+      isFrozen: false,
+      withheld: new Set<string>(),
+    };
+    const gaining = [...run.live, ...(planned ? [planned] : [])].filter(({ isFrozen }) => !isFrozen);
+    const incomplete = await bringInEntries(run, gaining);
+    const extract = async (): Promise<void> => {
+      const wanted =
+        next?.isForTreatment &&
+        next.scope.find(({ categories }) => categories.some((name) => LIST_CATEGORIES.includes(name)));
+      if (!run.hasMarks || (!wanted && run.live.length === 0)) return;
+      await updateExtracts(context, run.options, wanted || undefined);
+      run.options.known?.clear();
+    };
+    await extract();
+    const shares = [...run.live];
+    for (const share of shares) await trimAddedMonths(run, share);
+    if (planned) {
+      const { scope = planned.scope, surplus = [] } = (await planned.settle?.(run.options)) ?? {};
+      const extracts = planned.isForTreatment ? [] : await findExtracts(context.records, run.options);
+      await run.mark(planned, [...surplus, ...extracts.map(idOf)], true);
+      shares.push({ ...planned, scope });
+    }
+    for (const share of shares) await withholdMisdated(run, share);
+    // An extract names the versions of its document's Binary.
+    if (await alignParts(run, shares)) await extract();
+    return {
+      withheld: Array.from(planned?.withheld ?? [], fromHex),
+      incomplete,
+      isSettled: run.isSettled && missing.every(({ reason }) => reason !== 'unavailable'),
+    };
+  });
+}
+
+/** Before an upload: a part that arrives ahead of its entry is undated, so it is withheld from limited shares. */
+export async function withholdOrphans(
+  context: RepairContext,
+  records: readonly QueuedRecord[],
+  options: CallOptions,
+): Promise<readonly QueuedRecord[]> {
+  const run = await RepairRun.begin(context, options);
+  if (!(await run.canMark())) return records;
+  const limited: RepairedShare[] = [];
+  for (const share of run.live) if (await run.isLimited(share)) limited.push(share);
+  return records.map((record) => {
+    if (record.loose !== 'orphan') return record;
+    const shares = limited.filter((share) =>
+      reaches(share, { categories: [record.category], months: [PERIOD_ALL] }),
+    );
+    return { ...record, withheldFrom: shares.flatMap(({ grants }) => grants) };
+  });
+}
+
+/**
+ * After an upload: gives running shares the parts of their entries.
+ * @param entries the upload's entries, if none of its parts was left without its entries' readers
+ */
+export async function followUpload(
+  context: RepairContext,
+  entries: readonly Uint8Array[] | undefined,
+  options: CallOptions,
+): Promise<void> {
+  await retryOnRefusal(RACES, ATTEMPTS_MAX, async () => {
+    const run = await RepairRun.begin(context, options);
+    if (await alignParts(run, run.live, entries && new Set(entries.map(toHex))))
+      await updateExtracts(context, run.options);
+  });
+}
+
+/** @returns whether a Binary was refiled */
+async function alignParts(
+  run: RepairRun,
+  shares: readonly RepairedShare[],
+  written?: ReadonlySet<string>,
+): Promise<boolean> {
+  const [medications, binaries] = [new StoredParts(run, 'Medication'), new StoredParts(run, 'Binary')];
+  for (const share of shares) await medications.align(share, written);
+  const { refiled } = run;
+  for (const share of shares) await binaries.align(share, written);
+  return run.refiled > refiled;
+}

@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import {
+  clinicalMonthOf,
+  filingMonthOf,
+  isCurrentEntry,
+  partReferencesOf,
+  sharingCategoryOf,
+} from '#client/clinical';
+import { ADDED_BY_TYPE } from '../../../client/clinical/category.ts';
+import { SHAREABLE_CATEGORIES } from '../../../dashboard/app/pages/sharing/share-values.ts';
+
+const nowMs = Date.parse('2026-11-22T12:00:00Z');
+const coded = (code, system = 'http://loinc.org') => ({ coding: [{ system, code }] });
+const of = (resourceType, more = {}) => ({ resourceType, ...more });
+const result = (code, more = {}) => of('Observation', { code, valueString: 'x', ...more });
+
+describe('the category by which a resource is shared', () => {
+  it.each([
+    ['a potassium', result(coded('2823-3')), 'laboratory'],
+    ['a potassium by name', result({ text: 'Potassium' }), 'laboratory'],
+    ['a blood group', result(coded('882-1')), 'laboratory'],
+    ['a pressure under SNOMED CT', result(coded('271649006', 'http://snomed.info/sct')), 'vital-signs'],
+    ['an unknown finding', result({ text: 'Mood' }), 'document'],
+    [
+      'an examination with a pulse',
+      result({ text: 'Visit' }, { component: [{ code: coded('8867-4') }, { code: { text: 'Mood' } }] }),
+      'document',
+    ],
+    ['an answer about allergies', result({ text: 'Allergies' }), 'allergy'],
+    ['a code status', result({ text: 'Code status' }), 'condition'],
+    ['an advance directive', of('Consent', { scope: coded('adr') }), 'condition'],
+    ['an order not to resuscitate', of('ServiceRequest', { doNotPerform: true }), 'condition'],
+    ['an order not to give a drug', of('MedicationRequest', { doNotPerform: true }), 'medication'],
+    ['an alert', of('Flag'), 'condition'],
+    ['a consent about data', of('Consent', { scope: coded('patient-privacy') }), 'other'],
+    ...['Communication', 'AuditEvent', 'Provenance', 'Invoice'].map((type) => [type, of(type), 'other']),
+  ])('of %s', (_, resource, category) => {
+    expect(sharingCategoryOf(resource)).toBe(category);
+  });
+
+  it('is on the share form for every clinical type', () => {
+    expect(SHAREABLE_CATEGORIES).toEqual(expect.arrayContaining(Object.values(ADDED_BY_TYPE)));
+  });
+});
+
+it.each([
+  [of('Consent', { dateTime: '2014-03-10' }), '2014-03'],
+  [of('Condition', { abatementDateTime: '2014-03-10' }), '2014-03'],
+  [of('MedicationStatement', { status: 'completed', effectivePeriod: { end: '2014-03' } }), '2014-03'],
+  [of('DocumentReference', { content: [{ attachment: { creation: '2014-03-10' } }] }), '2014-03'],
+  [of('Specimen', { collection: { collectedPeriod: { start: '2014-03-10' } } }), '2014-03'],
+  [of('Observation', { effectiveTiming: { event: ['2014-03-10'] } }), '2014-03'],
+  [of('Procedure', { performedDateTime: '2014' }), '2014-01'],
+  [of('Procedure', { meta: { lastUpdated: '2014-03-10T00:00:00Z' } }), 'all'],
+  [of('Goal', { target: [{ dueDate: '2031-01-01' }] }), 'all'],
+  [of('FamilyMemberHistory', { bornDate: '1950-01-01' }), 'all'],
+  [of('RelatedPerson', { period: { start: '2014-03-10' } }), 'all'],
+])('files %j under %s, and still derives its id from no month', (resource, month) => {
+  expect([filingMonthOf(resource, { nowMs }), clinicalMonthOf(resource)]).toEqual([month, 'all']);
+});
+
+it.each([
+  [of('Flag', { status: 'active', period: { start: '2014' } }), true],
+  [of('Flag', { status: 'active', period: { end: '2014' } }), false],
+  [of('Consent', { status: 'proposed', scope: coded('adr') }), true],
+  [of('Consent', { status: 'inactive', scope: coded('adr') }), false],
+  [of('ServiceRequest', { status: 'active' }), false],
+])('counts %j as current: %s', (resource, isCurrent) => {
+  expect(isCurrentEntry(resource, nowMs)).toBe(isCurrent);
+});
+
+it('finds the references to parts, and no others', () => {
+  const resource = of('DiagnosticReport', {
+    subject: { reference: 'urn:uuid:patient' },
+    extension: [{ url: 'https://example.org/extension' }],
+    contained: [{ medicationReference: { reference: 'urn:uuid:drug' } }],
+    presentedForm: ['Binary/a', 'https://example.org/files/b', '#inside'].map((url) => ({ url })),
+  });
+  expect(partReferencesOf(resource).toSorted()).toEqual(['Binary/a', 'Binary/b', 'urn:uuid:drug']);
+});
