@@ -78,6 +78,13 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
 
+  /** The link is very slow and the network very busy. Every call must still succeed at its first attempt. */
+  congestion: {
+    args: [],
+    apply: () => true,
+    inject: ({ network }) => void (network.conditions = { roundTripMs: 1000, otherBlocksPerSecond: 12 }),
+  },
+
   /** Some nodes return no key shares. The network must tolerate one such node. */
   'nodes-down': {
     args: [['1', '2']],
@@ -158,11 +165,13 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
  */
 export async function withFault(world: World, transition: Transition, run: () => unknown): Promise<void> {
   const { name, args } = transition.step.fault!;
+  const { conditions } = world.network;
   const heal = (): void => {
+    world.network.conditions = conditions;
     world.wire.intercept = undefined;
     world.network.tampering = {};
   };
-  const isTolerated = name === 'nodes-down' && args[0] === '1';
+  const isTolerated = name === 'congestion' || (name === 'nodes-down' && args[0] === '1');
   if (!isTolerated) world.operate = (client) => repeating(client, (call) => repeatOnce(world, call, heal));
   try {
     const finish = await FAULTS[name]!.inject(world, transition, ...args);

@@ -44,9 +44,17 @@ export async function play(
     hoards.check(model);
   }
 
+  async function close(): Promise<void> {
+    for (const step of closingSteps(() => model)) await take(step);
+  }
+
   try {
-    for (const step of script.steps) await take(step);
-    if (isClosing) for (const step of closingSteps(() => model)) await take(step);
+    for (const step of script.steps) {
+      // An erasure would hide whatever had gone wrong before it.
+      if (isClosing && step.name === 'erase-person') await close();
+      await take(step);
+    }
+    if (isClosing) await close();
     if (model.isLiving) await hoards.pryBoxes(model);
     hoards.check(model);
     return { script: { ...script, steps }, days: model.day };

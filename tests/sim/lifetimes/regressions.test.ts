@@ -37,6 +37,10 @@ const SCRIPTS = {
     'check gp warm; correct gp allergy; check pat new; correct pat allergy; erase allergy',
   'a revocation whose answer was lost is repeated after a restart':
     'register; cover pat bob; backup; end-cover bob bob ! lose-answer 1; restart',
+  'the lists of everybody who read a record load after its erasure':
+    'register; assign pat alice; write pat urgent; share pat bob; share alice rosa; revoke pat bob; erase-person',
+  'a share opens on a slow link while other people commit many blocks':
+    'network 50 4; register; write pat allergy; share pat bob; check bob new ! congestion',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

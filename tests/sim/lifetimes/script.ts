@@ -78,11 +78,16 @@ export function isInSeason(model: Model, name: string): boolean {
   return model.backup.revocation ? ['write', 'measure', 'check', 'restart'].includes(name) : !!afterRestart;
 }
 
+/** Whether a fault may be injected into an act. Congestion fails no call, so it also fits a check. */
+export const mayStrike = (fault: string, act: string): boolean =>
+  !ACTS[act]!.isFaultless || (fault === 'congestion' && act === 'check');
+
 /** The model after a step, or undefined if the step is not allowed. */
 export function advance(before: Model, step: Step): Model | undefined {
   const { name, args, fault } = step;
   const act = ACTS[name]!;
-  if (!isInSeason(before, name) || !act.when(before, ...args) || (fault && act.isFaultless)) return undefined;
+  if (!isInSeason(before, name) || !act.when(before, ...args) || (fault && !mayStrike(fault.name, name)))
+    return undefined;
   const after = before.clone();
   act.apply(after, ...args);
   for (const person of participantsOf(step)) after.registered.add(person);

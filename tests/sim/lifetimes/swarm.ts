@@ -8,7 +8,7 @@ import { ACTS } from './acts/index.ts';
 import { PEOPLE, TEAM_NAMES, TEAMS } from './cast.ts';
 import { FAULTS } from './faults.ts';
 import { Model, NEWEST_RULES, OLDEST_RULES } from './model.ts';
-import { advance, isInSeason, type Script, type Step } from './script.ts';
+import { advance, isInSeason, mayStrike, type Script, type Step } from './script.ts';
 
 export const FEATURES = [...Object.keys(ACTS), ...Object.keys(FAULTS)];
 /** Acts that every lifetime needs in order to detect anything. */
@@ -54,6 +54,8 @@ export function drawScript(
   for (let attempt = 0; steps.length < length && attempt < length * ATTEMPTS_MAX; attempt++) {
     const step = drawStep(random, swarm, model);
     if (!step || model.patient === 'erased') break;
+    // Congestion commits hundreds of blocks, which would dominate the run time if it came often.
+    if (isCongested(step) && steps.some(isCongested)) continue;
     const before = model;
     if (!take(step) || step.name === 'check' || !random.chance(swarm.checkChance)) continue;
     const concerned = PEOPLE.filter(
@@ -61,8 +63,13 @@ export function drawScript(
     );
     take({ name: 'check', args: [random.pick(concerned) ?? 'pat', random.pick(['warm', 'new'])!] });
   }
+  // An erasure ends a lifetime, so it is seldom drawn as an ordinary step.
+  if (swarm.acts.some(({ name }) => name === 'erase-person') && random.chance(0.5))
+    take({ name: 'erase-person', args: [] });
   return { rules, steps };
 }
+
+const isCongested = ({ fault }: Step): boolean => fault?.name === 'congestion';
 
 function drawSwarm(
   random: Random,
@@ -117,8 +124,8 @@ function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined 
   const act = possible.find(({ weight }) => (point -= weight) < 0);
   if (!act) return undefined;
   const args = drawArguments(random, model, act.choices);
-  const fault = random.chance(swarm.faultChance) && !ACTS[act.name]!.isFaultless && random.pick(swarm.faults);
-  if (!fault) return { name: act.name, args };
+  const fault = random.chance(swarm.faultChance) && random.pick(swarm.faults);
+  if (!fault || !mayStrike(fault, act.name)) return { name: act.name, args };
   const writers = PEOPLE.filter((name) => model.scopeOf(name));
   const choose = (values: readonly string[]): string =>
     random.pick(values === PEOPLE ? writers : values) ?? 'pat';

@@ -511,7 +511,7 @@ export class World {
 
   async voteRules(version = RULES_KNOWN): Promise<void> {
     const proposal = { version, fromHeight: this.network.height + 2 };
-    await this.#decide(await this.administrator(0).submit('rules.propose', proposal));
+    await this.#decide(() => this.administrator(0).submit('rules.propose', proposal));
     const hadNetworkKey = this.rules >= 4;
     this.rules = version;
     if (!hadNetworkKey) await createNetworkKey(this.network);
@@ -522,14 +522,14 @@ export class World {
     const admission = admissionBody(this, 'fifth', keys, this.network.height + 2);
     this.network.addNode(keys);
     this.network.administrators.push([1, 2].map((k) => this.network.person(`administrator ${k} of fifth`)));
-    await this.#decide(await this.administrator(0).consortium.admit(admission));
+    await this.#decide(() => this.administrator(0).consortium.admit(admission));
     await this.#reshare();
   }
 
   /** Institution 3 leaves, which it can do once a fifth has joined. `mum` then signs in at another node. */
   async memberLeaves(): Promise<void> {
     const removal = { institution: this.network.nodes[3]!.id, fromHeight: this.network.height + 2 };
-    await this.#decide(await this.administrator(0).consortium.remove(removal));
+    await this.#decide(() => this.administrator(0).consortium.remove(removal));
     await this.#reshare();
     if (this.people.get('mum')?.home === 3) await this.#connectAt('mum', 0);
   }
@@ -556,7 +556,12 @@ export class World {
   }
 
   /** Makes all members but one vote for the first administrator's proposal. */
-  async #decide({ hash }: { hash: Uint8Array }): Promise<void> {
+  async #decide(propose: () => Promise<{ hash: Uint8Array }>): Promise<void> {
+    // A proposal names a height just ahead, which other people's blocks would pass.
+    const { conditions } = this.network;
+    this.network.conditions = {};
+    const { hash } = await propose();
+    this.network.conditions = conditions;
     const members = this.network.members().map((keys) => this.network.nodes.indexOf(keys));
     for (const node of members.slice(0, -1))
       for (const which of node === 0 ? [1] : [0, 1])

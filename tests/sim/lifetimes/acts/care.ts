@@ -1,6 +1,7 @@
 /** Actions on a patient's care: registration, cards, care teams, and closing the record. */
 import { CONSORTIUM } from '#consensus/ledger';
 import { DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
+import { loadLists } from '../checks/lists.ts';
 import { CARE_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
 import type { Acts } from './act.ts';
 
@@ -290,8 +291,11 @@ export const CARE_ACTS: Acts = {
     weight: 0.3,
     args: [],
     isFaultless: true,
-    when: (model) => model.readsAll('pat') && model.entries.length >= 3,
+    when: (model) => model.readsAll('pat') && model.entries.length >= 1,
     apply: (model) => void (model.patient = 'erased'),
-    run: async (world) => await (await world.as('pat')).erasure.erasePerson(world.patient),
+    async run(world) {
+      await (await world.as('pat')).erasure.erasePerson(world.patient);
+      await loadLists(world.administratorOf('pat'), 'administrator');
+    },
   },
 };

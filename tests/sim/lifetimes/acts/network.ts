@@ -1,4 +1,4 @@
-/** Actions on the network: time, votes, membership changes, and restarts from a backup. */
+/** Actions on the network: time, delay and traffic, votes, membership changes, and restarts from a backup. */
 import { NEWEST_RULES } from '../model.ts';
 import type { Acts } from './act.ts';
 
@@ -13,6 +13,21 @@ export const NETWORK_ACTS: Acts = {
     when: () => true,
     apply: (model, days) => void (model.day += Number(days)),
     run: (world, _model, days) => world.wait(Number(days)),
+  },
+
+  /** Sets the round-trip time in milliseconds, and other people's blocks per second. */
+  network: {
+    ...GENERAL,
+    weight: 3,
+    args: [
+      ['50', '50', '200'],
+      ['0', '4', '4'],
+    ],
+    when: () => true,
+    apply: () => undefined,
+    run(world, _model, roundTripMs, blocks) {
+      world.network.conditions = { roundTripMs: Number(roundTripMs), otherBlocksPerSecond: Number(blocks) };
+    },
   },
 
   vote: {

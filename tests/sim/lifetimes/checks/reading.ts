@@ -6,11 +6,13 @@ import { equalBytes, toHex } from '#crypto';
 import { readAudit, readAuditCount, readCheckpoint } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { NETWORK_START_MS } from '../../../unit/sdk/support/fake-network.ts';
+import { CAST } from '../cast.ts';
 import { CATEGORY_OF, monthOf, tokensIn } from '../entries.ts';
 import type { Entry, Model, Scope, Share } from '../model.ts';
 import { DAY_MS, unlessRefused, type World } from '../world.ts';
 import { checkAccessList } from './access-list.ts';
 import { must, mustWork } from './failure.ts';
+import { checkListsAfterErasure } from './lists.ts';
 
 interface Reader {
   readonly world: World;
@@ -37,6 +39,8 @@ export async function checkPerson(world: World, model: Model, name: string, devi
   for (const team of model.teams.keys())
     if (model.rules >= 5 && model.jobOf(name, team)) await checkRoster(reader, team);
   if (model.patient === 'erased' && model.rules >= 5) await checkDuplicatesAreErased(reader);
+  if (model.patient === 'erased' && name !== 'pat' && model.isActive(name))
+    await checkListsAfterErasure(world, client, CAST[name]!.role);
   const share = model.shares.get(name);
   if (share) await checkShare(reader, share);
   if (model.emergencyDoctor === name && model.isActive(name) && model.isLiving) await checkEmergency(reader);
