@@ -346,7 +346,8 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
       description:
         'Proposes a newer version of the ledger rules. "phr member list" shows which nodes and clients are not ready for it. ' +
         "Before the vote, update each institution's programs that read whole blocks (FHIR server, backup, replay) with its node. " +
-        'Installed SDKs, phr and gateways of release 0.3.0 or later keep working.',
+        'For version 6, also update older programs that read shares or import records. ' +
+        'Other installed SDKs, phr and gateways of release 0.3.0 or later keep working.',
       options: {
         '--rules <version>': 'the version (default: the newest that this program knows)',
         ...PROPOSAL_OPTIONS,

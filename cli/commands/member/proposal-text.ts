@@ -1,6 +1,6 @@
 /** How `phr member` shows proposals to voters. */
 import { toHex } from '#crypto';
-import type { MemberUpdate } from '#consensus/ledger';
+import { RULES, type MemberUpdate } from '#consensus/ledger';
 import type { OpenProposal } from '#client/sdk';
 import type { OlderClients } from '#node/api';
 
@@ -82,8 +82,15 @@ export function olderClientsText(members: readonly OlderClients[], version: numb
       : 'unknown: its node is unreachable or needs an update';
     return `  ${oneLine(name).padEnd(20)} ${text}\n`;
   });
-  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}`;
+  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}${version >= RULES.withholding ? WITHHOLDING_ADVICE : ''}`;
 }
+
+const WITHHOLDING_ADVICE = `
+Version 6 keeps some records out of shares. Before the vote, also update the
+programs of release 0.4.0 or earlier that read shares or import records. An older
+delegate's search is refused if it matches a withheld record, and an older
+importer withholds nothing.
+`;
 
 const UPDATE_ADVICE = `
 Before the vote, each institution must update the programs that read whole

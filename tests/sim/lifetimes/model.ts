@@ -32,6 +32,8 @@ export interface Entry {
   corrects?: number;
   isGone?: boolean;
   isAcknowledged?: boolean;
+  /** Who keeps the entry out of shares. */
+  withheldBy?: 'family' | 'doctor' | undefined;
 }
 
 /** A doctor in charge, a covering doctor or a guardian. */

@@ -41,6 +41,11 @@ const SCRIPTS = {
     'register; assign pat alice; write pat urgent; share pat bob; share alice rosa; revoke pat bob; erase-person',
   'a share opens on a slow link while other people commit many blocks':
     'network 50 4; register; write pat allergy; share pat bob; check bob new ! congestion',
+  'a withheld allergy stays out of a share through corrections, new keys and a restart':
+    'register; assign pat gp; write gp allergy; share gp bob; backup; withhold pat ! lose-answer 1; restart; check bob new; ' +
+    'correct pat allergy; correct gp allergy; replace-keys pat; check bob warm; stop-withholding pat',
+  'a doctor withholds for a patient who has only a card':
+    'found practice; enrol; write gp allergy; share gp bob; withhold partner; check bob new; stop-withholding gp',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

@@ -106,6 +106,26 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 5: { from: 1, kinds: 55 } },
     refusals: 73,
   },
+  'rules-6.chain': {
+    root: 'd07cfef14c1cf8feaa8f2c913fde5500576731c948fda7138f51be0fd652449c',
+    versions: { 5: { from: 1, kinds: 33 }, 6: { from: 148, kinds: 100 } },
+    refusals: 93,
+  },
+  'rules-6-genesis.chain': {
+    root: '96ee7caf7ccd9031f1ec89505f8f73e95d88b3e157e15be2f03206eb1ab1ce3f',
+    versions: { 6: { from: 1, kinds: 33 } },
+    refusals: 43,
+  },
+  'rules-6-disclosures.chain': {
+    root: 'b431208c4256c4ed412a14c0c64f958ffa00267ed1f690df8cf21d68e4718efe',
+    versions: { 6: { from: 1, kinds: 10 } },
+    refusals: 2,
+  },
+  'rules-6-care.chain': {
+    root: 'a24edc284b485668d10bb9394b22edbf5f1835ff9e7686207180063d92f54b58',
+    versions: { 6: { from: 1, kinds: 59 } },
+    refusals: 92,
+  },
 };
 
 const backend = await createNativeBackend();

@@ -13,6 +13,21 @@ function removeCorrections({ entries }: Model, { number }: Entry): void {
   for (const entry of entries) if (entry.corrects === number) entry.isGone = true;
 }
 
+/** Marks the oldest allergy, together with the corrections that stand beside it. */
+function setWithheld(model: Model, by: Entry['withheldBy']): void {
+  const { number } = oldest(model, 'allergy')!;
+  for (const entry of model.entries)
+    if (entry.number === number || entry.corrects === number) entry.withheldBy = by;
+}
+
+const mayWithhold = (model: Model, by: string): boolean =>
+  model.rules >= 6 && model.readsAll(by) && !model.isBehind(by);
+
+async function markOldest(world: World, model: Model, by: string, call: 'withhold' | 'stopWithholding') {
+  for (const { recordId } of await recordsOf(world, by, oldest(model, 'allergy')!))
+    await (await world.as(by)).chart({ patient: world.patient })[call](recordId);
+}
+
 const managesWearables = (model: Model, name: string): boolean =>
   model.readsAll(name) && (name === 'pat' || model.rules >= 5);
 
@@ -55,6 +70,7 @@ export const RECORD_ACTS: Acts = {
       removeCorrections(model, entry);
       entry.isGone = !standsBeside;
       model.addEntry(kind as EntryKind, by);
+      model.entries.at(-1)!.withheldBy = entry.withheldBy;
       if (standsBeside) model.entries.at(-1)!.corrects = entry.number;
     },
     async run(world, model, by, kind) {
@@ -77,6 +93,32 @@ export const RECORD_ACTS: Acts = {
       for (const { recordId } of await recordsOf(world, 'pat', oldest(model, kind)!))
         await (await world.as('pat')).chart().erase(recordId);
     },
+  },
+
+  withhold: {
+    weight: 4,
+    args: [[...FAMILY, ...DOCTORS]],
+    needs: ['share'],
+    afterRestart: 'repeated',
+    when(model, by) {
+      // The model repeats the act by its name, so it must mean the same entry after a restart.
+      const [entry, saved] = [model, model.backup?.model ?? model].map((one) => oldest(one, 'allergy'));
+      return mayWithhold(model, by) && entry && !entry.withheldBy && entry.number === saved?.number;
+    },
+    apply: (model, by) => setWithheld(model, FAMILY.includes(by) ? 'family' : 'doctor'),
+    run: (world, model, by) => markOldest(world, model, by, 'withhold'),
+  },
+
+  'stop-withholding': {
+    weight: 2,
+    args: [[...FAMILY, ...DOCTORS]],
+    needs: ['withhold'],
+    when(model, by) {
+      const marker = oldest(model, 'allergy')?.withheldBy;
+      return mayWithhold(model, by) && marker && (marker === 'doctor' || FAMILY.includes(by));
+    },
+    apply: (model) => setWithheld(model, undefined),
+    run: (world, model, by) => markOldest(world, model, by, 'stopWithholding'),
   },
 
   checkpoint: {

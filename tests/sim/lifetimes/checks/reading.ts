@@ -199,13 +199,17 @@ async function checkShare(reader: Reader, share: Share): Promise<void> {
     ? unlessRefused(search)
     : mustWork(search, 'a share does not open'));
   if (!found) return;
-  const shared = model.currentEntries.filter(
+  const covered = model.currentEntries.filter(
     ({ kind, day }) =>
       ['allergy', 'vital-signs'].includes(CATEGORY_OF[kind]) && monthOfDay(day) <= monthOfDay(share.lastDay),
   );
+  const shared = covered.filter(({ withheldBy }) => !withheldBy);
+  must(!found.complete || shared.length === covered.length, 'a share hides an entry and says "complete"');
+  const isWhole =
+    found.complete || (found.gap === 'withheld' && model.currentEntries.some(({ withheldBy }) => withheldBy));
   const mayLag = model.sharesMayLag || share.isForFormerKeys;
   compare('a share', found, shared, mayLag ? [] : shared.filter(({ number }) => number <= share.promised));
-  must(found.complete || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
+  must(isWhole || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
   if (found.complete) return;
   // SDK.md, "Incomplete searches": a search with explicit months is exempt from some warnings, but must still
   // be accurate.

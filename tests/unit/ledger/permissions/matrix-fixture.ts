@@ -268,6 +268,13 @@ export function bodyOf(
       byPeople: 0,
       byDevices: 0,
     }),
+    'record.withhold': () => ({
+      patient: id,
+      records: [recordId(RECORD[patient])],
+      grant: null,
+      isWithheld: true,
+    }),
+    'record.checked': () => ({ patient: id, height: 1 }),
     'checkpoint.set': () => ({
       patient: id,
       kitSerial: readKitSerial(chain.get, id),

@@ -171,6 +171,8 @@ test('lists each role’s permissions under rules version 1, for the sender’s 
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     checkpoint.set        unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    record.withhold       unknown       inactive      later         later         later         later         later         later         later         role          role          role          inactive
+    record.checked        unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     "
   `);
 });
@@ -277,6 +279,8 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          settled       inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     checkpoint.set        unknown       inactive      + / no        no            role          + / no        no            no            no            role          role          role          inactive
+    record.withhold       unknown       inactive      + / no        keys / no     no / patient  + / no        +             no            no            role          role          role          inactive
+    record.checked        unknown       inactive      + / no        keys / no     role          + / no        +             no            no            role          role          role          inactive
     "
   `);
 });

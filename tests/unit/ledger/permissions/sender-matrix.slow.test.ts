@@ -126,6 +126,8 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
     'emergency.share': () => chain.deposit('nobody at all'),
+    'record.withhold': () => ({ patient: nobody, records: [id32('none')], grant: null, isWithheld: true }),
+    'record.checked': () => ({ patient: nobody, height: 1 }),
     'checkpoint.set': () => ({ patient: nobody, kitSerial: 0, erasures: 0, block: link('checkpoint') }),
     'emergency.confirm': () => ({ patient: nobody, sharing: id32('none'), byPeople: 0, byDevices: 0 }),
     'alert.consent': () => ({ patient: nobody, isOn: true }),
@@ -342,6 +344,8 @@ test('each transaction kind returns a consistent result for a nonexistent subjec
     rules.propose         rules-settled
     network.restart       rules-not-in-force
     checkpoint.set        rules-not-in-force
+    record.withhold       rules-not-in-force
+    record.checked        rules-not-in-force
     "
   `);
 });
@@ -397,6 +401,8 @@ test('lists the transaction kinds whose result for a nonexistent subject differs
     membership.finish     proposal-unknown
     network.restart       ok
     checkpoint.set        person-unknown
+    record.withhold       person-unknown
+    record.checked        person-unknown
     "
   `);
 });

@@ -240,6 +240,8 @@ test('lists the permissions for each patient status under rules version 1', () =
     rules.propose | administrator | administrator | administrator | - | -
     network.restart |  |  |  | - | -
     checkpoint.set |  |  |  |  |
+    record.withhold |  |  |  |  |
+    record.checked |  |  |  |  |
     "
   `);
 });
@@ -346,6 +348,8 @@ test('lists the permissions for each patient status under the newest rules', () 
     rules.propose |  |  |  | - | -
     network.restart | administrator | administrator | administrator | - | -
     checkpoint.set | patient custodian | custodian |  |  |
+    record.withhold | patient custodian cover | custodian cover |  |  |
+    record.checked | patient custodian cover | custodian cover |  |  |
     "
   `);
 });

@@ -82,6 +82,23 @@ describe('a proxy’s authorization checks', () => {
     expect(world.chain.apply(unsent)).toBe('grant-revoked');
   });
 
+  test('refuses a request that was committed before its record was withheld', async () => {
+    const world = await ProxyFixture.create();
+    const { chain } = world;
+    const fromHeight = chain.height + 20;
+    chain.agree(chain.must('north-admin-1', 'rules.propose', { version: 6, fromHeight }), ...INSTITUTIONS);
+    chain.advance(fromHeight);
+    const banked = world.access(['vital']);
+    expect(await world.ask('north', banked)).toMatchObject({ access: banked });
+    chain.must('maria', 'record.withhold', {
+      patient: person('maria').id,
+      records: [world.recordId('vital')],
+      grant: null,
+      isWithheld: true,
+    });
+    expect(await world.ask('north', banked)).toBe('record-withheld');
+  });
+
   test('refuses a request whose grant is revoked during the conversion', async () => {
     const world = await ProxyFixture.create();
     const access = world.access(['vital']);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { setMarks } from '../../../../client/sdk/withholding/marks.ts';
+import { failureCode } from '../support/clinic.ts';
 import {
   ALLERGIES,
   allergy,
@@ -63,14 +64,18 @@ describe('a delegate', () => {
 
   it('loses a record that is withheld from his share alone, without a warning', async () => {
     using scene = await openScene();
-    const { recordId } = await scene.own.create(allergy('zqlatex'));
     const [one, other] = [await scene.share('allergy'), await scene.share('allergy')];
+    // A revocation renews the keys, so an extension of each grant opens this record.
+    await scene.own.revoke((await scene.share('allergy')).grant);
+    const { recordId } = await scene.own.create(allergy('zqlatex'));
+    const { hits } = await scene.bob.sharing.search({ grant: one.grant, keywords: '*' });
     await setMarks(
       scene.pat,
       { patient: scene.patient, records: [recordId], mark: 'evidence', grants: [one.grant] },
       {},
     );
     expect(await found(one.shared)).toEqual({ words: '', complete: true });
+    expect(await failureCode(scene.bob.sharing.openShared({ grant: one.grant, hits }))).toBe('not-permitted');
     expect(await found(other.shared)).toEqual({ words: 'zqlatex', complete: true });
   });
 });

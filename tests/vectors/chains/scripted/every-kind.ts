@@ -75,8 +75,13 @@ export function useEveryKind(chain: Recorder): void {
     chain.expect('ok', chain.signWith('recovered tom', 'tom', 'recovery.prove', proof));
   }
   if (chain.rules >= RULES.oneModelOfCare) useVersion5Kinds(chain);
+  // `device.enrol-for` is the first use of version 5, so only later chains need it here.
+  if (chain.rules >= RULES.withholding)
+    chain.must('nina', 'device.enrol-for', { patient: person('nina').id, ...chain.device('nina', 'first') });
   chain.timeMs += MOVE_WINDOW_MS;
   const maria = person('maria').id;
+  if (chain.rules >= RULES.withholding)
+    chain.must('maria', 'record.withhold', { patient: maria, records: [id32('upcoming')], grant: null, isWithheld: true });
   chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });
   reshareDeposit(chain);
   if (isVersion4) settleNetworkKey(chain);

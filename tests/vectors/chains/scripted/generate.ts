@@ -9,6 +9,7 @@ import { quorum } from '#consensus';
 import { APPOINTMENT_WINDOW_MS, epochAt, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { addRegion, CARE_STORIES, Story } from '../../../unit/ledger/care-stories.ts';
+import { WITHHOLDING_STORIES } from '../../../unit/ledger/withholding-stories.ts';
 import { useCare } from './care.ts';
 import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
@@ -25,6 +26,7 @@ const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
   3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
   4: (chain) => chain.sign('nina', 'keyring.give', chain.gift('nina', 'nina')),
   5: (chain) => chain.sign('nina', 'device.enrol-for', { patient: nina, ...chain.device('nina', 'first') }),
+  6: (chain) => chain.sign('nina', 'record.checked', { patient: nina, height: 1 }),
 };
 
 const version = Number(process.argv[2]);
@@ -72,7 +74,8 @@ if (version >= 4) {
 if (version >= 5) {
   const caring = new Recorder(genesisOf('caring', version));
   const teams = addRegion(caring);
-  for (const [name, play] of Object.entries(CARE_STORIES)) play(new Story(caring, teams, name));
+  const stories = { ...CARE_STORIES, ...(version >= 6 && WITHHOLDING_STORIES) };
+  for (const [name, play] of Object.entries(stories)) play(new Story(caring, teams, name));
   caring.save(`rules-${version}-care`);
 }
 upgraded.save(`rules-${version}`);
