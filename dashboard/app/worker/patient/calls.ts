@@ -2,7 +2,6 @@ import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
 import { eraseEntry } from './erase.ts';
 import * as uploads from './uploads.ts';
-import * as imports from './import.ts';
 import * as sharing from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import * as emergency from './emergency.ts';
@@ -19,6 +18,7 @@ import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/hist
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 import { listAllTeams } from '../team/teams.ts';
 
+const imports = () => import('./import.ts');
 const download = () => import('./download.ts');
 const auditLog = () => import('./audit-log.ts');
 const institution = () => import('./institution.ts');
@@ -35,10 +35,10 @@ export const patientCalls = {
   'patient.eraseEntry': eraseEntry,
   'patient.setUploadPaused': uploads.setUploadPaused,
   'patient.eraseUnfinishedUpload': uploads.eraseUnfinishedUpload,
-  'patient.previewImport': imports.previewImport,
-  'patient.undoBrowserImport': imports.undoBrowserImport,
-  'patient.lastImport': imports.lastImport,
-  'patient.importFile': imports.importFile,
+  'patient.previewImport': lazyCall(imports, (module) => module.previewImport),
+  'patient.undoBrowserImport': lazyCall(imports, (module) => module.undoBrowserImport),
+  'patient.lastImport': lazyCall(imports, (module) => module.lastImport),
+  'patient.importFile': lazyCall(imports, (module) => module.importFile),
   'patient.downloadAll': lazyCall(download, (module) => module.downloadAll),
   'patient.getAuditLog': lazyCall(auditLog, (module) => module.getAuditLog),
   'patient.exportAuditLog': lazyCall(auditLog, (module) => module.exportAuditLog),
