@@ -1,12 +1,16 @@
-/** The same journey in every browser engine. Set PHR_SCREENS to a folder to keep a screenshot of each step. */
+/**
+ * The same journey in every browser engine, on a busy network. Set PHR_SCREENS to a folder to keep a
+ * screenshot of each step.
+ */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { HEART_RATE, measure, OXYGEN_SATURATION } from '#client/clinical';
 import { emptyProfile, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { startDelay, startTraffic } from './support/busy-network.ts';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { SCREENS } from './support/desk-steps.ts';
 import { ENGINES } from './support/engines.ts';
@@ -18,14 +22,21 @@ import type { EngineWindow } from './support/webdriver.ts';
 const proxy = createServer((socket) => socket.destroy());
 let fixture: DashboardFixture;
 let browser: EngineWindow;
+let delay: Awaited<ReturnType<typeof startDelay>>;
+let traffic: ReturnType<typeof startTraffic>;
 
 beforeAll(async () => {
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   fixture = await DashboardFixture.shared('core journey');
   // The journey starts its own browsers, behind the proxy.
   await fixture.browser.close();
+  delay = await startDelay(fixture.plan);
+  traffic = startTraffic(await register('patient', 'Sam', 'Stranger'));
 });
+beforeEach(() => traffic.nextBlock());
 afterAll(async () => {
+  await traffic?.stop();
+  delay?.stop();
   proxy.close();
   await fixture?.close();
 });
@@ -83,7 +94,7 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await patient.care.acceptAssignment(doctor.keys.id);
     await writeOwnerOnce(patient, patient.keys.id);
     chart = `/doctor/patients/${toHex(patient.keys.id)}`;
-    browser = await ENGINES[engine]!(new URL(`http://127.0.0.1:${proxy.address().port}`));
+    browser = await ENGINES[engine]!(new URL(`http://127.0.0.1:${proxy.address().port}`), delay.resolve);
     return () => browser.close();
   });
   afterEach(async ({ task }) => {

@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
+import { startTraffic } from '../support/busy-network.ts';
 import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
 import { fillIdentity, inspect } from '../support/desk-steps.ts';
@@ -8,12 +9,13 @@ import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../sup
 import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
-/** At night, a patient of north lies unconscious at east, and west's node is down. */
+/** At night, a patient of north lies unconscious at east, and west's node is down. The network is busy. */
 
 const HOUR_MS = 3_600_000;
 const REASON = 'Found unconscious, nobody can be asked.';
 
 let time: ClockFixture;
+let traffic: ReturnType<typeof startTraffic>;
 let maria: PhrClient;
 let [bob, vouching]: Page[] = [];
 
@@ -30,16 +32,27 @@ const LATEX = {
 };
 
 beforeAll(async () => {
-  time = await ClockFixture.open('journey emergency', 24_700);
+  time = await ClockFixture.openDistant('journey emergency', 24_700);
   maria = await time.admit('maria', { role: 'patient', family: 'Keller', given: 'Maria', at: 'north' });
   await time.admit('bob', { role: 'doctor', family: 'Whitfield', given: 'Bob', at: 'east' });
   const resource = new TextEncoder().encode(JSON.stringify(LATEX));
   const record = { resource, category: 'emergency', month: 'all', keywords: ['type:allergyintolerance'] };
   await maria.records.upload({ patient: maria.keys.id, records: [record] });
   await maria.emergencies.optIn({ patient: maria.keys.id });
+  const stranger = await time.admit('sam', {
+    role: 'patient',
+    family: 'Stranger',
+    given: 'Sam',
+    at: 'south',
+  });
   await time.nodes.stop('west');
+  traffic = startTraffic(stranger);
 });
-afterAll(async () => time?.close());
+beforeEach(() => traffic.nextBlock());
+afterAll(async () => {
+  await traffic?.stop();
+  await time?.close();
+});
 
 describe('an emergency at night, with one node down', () => {
   it('warns that the patient may still have a record when a search finds nobody', async () => {

@@ -3,6 +3,7 @@ import { emptyProfile, type PhrClient } from '#client/sdk';
 import type { Browser, Page } from 'playwright-core';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import type { MailOptions } from '../../../../dashboard/mail/smtp-client.ts';
+import { startDelay } from './busy-network.ts';
 import { launchChromium } from './chromium.ts';
 import { FourNodes, type NodeName } from '../../support/four-nodes.ts';
 import { JOURNEY_PASSPHRASE } from './journey-steps.ts';
@@ -21,6 +22,18 @@ export class ClockFixture {
   static async open(seed: string, fromPort: number, mail?: MailOptions): Promise<ClockFixture> {
     await ensureBuilt();
     return new ClockFixture(await FourNodes.open(seed, fromPort, mail), await launchChromium());
+  }
+
+  /** Like `open`, with a delay between the browser and the nodes. */
+  static async openDistant(seed: string, fromPort: number): Promise<ClockFixture> {
+    await ensureBuilt();
+    const nodes = await FourNodes.open(seed, fromPort);
+    const delay = await startDelay(nodes.plan);
+    const browser = await launchChromium({ resolve: delay.resolve });
+    return new ClockFixture(
+      nodes,
+      browser.on('disconnected', () => delay.stop()),
+    );
   }
 
   async close(): Promise<void> {

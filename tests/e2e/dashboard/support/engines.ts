@@ -6,16 +6,16 @@ import { launchWebKit } from './webkit.ts';
 
 /**
  * The browser launchers. Each browser sends all non-local requests to `proxy`, including its own background
- * requests.
+ * requests. Only Chromium can apply `resolve`, the rules from `startDelay`.
  */
-export const ENGINES: Record<string, (proxy: URL) => Promise<EngineWindow>> = {
+export const ENGINES: Record<string, (proxy: URL, resolve: string) => Promise<EngineWindow>> = {
   Chromium: chromiumWindow,
   Firefox: launchFirefox,
   WebKit: launchWebKit,
 };
 
-async function chromiumWindow(proxy: URL): Promise<EngineWindow> {
-  const browser = await launchChromium({ proxyServer: proxy.origin });
+async function chromiumWindow(proxy: URL, resolve: string): Promise<EngineWindow> {
+  const browser = await launchChromium({ proxyServer: proxy.origin, resolve });
   const context = await browser.newContext({ reducedMotion: 'reduce' });
   const page = await context.newPage();
   const find = (xpath: string) => page.locator(`xpath=${xpath}`).filter({ visible: true }).first();
