@@ -2,7 +2,7 @@ import icon from '../icon.svg';
 import { Button, Literal, MenuButton, Tag, type MenuItem } from '../design/index.ts';
 import type { MenuSection } from '../router/menu.ts';
 import { patientBase } from '../router/profile-paths.ts';
-import { endSession } from '../state/end-session.ts';
+import { leave } from './unsaved-notice.tsx';
 import { networkStatus } from '../state/network.ts';
 import { homePath, session } from '../state/session.ts';
 import type { SessionPerson } from '../worker/rpc/protocol.ts';
@@ -41,7 +41,7 @@ export function Masthead({ menu, ward }: { menu: readonly MenuSection[]; ward: s
 
 function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
   const other = language.value === 'ar' ? 'en' : 'ar';
-  const signOut = (): void => endSession('sign-out');
+  const signOut = (): void => leave('sign-out');
   const profiles: MenuItem = {
     label: t('profile.switch'),
     icon: 'people',
@@ -49,7 +49,7 @@ function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
   };
   const items: MenuItem[] = [
     ...(person.role === 'patient' && person.state === 'active' ? [profiles] : []),
-    { label: t('shell.switch-user'), icon: 'switch', onSelect: () => endSession('switch') },
+    { label: t('shell.switch-user'), icon: 'switch', onSelect: () => leave('switch') },
     {
       label: t(`shell.language.${other}`),
       lang: other,

@@ -8,18 +8,33 @@ import { outbox, watchOutbox } from '../state/outbox.ts';
 import { useAction } from '../state/use-action.ts';
 import { useCall } from '../state/use-call.ts';
 import type { OutboxItem } from '../worker/record/outbox.ts';
+import { LeaveDialog, UnsavedNotice } from './unsaved-notice.tsx';
 
 type Content = NonNullable<OutboxItem['content']>;
 
 const summaryText = ({ summary }: Content): string => summary.map(formatPhrase).filter(Boolean).join(' · ');
 
 /**
- * Sends the outbox, and shows a notice on every page while entries remain. A chart's pages also list that
+ * Sends the outbox, and shows a notice on every page while work is unsaved. A chart's pages also list that
  * patient's entries.
  */
 export function OutboxNotice() {
   useEffect(watchOutbox, []);
-  return <div role="status">{outbox.value.length === 0 ? null : <Summary items={outbox.value} />}</div>;
+  return (
+    <>
+      <div role="status">
+        <UnsavedNotice />
+        {outbox.value.length === 0 ? null : <Summary items={outbox.value} />}
+      </div>
+      <LeaveDialog>
+        {outbox.value.map(({ id, content }) => (
+          <div key={id} class="outbox-entry">
+            {content ? <EntryContent {...content} texts={[]} /> : t('outbox.unreadable')}
+          </div>
+        ))}
+      </LeaveDialog>
+    </>
+  );
 }
 
 function Summary({ items }: { items: readonly OutboxItem[] }) {

@@ -106,9 +106,7 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
-            {role === 'doctor' || role === 'staff' || role === 'patient' ? (
-              <OutboxNotice key={`outbox ${person}`} />
-            ) : null}
+            {role === undefined ? null : <OutboxNotice key={`outbox ${person}`} />}
             {(role === 'doctor' || role === 'staff' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}

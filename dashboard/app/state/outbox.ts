@@ -1,7 +1,8 @@
 import { signal } from '@preact/signals';
-import type { OutboxItem } from '../worker/record/outbox.ts';
+import type { OutboxItem, PendingWrite } from '../worker/record/outbox.ts';
 import { call } from '../worker/rpc/call.ts';
 import { networkStatus } from './network.ts';
+import { refreshUnsavedWrites, unsavedWrites } from './unsaved-writes.ts';
 
 const CHECK_MS = 2_000;
 /** The retry delay after a failure while the network is up. */
@@ -10,7 +11,19 @@ const RETRY_MS = 15_000;
 /** The signed-in person's unconfirmed entries in this browser, including those of other tabs and earlier visits. */
 export const outbox = signal<readonly OutboxItem[]>([]);
 
-/** Keeps `outbox` current and sends its entries, until the returned function is called. */
+/** Lists an entry as soon as a call has queued it, so that the user cannot sign out unwarned. */
+export function showIfQueued<Output>(output: Output): Output {
+  const item = (output as Partial<PendingWrite> | undefined)?.pending;
+  if (item?.content !== undefined) outbox.value = [...outbox.peek().filter(({ id }) => id !== item.id), item];
+  return output;
+}
+
+function warnWhileSaving(event: Event): void {
+  if (unsavedWrites.peek().some(({ isRunning, isFormOpen }) => isRunning && isFormOpen))
+    event.preventDefault();
+}
+
+/** Keeps `outbox` and `unsavedWrites` current and sends the outbox's entries, until the returned function is called. */
 export function watchOutbox(): () => void {
   const stop = new AbortController();
   const options = { signal: stop.signal };
@@ -31,7 +44,12 @@ export function watchOutbox(): () => void {
     if (!stop.signal.aborted) timer = window.setTimeout(() => void loop(), CHECK_MS);
   };
   void loop();
+  // This has its own timer, because sending the outbox can hang.
+  const refresher = window.setInterval(() => void refreshUnsavedWrites(), CHECK_MS);
+  void refreshUnsavedWrites();
+  window.addEventListener('beforeunload', warnWhileSaving, options);
   return () => {
+    window.clearInterval(refresher);
     stop.abort();
     window.clearTimeout(timer);
     outbox.value = [];

@@ -1,4 +1,6 @@
 import { effect, signal } from '@preact/signals';
+import { t } from '../i18n/translate.ts';
+import { currentPath, currentQuery } from '../router/location.ts';
 import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
@@ -6,6 +8,7 @@ import type { UploadResult } from '../worker/patient/uploads.ts';
 import { refreshChart } from './records-revision.ts';
 import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
+import { dismissWritesOf, trackWrite } from './unsaved-writes.ts';
 
 /**
  * The state of an upload.
@@ -101,11 +104,22 @@ async function send(
   input: { patient: string; file: File; title: string; date: string; resumes?: string },
   stop: AbortSignal,
 ): Promise<void> {
+  const address = (): string => currentPath.value + currentQuery.value;
+  const formAddress = address();
+  const write = {
+    title: `${t('entry.document.title')}: ${input.title}`,
+    draft: id,
+    patient: input.patient,
+    isFormOpen: () => address() === formAddress,
+    signal: stop,
+  };
   try {
-    const written = await call(
-      'patient.uploadDocument',
-      { upload: id, ...input },
-      { signal: stop, onProgress: (step) => advance(id, step) },
+    const written = await trackWrite(write, () =>
+      call(
+        'patient.uploadDocument',
+        { upload: id, ...input },
+        { signal: stop, onProgress: (step) => advance(id, step) },
+      ),
     );
     noted.delete(id);
     void rememberUpload(id, undefined);
@@ -177,6 +191,7 @@ export async function discardUpload(id: string): Promise<void> {
     return;
   }
   noted.delete(id);
+  dismissWritesOf(id);
   await rememberUpload(id, undefined);
   // If nothing was stored, just remove it from the list.
   if (height === null) uploads.value = uploads.value.filter((each) => each.id !== id);

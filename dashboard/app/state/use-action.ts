@@ -1,9 +1,12 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useSignal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../worker/rpc/call.ts';
 import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
+import { showIfQueued } from './outbox.ts';
 import { session } from './session.ts';
+import { trackWrite, type WriteDescription } from './unsaved-writes.ts';
 import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
@@ -15,8 +18,45 @@ export interface ActionState<I, O> {
   error: CallError | undefined;
 }
 
-/** Runs a user-initiated call, one at a time, and tracks its progress and failure. */
-export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, OutputOf<N>> {
+/** Calls that only read, by their verb. */
+const READS = /\.(?:check|compare|download|export|find|get|preview|read)[A-Z]/;
+/** Other calls that leave nothing unsaved, or whose own page resumes them. Every other call is a write. */
+const UNTRACKED = new Set<CallName>([
+  'account.beginReplacement',
+  'account.createRecoveryCode',
+  'account.nodePasskeySalt',
+  'account.reauthenticate',
+  'account.refresh',
+  'account.replaceKeysAndSignIn',
+  'account.requestRecovery',
+  'account.submitRegistration',
+  'account.unlock',
+  'account.unlockWithRecoveryCode',
+  'auditor.replayAndReport',
+  'doctor.openEmergencyAsDoctor',
+  'outbox.discard',
+  'outbox.retry',
+  'patient.createDeviceInvitation',
+  'record.saveStoredFile',
+  'restart.dismiss',
+]);
+
+/** The fields that mean the same in every input that has them. */
+interface CommonInput {
+  patient?: string;
+  person?: string;
+  submission?: string;
+  dryRun?: boolean;
+}
+
+/**
+ * Runs a user-initiated call, one at a time, and tracks its progress and failure. If the component unmounts
+ * before a write is confirmed, the shell reports that write under `description`.
+ */
+export function useAction<N extends CallName>(
+  name: N,
+  description: WriteDescription<OutputOf<N>> = {},
+): ActionState<InputOf<N>, OutputOf<N>> {
   const [isRunning, setRunning] = useState(false);
   const [step, setStep] = useState<ProgressStep>();
   const [error, setError] = useState<CallError>();
@@ -27,6 +67,18 @@ export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, 
     if (isSignedIn && error !== undefined && (WITHOUT_KEYS.has(error.code) || error.code === 'unreachable'))
       setError(undefined);
   }, [isSignedIn]);
+  const isMounted = useSignal(true);
+  useLayoutEffect(() => () => void (isMounted.value = false), []);
+  // A second attempt in the same form replaces the first, even if its input was edited.
+  const change = useRef('');
+  const send = (input: InputOf<N>, signal: AbortSignal): Promise<OutputOf<N>> => {
+    const once = () => call(name, input, { signal, onProgress: setStep }).then(showIfQueued);
+    const { patient, person, submission, dryRun } = (input ?? {}) as CommonInput;
+    if (READS.test(name) || UNTRACKED.has(name) || dryRun) return once();
+    if (error === undefined) change.current = JSON.stringify([name, input]);
+    const about = { change: change.current, patient: patient || person, submission };
+    return trackWrite({ ...about, ...description, signal, isFormOpen: () => isMounted.value }, once);
+  };
   const run = async (input: InputOf<N>): Promise<OutputOf<N> | undefined> => {
     if (running.current !== undefined) return undefined;
     const controller = new AbortController();
@@ -35,7 +87,7 @@ export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, 
     setStep(undefined);
     setError(undefined);
     try {
-      return await call(name, input, { signal: controller.signal, onProgress: setStep });
+      return await send(input, controller.signal);
     } catch (failure) {
       setError(failure as CallError);
       return undefined;

@@ -7,6 +7,7 @@ import { call } from '../worker/rpc/call.ts';
 import { decodeDraft, encodeDraft } from './draft-encoding.ts';
 import { requestPersistentStorage } from './persist-storage.ts';
 import { session } from './session.ts';
+import { dismissWritesOf } from './unsaved-writes.ts';
 
 /** One attempt to send a form. Sending the same values again gives the same submission, so nothing is stored twice. */
 export interface Submission {
@@ -16,6 +17,7 @@ export interface Submission {
 }
 
 export interface FormState<V> {
+  name: string | null;
   values: V;
   set: (part: Partial<V>) => void;
   /** The props that tie a text field to the value of the same name. */
@@ -60,7 +62,7 @@ export function useDraft<V extends object>(
     };
   }, [draft]);
   const { values, set, sending, clear } = draft;
-  return { values, set, bind: bindFields(values, set), restored: draft.restored.value, sending, clear };
+  return { name, values, set, bind: bindFields(values, set), restored: draft.restored.value, sending, clear };
 }
 
 const SAVE_DELAY_MS = 300;
@@ -138,6 +140,7 @@ class Draft<V extends object> {
     this.#submissionId = undefined;
     this.#sentAtMs = undefined;
     void this.#store({});
+    dismissWritesOf(this.name);
   };
 
   /**

@@ -17,7 +17,7 @@ const scope = globalThis as unknown as {
 const running = new Map<number, AbortController>();
 /**
  * Calls that are aborted by a lock or a sign-out, because they would restore the keys or keep using them for
- * minutes.
+ * minutes. Entries of the outbox are aborted too, so that wiped keys cannot get them refused and dropped.
  */
 const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
   'account.restoreSession',
@@ -26,6 +26,11 @@ const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
   'patient.importFile',
   'record.saveStoredFile',
   'doctor.watchOpenings',
+  'doctor.addNote',
+  'entry.addChartEntry',
+  'entry.saveEntry',
+  'patient.addObservations',
+  'outbox.flush',
 ]);
 const working = new Set<AbortController>();
 const account = new AccountState(

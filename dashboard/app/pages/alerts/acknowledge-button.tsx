@@ -22,7 +22,7 @@ export function AcknowledgeButton({
   kind = 'secondary',
   onDone,
 }: AcknowledgeButtonProps) {
-  const action = useAction('alerts.acknowledge');
+  const action = useAction('alerts.acknowledge', { title: `${text}: ${about}` });
   const [isBusy, setBusy] = useState(false);
   const acknowledge = async (): Promise<void> => {
     setBusy(true);

@@ -40,10 +40,10 @@ export function ConfirmDialog<N extends CallName>(props: {
   children?: ComponentChildren;
 }) {
   const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
-  const act = useAction(props.call);
   const form = useDraft(reason === undefined ? null : `${props.call}:${JSON.stringify(props.input)}`, {
     reason: '',
   });
+  const act = useAction(props.call, { title, draft: form.name });
   const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   // The call was refused with a warning about key loss. Repeating it confirms the warning.

@@ -1,10 +1,13 @@
-import { useState } from 'preact/hooks';
-import type { ComponentChildren } from 'preact';
+import { useContext, useState } from 'preact/hooks';
+import { createContext, type ComponentChildren } from 'preact';
 import { DraftNotice, Form, SubmitRow, type ButtonKind, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FormState } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { ActionStatus } from './action-status.tsx';
+
+/** The heading of the panel around a form. */
+export const FormHeading = createContext<string | undefined>(undefined);
 
 interface DraftFormProps<N extends CallName, V> {
   /** From `useDraft`. */
@@ -21,6 +24,8 @@ interface DraftFormProps<N extends CallName, V> {
   /** The label of the submit button. */
   action: string;
   kind?: ButtonKind;
+  /** Names the change in the notice about unsaved work. Defaults to the form's heading, or to `action`. */
+  title?: string;
   /** Shown while the form is being sent. */
   working: string;
   /** Shown beside the submit button. */
@@ -32,7 +37,8 @@ interface DraftFormProps<N extends CallName, V> {
 export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
   const { form } = props;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const send = useAction(props.call);
+  const heading = useContext(FormHeading);
+  const send = useAction(props.call, { title: props.title ?? heading ?? props.action, draft: form.name });
   const submit = async (): Promise<void> => {
     const found = props.check();
     setProblems(found);

@@ -19,7 +19,7 @@ export function CardForm<N extends CallName>(props: {
   onDone: (output: OutputOf<N>, text: string) => void;
 }) {
   const { label = t('desk.code'), hint = t('desk.code.hint') } = props;
-  const action = useAction(props.call);
+  const action = useAction(props.call, { title: props.action });
   const [text, setText] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = async (): Promise<void> => {

@@ -43,7 +43,8 @@ type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
 /** Lets a doctor arrange, resume and end cover for all patients at once. */
 export function Page() {
   const state = useCall('team.getCoverOverview', undefined);
-  const [arrange, end] = [useAction('team.arrangeCover'), useAction('team.endAllCover')];
+  const arrange = useAction('team.arrangeCover', { isComplete: ({ leftOut }) => leftOut.length === 0 });
+  const end = useAction('team.endAllCover', { isComplete: (leftOut) => leftOut.length === 0 });
   /** Keep the result of the last run: it says why a patient was skipped, which the ledger does not record. */
   const [result, setResult] = useState<Arrangement>();
   const [ended, setEnded] = useState<{ doctor: string; leftOut: LeftOut[] }>();

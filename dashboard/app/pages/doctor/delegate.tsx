@@ -61,7 +61,7 @@ function ChoosePatient() {
 }
 
 function DelegateForm({ recipients, named }: FormProps & { named: { id: string; name: string } }) {
-  const delegate = useAction('doctor.share');
+  const delegate = useAction('doctor.share', { change: location.href });
   const [done, setDone] = useState<SharedProps>();
   const patient = named.id;
   if (done !== undefined) return <Shared {...done} />;

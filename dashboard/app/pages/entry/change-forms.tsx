@@ -53,6 +53,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     <DraftForm
       form={form}
       call="entry.changeEntry"
+      title={`${t(`entry.change.${action}.action`)}: ${entry?.read ? resourceTitleText(entry.read) : name}`}
       check={() => [
         ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
         ...fieldErrorIf(action === 'dose' && dose.trim() === '', 'dose', t('entry.change.dose.missing')),

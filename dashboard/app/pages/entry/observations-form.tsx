@@ -101,7 +101,7 @@ function Confirmation(props: {
     const time = recentTimeText(Date.parse(input.effective));
     return (
       <>
-        <Assessment input={input} />
+        <Assessment input={input} isPending={'pending' in written} />
         <SavedNotice written={written} title={t('patient.reading.recorded', { time })} />
       </>
     );
@@ -122,8 +122,10 @@ const valueText = ({ code, value }: ObservationValue): string =>
   listText([measurementName(code), formatPhrase(value)], ' ');
 
 /** Shows the saved values to a clinician, and highlights those outside the patient's alert limits. */
-function Assessment({ input }: { input: ObservationsInput }) {
+function Assessment({ input, isPending }: { input: ObservationsInput; isPending: boolean }) {
   const state = useCall('record.assessObservations', input);
+  // The outbox warns of urgent values itself, and "Try again" would suggest entering them again.
+  if (isPending && state.kind === 'failed') return null;
   return (
     <CallResult state={state} what={t('patient.reading.checking')}>
       {(values) => {

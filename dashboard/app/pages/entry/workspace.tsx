@@ -9,6 +9,7 @@ import { currentQuery, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
 import { refreshChart } from '../../state/records-revision.ts';
 import { CallError } from '../../worker/rpc/call-error.ts';
+import { FormHeading } from '../common/draft-form.tsx';
 import { chartPath, type ChartLocation } from '../record/chart-location.ts';
 import {
   CHART_FORMS,
@@ -65,6 +66,7 @@ export function Workspace(props: {
   const { chart, open, name = '' } = props;
   const { form, record, close } = open;
   const isSheet = form.isFullPage === true || !isWideScreen.value;
+  const title = t(record === '' ? form.title : (form.editTitle ?? form.title));
   const Heading = isSheet ? 'h1' : 'h2';
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
@@ -90,7 +92,7 @@ export function Workspace(props: {
         <div class="workspace-head">
           <div>
             <Heading id="workspace-title" ref={heading} tabIndex={-1}>
-              {t(record === '' ? form.title : (form.editTitle ?? form.title))}
+              {title}
             </Heading>
             {isSheet || name === '' ? null : (
               <p class="soft">
@@ -104,7 +106,9 @@ export function Workspace(props: {
         </div>
         {isSheet ? props.banner : null}
         {mayUseForm(form, chart) ? (
-          <Content chart={chart} open={open} />
+          <FormHeading.Provider value={title}>
+            <Content chart={chart} open={open} />
+          </FormHeading.Provider>
         ) : (
           <Notice tone="wait" title={t('entry.unavailable')} />
         )}

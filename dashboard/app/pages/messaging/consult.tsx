@@ -6,6 +6,8 @@ import { useDraft } from '../../state/use-draft.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
+import type { FormResult } from '../../worker/record/write-records.ts';
+import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageThread, type ThreadMessage } from './message-thread.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -112,17 +114,21 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
 
 /** Saves a reply as a note by the doctor in charge, attributed to its author. */
 function SaveToRecord({ patient, name, message }: { patient: string; name: string; message: ThreadMessage }) {
-  const add = useAction('doctor.addNote');
-  const [isAdded, setAdded] = useState(false);
+  const add = useAction('doctor.addNote', { title: t('doctor.advice.add') });
+  const [added, setAdded] = useState<FormResult>();
   const run = async (): Promise<void> => {
     const title = t('doctor.advice.title', { name, time: minuteText(message.timeMs) });
-    setAdded((await add.run({ patient, title, text: message.text })) !== undefined);
+    setAdded(await add.run({ patient, title, text: message.text, submission: message.id }));
   };
   return (
     <div class="soft" role="status">
       <ActionStatus of={add} />
-      {isAdded ? (
-        t('doctor.note.done')
+      {added ? (
+        'pending' in added ? (
+          <PendingWriteNotice {...added} />
+        ) : (
+          t('doctor.note.done')
+        )
       ) : (
         <Button kind="quiet" isBusy={add.isRunning} onClick={() => void run()}>
           {t('doctor.advice.add')}

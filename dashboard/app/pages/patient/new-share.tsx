@@ -15,7 +15,7 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   const list = `${chart.base}/sharing`;
   const recipients = useCall('patient.listShareRecipients', undefined);
-  const share = useAction('patient.share');
+  const share = useAction('patient.share', { change: location.href });
   const [done, setDone] = useState<{ height: number }>();
   return (
     <PageLayout title={t(patient ? 'ties.guardian.share' : 'patient.share.title')} isWide>

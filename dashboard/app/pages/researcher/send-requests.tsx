@@ -1,4 +1,5 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useSignal } from '@preact/signals';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import {
   Button,
   CommitStatus,
@@ -9,8 +10,10 @@ import {
   Table,
   Tag,
 } from '../../design/index.ts';
+import { lastPerson } from '../../state/session.ts';
+import { trackWrite } from '../../state/unsaved-writes.ts';
 import { call } from '../../worker/rpc/call.ts';
-import type { CallError } from '../../worker/rpc/call-error.ts';
+import { CallError } from '../../worker/rpc/call-error.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { participantText } from './participant.ts';
@@ -20,22 +23,36 @@ type Request = InputOf<'researcher.sendStudyRequest'>;
 type Result = number | CallError;
 
 /**
- * Sends the requests one at a time while the page is open. An error that would affect them all pauses sending
- * until `goOn`.
+ * Sends the requests one at a time. An error that would affect them all pauses sending until `goOn`. Once the
+ * page is left, any error does, because nobody would see it in the table.
  */
-function useSending(requests: readonly Request[]) {
+function useSending(requests: readonly Request[], onFinished: () => void) {
   const [results, setResults] = useState<readonly Result[]>([]);
   const [stopped, setStopped] = useState<CallError>();
-  const next = stopped === undefined ? requests[results.length] : undefined;
-  useEffect(() => {
-    if (next === undefined) return;
-    const add = (result: Result): void => setResults((before) => [...before, result]);
-    call('researcher.sendStudyRequest', next).then(
-      ({ height }) => add(height),
-      (error: CallError) => (isOfThePatient(error) ? add(error) : setStopped(error)),
+  const isMounted = useSignal(true);
+  const sendRest = async (): Promise<void> => {
+    const sender = lastPerson.peek()?.id;
+    for (const request of requests.slice(results.length)) {
+      if (lastPerson.peek()?.id !== sender) throw new CallError({ code: 'no-keys', facts: {} });
+      const result = await call('researcher.sendStudyRequest', request).then(
+        ({ height }) => height,
+        (error: CallError) => (isOfThePatient(error) && isMounted.peek() ? error : Promise.reject(error)),
+      );
+      setResults((before) => [...before, result]);
+    }
+    onFinished();
+  };
+  const goOn = (): void => {
+    setStopped(undefined);
+    trackWrite({ change: JSON.stringify(requests), isFormOpen: () => isMounted.value }, sendRest).catch(
+      setStopped,
     );
-  }, [next]);
-  return { results, stopped, isRunning: next !== undefined, goOn: () => setStopped(undefined) };
+  };
+  useLayoutEffect(() => {
+    goOn();
+    return () => void (isMounted.value = false);
+  }, []);
+  return { results, stopped, isRunning: stopped === undefined && results.length < requests.length, goOn };
 }
 
 const isOfThePatient = ({ code, refusal }: CallError): boolean =>
@@ -48,10 +65,7 @@ export function SendRequests(props: {
   onMore: () => void;
 }) {
   const { requests, onFinished, onMore } = props;
-  const { results, stopped, isRunning, goOn } = useSending(requests);
-  useEffect(() => {
-    if (results.length === requests.length) onFinished();
-  }, [results.length]);
+  const { results, stopped, isRunning, goOn } = useSending(requests, onFinished);
   const heights = results.filter((result) => typeof result === 'number');
   const [sent, total] = [heights.length, requests.length];
   return (

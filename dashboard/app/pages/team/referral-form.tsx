@@ -64,8 +64,9 @@ const EMPTY = {
 };
 
 function Fields({ patient, teams, isHomeDoctor, onSaved }: FieldsProps) {
-  const [write, refer] = [useAction('team.writeReferral'), useAction('team.refer')];
   const form = useDraft(`referral:${patient}`, EMPTY);
+  const about = { title: t('team.refer.title'), draft: form.name };
+  const [write, refer] = [useAction('team.writeReferral', about), useAction('team.refer', about)];
   // The card's text is a secret key, so it is not saved in the draft.
   const [card, setCard] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);

@@ -1,6 +1,7 @@
 import { ClientError, noteRecords } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { requireInCharge } from '../record/chart-access.ts';
+import { hasSummaryScope } from '../record/chart-access.ts';
+import { newEntryAccess } from '../record/resolve-access.ts';
 import { saveOrQueue, type FormInput, type FormResult } from '../record/write-records.ts';
 
 export interface NoteInput extends FormInput {
@@ -13,7 +14,7 @@ export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
 
 /** Adds a doctor's note as a plain-text document, encrypted for the patient and the clinicians in charge. */
 export async function addNote(context: WorkerContext, input: NoteInput): Promise<FormResult> {
-  const chart = await requireInCharge(context, input.patient);
+  const chart = newEntryAccess(context, input.patient);
   const [title, text] = [input.title.trim(), input.text.trim()];
   if (title === '' || text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'note' });
@@ -22,7 +23,7 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
     title,
     text,
     date: new Date().toISOString(),
-    isSummaryScope: chart.isSummary,
+    isSummaryScope: await hasSummaryScope(context, input.patient),
   };
   return await saveOrQueue(chart, input, () => noteRecords(chart.client, note));
 }

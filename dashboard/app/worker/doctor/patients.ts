@@ -3,7 +3,12 @@ import { careIndex, savedCareIndex, type CareIndex, type CarePatient } from '../
 import { byPersonName, loadNames, loadRosterNames, personOf } from '../care/patient-names.ts';
 import { requireInCharge, type ClinicianRights } from '../record/chart-access.ts';
 import type { BannerView } from '../record/key-information.ts';
-import { identityBanner, loadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import {
+  identityBanner,
+  lastSeenIdentities,
+  loadPatientIdentity,
+  type PatientIdentityView,
+} from '../record/patient-identity.ts';
 import type { TeamPeriod } from '../care/care-facts.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { isEndingSoon } from '../team/care.ts';
@@ -105,6 +110,7 @@ export async function getPatientBanner(
   const chart = await requireInCharge(context, input.patient);
   const listed = (await savedCareIndex(chart.client)).find(input.patient)?.named?.person;
   const person = listed?.name ? listed : await loadPatientIdentity(chart);
+  lastSeenIdentities(chart.client).set(input.patient, person);
   const { grounds, acts, isSummary } = chart;
   return { ...identityBanner(person), grounds, acts, isSummary };
 }

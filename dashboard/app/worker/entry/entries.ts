@@ -32,7 +32,12 @@ import {
 import { pendingResources } from '../record/outbox.ts';
 import { recordById } from '../record/find-and-open.ts';
 import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
-import { isClinician, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
+import {
+  isClinician,
+  newEntryAccess,
+  requireWriteAccess,
+  type RecordLocator,
+} from '../record/resolve-access.ts';
 
 /** `record` is the entry to correct; empty for a new one. */
 export interface SaveEntryInput extends RecordLocator, FormInput {
@@ -114,7 +119,7 @@ export async function addChartEntry(
   input: FormInput & { patient: string; entry: ChartEntry },
 ): Promise<FormResult> {
   const { patient, entry } = input;
-  const chart = await requireWriteAccess(context, patient);
+  const chart = newEntryAccess(context, patient);
   return await saveOrQueue(chart, input, () => {
     const resource = chartEntryResource(entry, authorship(context, chart));
     return [toUploadRecord(chart, { bytes: utf8(JSON.stringify(resource)), resource })];
@@ -122,7 +127,10 @@ export async function addChartEntry(
 }
 
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<FormResult> {
-  const chart = await requireWriteAccess(context, input.patient);
+  const chart =
+    input.record === ''
+      ? newEntryAccess(context, input.patient)
+      : await requireWriteAccess(context, input.patient);
   const by = authorship(context, chart);
   if (input.record !== '') {
     const before = await recordById(chart, input.record);

@@ -90,6 +90,17 @@ export interface ClinicianRights {
   isSummary: boolean;
 }
 
+/** The last `isSummary` that `requireInCharge` found, by the patient's hex id. */
+const summaryScopes = mapPerClient<boolean>();
+
+/** Whether the clinician has only the summary scope. It needs no request once the chart has been opened. */
+export async function hasSummaryScope(context: WorkerContext, patient: string): Promise<boolean> {
+  return (
+    summaryScopes(context.signedIn().client).get(patient) ??
+    (await requireInCharge(context, patient)).isSummary
+  );
+}
+
 /** @throws ClientError `no-access` unless the clinician may read the chart, and do `act` if one is named */
 export async function requireInCharge(
   context: WorkerContext,
@@ -103,5 +114,6 @@ export async function requireInCharge(
   const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);
   if (!isAllowed && scope === null && grounds.includes('reception')) throw errorFor('receptionist');
   if (!isAllowed) throw new ClientError('no-access', { what: 'not in charge' });
+  summaryScopes(chart.client).set(patient, scope === 'summary');
   return { ...chart, grounds: [...grounds], acts: [...acts], isSummary: scope === 'summary' };
 }

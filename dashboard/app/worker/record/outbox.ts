@@ -13,9 +13,10 @@ import {
   type Resource,
 } from '#client/clinical';
 import { browserOfflineStore } from '../browser-store/offline-store.ts';
+import { countUnsavedWrites, unsavedWriteCalls } from '../browser-store/unsaved-writes.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { listChartAccess, type ChartAccess } from './chart-access.ts';
-import { tryLoadPatientIdentity } from './patient-identity.ts';
+import { lastSeenIdentities, tryLoadPatientIdentity } from './patient-identity.ts';
 
 /** An entry of the outbox. An unreadable one has only its id. */
 export interface OutboxItem {
@@ -46,7 +47,9 @@ export async function saveThroughOutbox(
   records: readonly UploadRecord[],
   key: string | undefined,
 ) {
-  const result = await inTurn(options.signal, () => client.outbox.save({ patient, records, key }, options));
+  // Queue the entry without waiting for the lock, whose holder may be waiting for the network.
+  const saving = client.outbox.save({ patient, records, key }, options);
+  const [result] = await Promise.all([saving, inTurn(options.signal, () => saving)]);
   if (result.kind === 'stored') return result.records;
   const nonce = result.records[0]?.nonce;
   return (
@@ -97,6 +100,8 @@ function textsOf(resource: Resource): string[] {
 }
 
 export const outboxCalls = {
+  ...unsavedWriteCalls,
+
   /** Takes the lock, so that an entry that is currently being saved is not listed. */
   'outbox.list': async ({ signedIn, signal }: WorkerContext): Promise<OutboxItem[]> =>
     (await inTurn(signal, () => signedIn().client.outbox.list({ signal }))).map(itemOf),
@@ -121,9 +126,11 @@ export const outboxCalls = {
   ): Promise<boolean> =>
     (await signedIn().client.records.anchored([fromHex(record)], { signal }))[0] !== undefined,
 
-  'outbox.getPatient': (context: WorkerContext, { patient }: { patient: string }) =>
-    tryLoadPatientIdentity(listChartAccess(context, patient)),
+  'outbox.getPatient': async (context: WorkerContext, { patient }: { patient: string }) =>
+    lastSeenIdentities(context.signedIn().client).get(patient) ??
+    (await tryLoadPatientIdentity(listChartAccess(context, patient))),
 
-  /** Counts the entries of everybody who uses this browser; needs no sign-in. */
-  'outbox.count': (_context: WorkerContext): Promise<number> => countOutboxEntries(browserOfflineStore),
+  /** Counts the entries and unsaved writes of everybody who uses this browser; needs no sign-in. */
+  'outbox.count': async (_context: WorkerContext): Promise<number> =>
+    (await countOutboxEntries(browserOfflineStore)) + (await countUnsavedWrites()),
 };

@@ -25,6 +25,9 @@ export interface PatientIdentityView {
 /** Cached for the sign-in, keyed by the headers of the records that hold the identity. */
 const identities = mapPerClient<PatientIdentityView>();
 
+/** The identities that this sign-in has shown, by hex id, so that unsaved work can be named while offline. */
+export const lastSeenIdentities = mapPerClient<PatientIdentityView>();
+
 /**
  * The patient's identity from the account record or, if there is none, from the whole log. With
  * `isFirstLook`, it does not wait for the log.
@@ -50,6 +53,7 @@ export async function loadPatientIdentity(
       ),
     ) as PatientIdentityView);
   people.set(name, person);
+  lastSeenIdentities(client).set(toHex(patient), person);
   return person;
 }
 

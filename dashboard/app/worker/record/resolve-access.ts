@@ -1,6 +1,6 @@
 /** Checks how the signed-in person may use a chart: as its patient, a guardian, a doctor in charge or through a share. */
 
-import { ClientError } from '#client/sdk';
+import { ClientError, errorFor } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import {
   ownChartAccess,
@@ -59,6 +59,17 @@ export async function requireWriteAccess(
   return patient === ''
     ? withKnown(ownChartAccess(context), known)
     : requireGuardian(context, patient, known);
+}
+
+/**
+ * Access for a new entry, which must reach the outbox before the first request. The ledger checks the writer's
+ * rights when the entry is sent.
+ */
+export function newEntryAccess(context: WorkerContext, patient = ''): ChartAccess {
+  if (context.signedIn().person.isReceptionist) throw errorFor('receptionist');
+  return patient === '' && !isClinician(context)
+    ? ownChartAccess(context)
+    : patientChartAccess(context, patient);
 }
 
 /**

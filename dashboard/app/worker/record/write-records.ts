@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import { ClientError, resourceRecord, type UploadedRecord, type UploadRecord } from '#client/sdk';
+import { forgetWrites } from '../browser-store/unsaved-writes.ts';
 import { currentInstitutions } from '../institutions.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
@@ -61,7 +62,11 @@ export async function saveOrQueue(
   input: FormInput,
   make: () => readonly UploadRecord[],
 ): Promise<FormResult> {
-  const result = await saveThroughOutbox(chart, make(), input.submission && JSON.stringify(input));
+  const [result] = await Promise.all([
+    saveThroughOutbox(chart, make(), input.submission && JSON.stringify(input)),
+    // The outbox now remembers the entry. A reminder as well would ask the user to enter it twice.
+    forgetWrites(chart.client, ({ submission }) => submission === input.submission).catch(() => undefined),
+  ]);
   if (result !== undefined && 'pending' in result) return result;
   return {
     ...toWriteResult(chart, result?.[0]),

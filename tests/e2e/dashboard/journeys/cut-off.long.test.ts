@@ -252,6 +252,7 @@ describe('during the partition', () => {
     await press(lock, uiText('shell.locked.action'));
     await shown(ward, 'outbox.count', { count: 3 }).waitFor();
     await press(ward, uiText('shell.sign-out'));
+    await press(ward, uiText('unsaved.sign-out'));
     await ward.reload();
     await shown(ward, 'outbox.signed-out', { count: 3 }).waitFor();
     await press(ward, uiText('public.sign-in.passkey'));

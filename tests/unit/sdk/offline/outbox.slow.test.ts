@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { countOutboxEntries, resourceRecord } from '#client/sdk';
 import { linkFormerKeys } from '../../../../client/sdk/key-rotation/former-roots.ts';
-import { listAllergens, saveEntry } from '../../../../dashboard/app/worker/entry/entries.ts';
+import { addChartEntry, listAllergens, saveEntry } from '../../../../dashboard/app/worker/entry/entries.ts';
+import { addObservations } from '../../../../dashboard/app/worker/record/measurements/add-observations.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { failureCode, openClinic } from '../support/clinic.ts';
 import { memoryReportStore } from '../support/memory-report-store.ts';
@@ -42,6 +44,28 @@ async function scene() {
 }
 
 describe('the outbox', () => {
+  it('takes the new entries of a page that cannot reach its node, and stores only those of a carer', async () => {
+    const { network, alice, bob, offlineStore, start, ...rest } = await scene();
+    const patient = toHex(rest.patient);
+    const effective = new Date(network.timeMs).toISOString();
+    const blank = { detail: '', severity: '', since: '', isOver: false, note: '', isNone: false } as const;
+    for (const { keys } of [alice, bob]) {
+      const client = network.clientOver(keys, () => Promise.reject(new TypeError('offline')), 0, {
+        offlineStore,
+      });
+      const page = fakeWorkerContext(client, 'doctor');
+      await addObservations(page, { patient, effective, readings: [{ code: '2708-6', value: 82 }] });
+      await saveEntry(page, { patient, record: '', entry: { ...blank, kind: 'allergy', name: 'Latex' } });
+      await addChartEntry(page, {
+        patient,
+        entry: { kind: 'contact', name: 'Eva', relationship: 'Sister', phone: '1' },
+      });
+    }
+    expect(await start().flush()).toHaveLength(3);
+    expect(await start(bob.keys).flush()).toEqual([]);
+    expect((await start(bob.keys).list()).map(({ refusal }) => refusal)).toEqual(Array(3).fill('no-access'));
+  });
+
   it('keeps entries sealed, marks urgent ones, and stores each once when two processes send them', async () => {
     const { maria, alice, patient, offlineStore, start, stored, queue } = await scene();
     await alice.alerts.setLimits(patient, { limits: { '8867-4': { low: 50, high: 90 } } });

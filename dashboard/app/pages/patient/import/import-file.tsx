@@ -45,7 +45,7 @@ function chosenOf(files: readonly File[]): Chosen | undefined {
 function useImport(patient: string) {
   const [preview, take, undo] = [
     useAction('patient.previewImport'),
-    useAction('patient.importFile'),
+    useAction('patient.importFile', { isComplete: ({ isDone }) => isDone }),
     useAction('patient.undoBrowserImport'),
   ];
   const [file, setFile] = useState<Chosen>();

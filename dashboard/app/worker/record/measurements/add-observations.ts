@@ -12,7 +12,7 @@ import {
 import type { WorkerContext } from '../../rpc/context.ts';
 import { patientReference, type ChartAccess } from '../chart-access.ts';
 import { loadDisplayContext } from '../display-context.ts';
-import { isClinician, requireWriteAccess } from '../resolve-access.ts';
+import { isClinician, newEntryAccess, requireWriteAccess } from '../resolve-access.ts';
 import { saveOrQueue, toUploadRecord, type FormInput, type FormResult } from '../write-records.ts';
 import { observationSets, type ObservationValue } from './observation-sets.ts';
 
@@ -35,7 +35,7 @@ export interface ObservationsInput extends FormInput {
 
 /** Writes one Observation for each reading, all in one transaction. */
 export async function addObservations(context: WorkerContext, input: ObservationsInput): Promise<FormResult> {
-  const chart = await requireWriteAccess(context, input.patient);
+  const chart = newEntryAccess(context, input.patient);
   return await saveOrQueue(chart, input, () =>
     observationResources(context, chart, input).map((resource) =>
       toUploadRecord(chart, { bytes: encodeResource(resource), resource }),

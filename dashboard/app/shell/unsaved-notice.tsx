@@ -1,0 +1,96 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts';
+import { t, titleAndText } from '../i18n/translate.ts';
+import { endSession } from '../state/end-session.ts';
+import { outbox } from '../state/outbox.ts';
+import {
+  askedExit,
+  dismissWrite,
+  unsavedWrites,
+  type Exit,
+  type ShownWrite,
+} from '../state/unsaved-writes.ts';
+
+const unsavedCount = (): number => unsavedWrites.value.length + outbox.value.length;
+
+/** Switches user or signs out, but asks first if something that the user submitted is not yet stored. */
+export function leave(exit: Exit): void {
+  if (unsavedCount() === 0) endSession(exit);
+  else askedExit.value = exit;
+}
+
+/** Lists the unconfirmed writes whose forms have closed. An open form shows its own progress and error. */
+export function UnsavedNotice() {
+  const writes = unsavedWrites.value.filter(({ isFormOpen }) => !isFormOpen?.());
+  const failed = writes.filter(({ isRunning }) => !isRunning);
+  const running = writes.filter(({ isRunning }) => isRunning);
+  if (writes.length === 0) return null;
+  // A printed chart must not carry another patient's name.
+  return (
+    <div class="no-print">
+      {failed.length === 0 ? null : (
+        <Notice tone="halt" {...titleAndText('unsaved.failed')}>
+          {failed.map((write) => (
+            <div key={write.id} class="unsaved-write">
+              <Description {...write} />
+              <div class="actions">
+                <Link to={write.path} kind="secondary">
+                  {t('unsaved.open')}
+                </Link>
+                <Button kind="quiet" onClick={() => void dismissWrite(write.id)}>
+                  {t('unsaved.dismiss')}
+                </Button>
+              </div>
+            </div>
+          ))}
+        </Notice>
+      )}
+      {running.length === 0 ? null : (
+        <Notice tone="wait" title={t('unsaved.running')}>
+          {running.map((write) => (
+            <Description key={write.id} {...write} />
+          ))}
+        </Notice>
+      )}
+    </div>
+  );
+}
+
+/** The question that `leave` asks. If everything is stored while it is open, the user leaves as intended. */
+export function LeaveDialog({ children }: { children: ComponentChildren }) {
+  const exit = askedExit.value;
+  const close = (): void => void (askedExit.value = undefined);
+  const isSaved = unsavedCount() === 0;
+  useEffect(() => close, []);
+  useEffect(() => {
+    if (exit !== undefined && unsavedCount() === 0) endSession(exit);
+  }, [exit, isSaved]);
+  if (exit === undefined) return null;
+  return (
+    <Dialog isOpen title={t('unsaved.leave')} onClose={close} closeLabel={t('unsaved.stay')}>
+      {unsavedWrites.value.map((write) => (
+        <Description key={write.id} {...write} />
+      ))}
+      {children}
+      <p>{t('unsaved.leave.text')}</p>
+      <Button kind="danger" onClick={() => endSession(exit)}>
+        {t(`unsaved.${exit}`)}
+      </Button>
+    </Dialog>
+  );
+}
+
+function Description({ name, title, atMs, failure, isRunning }: ShownWrite) {
+  return (
+    <p class="outbox-text">
+      <strong>
+        <Literal>{name}</Literal>
+        {name && ' · '}
+        <Literal>{title}</Literal>
+      </strong>
+      <br />
+      <Time atMs={atMs} /> · {isRunning ? t('design.commit.waiting') : failure || t('error.aborted.message')}
+    </p>
+  );
+}

@@ -1,0 +1,147 @@
+/** Work that is submitted on a failing connection is either stored or visibly unsaved. */
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { emptyProfile, resourceRecord, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { inspect } from './support/desk-steps.ts';
+import { JOURNEY_PASSPHRASE } from './support/journey-steps.ts';
+import { uiText } from './support/ui-text.ts';
+
+const ACCOUNT = 'unsaved-alice';
+const STOP = /LINDQVIST, Ove · Stop medicine: .*Metoprolol/;
+
+let fixture: DashboardFixture;
+let ove: PhrClient;
+let page: Page;
+let chart: string;
+let medicine: string;
+
+const press = (key) =>
+  page
+    .getByRole('button', { name: uiText(key), exact: true })
+    .last()
+    .click();
+const notice = (key, values?) => page.locator('.notice', { hasText: uiText(key, values) }).first();
+const stored = async (type: string) => (await ove.searchResources({ type })).resources;
+const statuses = async () => (await stored('MedicationStatement')).map(({ status }) => status);
+const reconnect = () => page.context().unrouteAll({ behavior: 'ignoreErrors' });
+
+/** Makes every request hang, and fail once the returned function is called. */
+async function hang(): Promise<() => void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  await page
+    .context()
+    .route('**/api/v1/**', (route) => promise.then(() => route.abort()).catch(() => undefined));
+  return resolve;
+}
+
+async function signIn(): Promise<void> {
+  await signInWithForm(page, ACCOUNT, JOURNEY_PASSPHRASE);
+  await page.waitForURL((url) => url.pathname === '/doctor');
+}
+
+async function register(role, given, family): Promise<PhrClient> {
+  const client = await fixture.client(given);
+  await client.people.register({ role, home: client.nodeId, profile: { ...emptyProfile, given, family } });
+  await fixture.approve(toHex(client.keys.id));
+  return client;
+}
+
+beforeAll(async () => {
+  fixture = await DashboardFixture.shared('unsaved work');
+  ove = await register('patient', 'Ove', 'Lindqvist');
+  const alice = await register('doctor', 'Alice', 'Berg');
+  await alice.account.addPassphrase({ name: ACCOUNT, passphrase: JOURNEY_PASSPHRASE });
+  await (await fixture.client(fixture.node().administrators[0]!)).care.assign(ove.keys.id, alice.keys.id);
+  await ove.care.acceptAssignment(alice.keys.id);
+  await writeOwnerOnce(ove, ove.keys.id);
+  const [written] = await alice.records.upload({
+    patient: ove.keys.id,
+    records: [
+      resourceRecord({
+        resourceType: 'MedicationStatement',
+        status: 'active',
+        medicationCodeableConcept: { text: 'Metoprolol 50 mg' },
+      }),
+    ],
+  });
+  medicine = toHex(written!.recordId);
+  chart = `/doctor/patients/${toHex(ove.keys.id)}`;
+  ({ page } = await fixture.window({ serviceWorkers: 'block' }));
+  await signIn();
+});
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail')
+    process.stderr.write(`The page says:\n${await page.innerText('body')}\n`);
+});
+afterAll(() => fixture?.close());
+
+describe('on a failing connection', () => {
+  it('a doctor who stops a medicine and moves on is told that it is unsaved', async () => {
+    await navigateInApp(page, `${chart}?form=stop&record=${medicine}`);
+    await page.getByLabel(uiText('entry.change.reason')).fill('Heart block');
+    await page.getByText('LINDQVIST, Ove').first().waitFor();
+    const fail = await hang();
+    await press('entry.change.stop.action');
+    await navigateInApp(page, '/doctor/patients');
+    await page.getByText(STOP).waitFor();
+    fail();
+    await notice('unsaved.failed').getByText(STOP).waitFor();
+    await inspect(page, 'unsaved-stop');
+    await reconnect();
+  });
+
+  it('an urgent reading is queued, and switching user warns about both', async () => {
+    await navigateInApp(page, `${chart}?form=reading`);
+    await page.locator('#oxygen').fill('82');
+    (await hang())();
+    await press('patient.reading.add');
+    await notice('outbox.pending.text').waitFor();
+    await inspect(page, 'unsaved-reading');
+    await page.getByRole('button', { name: uiText('shell.signed-in-as') }).click();
+    await page.getByRole('menuitem', { name: uiText('shell.switch-user') }).click();
+    const dialog = page.getByRole('dialog', { name: uiText('unsaved.leave') });
+    await dialog.getByText(uiText('outbox.urgent')).waitFor();
+    await dialog.getByText(/Oxygen saturation · 82/).waitFor();
+    await dialog.getByText(STOP).waitFor();
+    await inspect(page, 'unsaved-switch');
+    await press('unsaved.switch');
+    await notice('outbox.signed-out', { count: 2 }).waitFor();
+    expect(await page.content()).not.toMatch(/LINDQVIST|Metoprolol/);
+    await reconnect();
+  });
+
+  it('after the next sign-in the reading is sent, but a change of medicine is never replayed', async () => {
+    await signIn();
+    await expect.poll(() => stored('Observation')).toHaveLength(1);
+    await notice('unsaved.failed').getByText(STOP).waitFor();
+    expect(await statuses()).toEqual(['active']);
+  });
+
+  it('the notice leads back to the filled form, and goes once the change is stored', async () => {
+    await page.getByRole('link', { name: uiText('unsaved.open') }).click();
+    await expect.poll(() => page.getByLabel(uiText('entry.change.reason')).inputValue()).toBe('Heart block');
+    await press('entry.change.stop.action');
+    await expect.poll(statuses).toEqual(['stopped']);
+    await press('entry.finish');
+    expect(await page.getByText(STOP).count()).toBe(0);
+  });
+
+  it('a note is stored once although the page is reloaded before any request is answered', async () => {
+    await navigateInApp(page, `${chart}?form=note`);
+    await page.getByLabel(uiText('doctor.note.name'), { exact: true }).fill('Ward round');
+    await page.getByLabel(uiText('doctor.note.text'), { exact: true }).fill('Pulse 38.');
+    const fail = await hang();
+    await Promise.all([page.waitForRequest('**/api/v1/status/details'), press('doctor.note.action')]);
+    await page.goto('about:blank');
+    fail();
+    await reconnect();
+    await page.goto('/account');
+    await expect.poll(() => stored('DocumentReference')).toHaveLength(1);
+    // The sign-out goes ahead by itself once nothing is unsaved.
+    await press('shell.sign-out');
+    await page.getByLabel(uiText('public.sign-in.name')).waitFor();
+    expect(fixture.complaints).toEqual([]);
+  });
+});
