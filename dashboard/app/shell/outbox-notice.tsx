@@ -28,7 +28,7 @@ export function OutboxNotice() {
       </div>
       <LeaveDialog>
         {outbox.value.map(({ id, content }) => (
-          <div key={id} class="outbox-entry">
+          <div key={id} class="outbox-entry stack">
             {content ? <EntryContent {...content} texts={[]} /> : t('outbox.unreadable')}
           </div>
         ))}

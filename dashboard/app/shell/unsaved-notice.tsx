@@ -25,10 +25,8 @@ export function UnsavedNotice() {
   const writes = unsavedWrites.value.filter(({ isFormOpen }) => !isFormOpen?.());
   const failed = writes.filter(({ isRunning }) => !isRunning);
   const running = writes.filter(({ isRunning }) => isRunning);
-  if (writes.length === 0) return null;
-  // A printed chart must not carry another patient's name.
   return (
-    <div class="no-print">
+    <>
       {failed.length === 0 ? null : (
         <Notice tone="halt" {...titleAndText('unsaved.failed')}>
           {failed.map((write) => (
@@ -53,7 +51,7 @@ export function UnsavedNotice() {
           ))}
         </Notice>
       )}
-    </div>
+    </>
   );
 }
 
