@@ -117,6 +117,7 @@ describe('an emergency at night, with one node down', () => {
     await of(bob)
       .getByText(uiText('doctor.emergency.left.hours', { count: 4 }))
       .waitFor();
+    await vouching.context().close();
   });
 
   it('the doctor opens the summary through three institutions, and sees which institution was unavailable', async () => {
@@ -164,6 +165,7 @@ describe('an emergency at night, with one node down', () => {
     await page.getByText(uiText('doctor.emergency.running')).waitFor({ state: 'detached' });
     await page.getByText(uiText('sharing.emergency.phase.over'), { exact: true }).waitFor();
     expect(await page.getByRole('button', { name: uiText('doctor.emergency.open') }).count()).toBe(0);
+    await page.context().close();
   });
 
   it('an uninvolved person reviews the emergency, and the patient sees the verdict', async () => {
@@ -178,6 +180,7 @@ describe('an emergency at night, with one node down', () => {
     await navigateAndWait(page, '/administrator');
     await page.getByText(uiText('administrator.home.quiet.text')).waitFor();
     await inspect(page, 'nothing-waiting');
+    await page.context().close();
     const own = await time.window('north');
     await signInToHome(own, 'maria', 'patient');
     await navigateAndWait(own, '/patient/emergency');
