@@ -30,7 +30,8 @@ import type { ImportOptions, PreviewImportOptions } from './import/import.ts';
 import type { ImportInput } from './import/input.ts';
 import { MemoryJournals } from './import/journal.ts';
 import type { ImportReport } from './import/report.ts';
-import { undoImport, type UndoImportOptions, type UndoneImport } from './import/undo.ts';
+import { loadUndo } from './import/load-undo.ts';
+import type { UndoImportOptions, UndoneImport } from './import/undo.ts';
 import { readKeyInformation, type KeyInformation, type KeyInformationOptions } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
@@ -449,6 +450,7 @@ export class Chart {
    * `contended` (`summary-remains`) while the erasure of an emergency summary must wait
    */
   async undoImport(options: UndoImportOptions = {}): Promise<UndoneImport> {
+    const { undoImport } = await loadUndo();
     return await undoImport(this.#context, { ...options, journal: options.journal ?? this.#journals.last });
   }
 

@@ -17,7 +17,7 @@ import { getServingNode } from './serving-node.ts';
 import { restoreSession, wrapSession } from './resume-session.ts';
 import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery-request.ts';
-import { checkUploadedProof } from './verify-proof.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 
 export const accountCalls = {
   ...restartCalls,
@@ -171,7 +171,10 @@ export const accountCalls = {
 
   'account.requestRecovery': requestRecovery,
 
-  'account.checkUploadedProof': checkUploadedProof,
+  'account.checkUploadedProof': lazyCall(
+    () => import('./verify-proof.ts'),
+    (module) => module.checkUploadedProof,
+  ),
 
   'mail.getSettings': async ({ signedIn, signal }: WorkerContext) => signedIn().client.mail.find({ signal }),
 

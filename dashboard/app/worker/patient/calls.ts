@@ -5,7 +5,6 @@ import * as uploads from './uploads.ts';
 import * as sharing from './sharing.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
 import * as emergency from './emergency.ts';
-import * as access from './access.ts';
 import * as guardians from './guardians.ts';
 import * as unseal from './unseal.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
@@ -19,6 +18,7 @@ import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient
 import { listAllTeams } from '../team/teams.ts';
 
 const imports = () => import('./import.ts');
+const access = () => import('./access.ts');
 const download = () => import('./download.ts');
 const auditLog = () => import('./audit-log.ts');
 const institution = () => import('./institution.ts');
@@ -58,9 +58,9 @@ export const patientCalls = {
   'patient.listPatientRequests': sharing.listPatientRequests,
   'patient.getPatientRequest': sharing.getPatientRequest,
   'patient.refuseRequest': refuseRequest,
-  'patient.getAccessList': access.getAccessList,
-  'patient.acceptDoctor': access.acceptDoctor,
-  'patient.endAccess': access.endAccess,
+  'patient.getAccessList': lazyCall(access, (module) => module.getAccessList),
+  'patient.acceptDoctor': lazyCall(access, (module) => module.acceptDoctor),
+  'patient.endAccess': lazyCall(access, (module) => module.endAccess),
   'patient.listGuardians': guardians.listGuardians,
   'patient.renewKeys': guardians.renewKeys,
   'patient.resignAsGuardian': guardians.resignAsGuardian,

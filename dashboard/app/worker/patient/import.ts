@@ -2,7 +2,7 @@
 import { equalBytes } from '#crypto';
 import type { ImportAnswers, ImportOverview } from '#client/clinical';
 import {
-  countLastImport,
+  loadUndo,
   type ImportFolder,
   type ImportProgress,
   type ImportReport,
@@ -89,6 +89,7 @@ export async function lastImport({ signedIn, signal }: WorkerContext): Promise<L
   const { client } = signedIn();
   const last = await loadLastImport(client);
   if (last === undefined || last.isUndone) return null;
+  const { countLastImport } = await loadUndo();
   const count = await countLastImport(client, await openBrowserJournal(client, last.name), { signal });
   return count === undefined ? null : { name: last.name, atMs: last.atMs, count };
 }

@@ -43,6 +43,7 @@ describe('the first load', () => {
     'dashboard/app/worker/care/care-index.ts',
     'consensus/ledger/execute.ts',
     'client/sdk/chart/export/export.ts',
+    'client/sdk/chart/import/undo.ts',
     'client/sdk/checkpoint/upkeep.ts',
     'client/sdk/emergency/summary-composer.ts',
     'crypto/backend/libsodium-group.ts',
