@@ -155,7 +155,13 @@ export { seekable } from './import/streams/seekable-file.ts';
 export { sortFolder, type SortedFolder } from './import/archive/sort-folder.ts';
 export { isRestrictedCda, mayHaveSections } from './display/summary/document-sections.ts';
 export { extractResource, planExtracts } from './display/summary/extracts.ts';
-export { EXTRACT_CATEGORIES, extractSectionOf, extractSources, isNotice } from './fhir/extract.ts';
+export {
+  EXTRACT_CATEGORIES,
+  extractSectionOf,
+  extractSources,
+  isFromImport,
+  isNotice,
+} from './fhir/extract.ts';
 export { rowKeywordOf } from './fhir/unread-columns.ts';
 export { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from './import/documents/file-names.ts';
 export {
@@ -202,7 +208,7 @@ export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';
 export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts';
 export { flagsOf } from './vitals/legacy-flags.ts';
-export { attachedText } from './display/resources/document.ts';
+export { attachedText } from './datatypes/attached-text.ts';
 export { KEYWORDS_MAX, keywordsOf, type KeywordContext } from './search/keywords.ts';
 export { escapeMarkup } from './escape-markup.ts';
 export { isInRange, rangeKeywordsOf } from './search/numeric-buckets.ts';
@@ -258,3 +264,4 @@ export { withholdingOf, isRestrictedBundle, takesBundleLabel, RESTRICTED_LABEL }
 export { findEnded, isClosed, mayEnd } from './display/summary/endings.ts';
 export { isDirective } from './meaning/directive.ts';
 export { isDocument } from './display/summary/document-sections.ts';
+export { loadHl7 } from './hl7/load.ts';

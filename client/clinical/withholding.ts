@@ -4,6 +4,7 @@
  */
 import { isOriginal, originalText } from './hl7/names.ts';
 import { originOf } from './identity/origin.ts';
+import { isXml, readCda } from './import/cda/attached-cda.ts';
 import { ALLERGY_NAME } from './meaning/sections.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
 
@@ -27,7 +28,8 @@ const CONFIDENTIALITY = /v3[-/]Confidentiality$|2\.16\.840\.1\.113883\.5\.25$/i;
 export function withholdingOf(resource: unknown): 'restricted' | 'evidence' | 'unconverted' | undefined {
   if (!isObject(resource)) return undefined;
   if (isEvidence(resource)) return hasUnconvertedAllergy(resource) ? 'unconverted' : 'evidence';
-  return originOf(resource).restricted || partsOf(resource).some(hasRestrictingLabel)
+  return originOf(resource).restricted ||
+    partsOf(resource).some((part) => hasRestrictingLabel(part) || holdsRestrictedCda(part))
     ? 'restricted'
     : undefined;
 }
@@ -51,6 +53,13 @@ function hasRestrictingLabel(resource: JsonObject): boolean {
       (code === 'R' || code === 'V') && (typeof system !== 'string' || CONFIDENTIALITY.test(system)),
   );
 }
+
+const holdsRestrictedCda = (resource: JsonObject): boolean =>
+  [
+    resource,
+    ...objectsOf(resource['presentedForm']),
+    ...objectsOf(resource['content']).flatMap(({ attachment }) => objectsOf(attachment)),
+  ].some((file) => isXml(file) && readCda(file)?.isRestricted);
 
 /** A resource and those inside it, which cannot be shared separately. */
 function partsOf(resource: JsonObject): JsonObject[] {

@@ -64,7 +64,7 @@ export {
   trendLines,
 } from './measurements/measurement-lines.ts';
 export { holdersOf, isReportHolder } from './report-parts.ts';
-export { attachedText } from './resources/document.ts';
+export { attachedText } from '../datatypes/attached-text.ts';
 export { performerOf } from './performer.ts';
 export { READING_TAG } from './measurements/plausibility.ts';
 export { patientSummarySections, type SummarySection } from './summary/patient-summary.ts';

@@ -28,6 +28,12 @@ export const extractSectionOf = ({ type }: JsonObject): ExtractSection | undefin
     ? EXTRACT_SECTIONS.find((section) => section === at(type, 'coding', 'code'))
     : undefined;
 
+/** The `meta.tag` of an extract whose document was imported by its writer. */
+export const IMPORTED_TAG = { system: EXTRACT_SYSTEM, code: 'imported' } as const;
+
+export const isFromImport = (extract: unknown): boolean =>
+  at(extract, 'meta', 'tag', 'code') === IMPORTED_TAG.code;
+
 export const isNotice = (extract: unknown): boolean =>
   at(extract, 'section', 'emptyReason', 'coding', 'code') === 'withheld';
 

@@ -140,12 +140,17 @@ class FileCharts {
     }
     this.#digests.add(digest);
     const original = draft.get(originalKey(draft, message));
-    for (const key of original ? findRestricted(original, draft) : []) this.#restricted.add(key);
+    const restricted = original ? findRestricted(original, draft) : [];
+    for (const key of restricted) this.#restricted.add(key);
+    // A new message may restrict an earlier file's entry without changing it. Its next version carries the mark.
+    const marked = chart.has(originalKey(draft, message))
+      ? []
+      : restricted.filter((key) => !this.#sources.has(key));
     this.#charts.set(subject, chart);
     // A message already imported from an earlier file still identifies its patient, and its original is
     // counted as already stored.
     const repeated = [subject, originalKey(draft, message)].filter((key) => !this.#sources.has(key));
-    for (const key of new Set([...repeated.slice(0, -1), ...draft.changes.keys(), ...repeated])) {
+    for (const key of new Set([...repeated.slice(0, -1), ...draft.changes.keys(), ...repeated, ...marked])) {
       const source = this.#sources.get(key);
       const before = source === undefined ? chart.get(key)?.['meta'] : source.before;
       if (source === undefined || Date.parse(source.recorded) <= Date.parse(recorded))

@@ -6,5 +6,5 @@ export { applyMessage } from './apply-message.ts';
 export { ChartDraft, CONFLICT_TEXTS, Hl7Conflict } from './chart-draft.ts';
 export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';
 export { parseMessage, type Hl7Settings, type PatientMessage } from './message.ts';
-export { findRestricted, labelRestricted } from './restrictions.ts';
+export { findRestricted, labelRestricted, mayRestrict } from './restrictions.ts';
 export { decodeSegments, MESSAGE_BYTES_MAX, peekHeader, type Segment } from './segments.ts';

@@ -23,6 +23,17 @@ const DEMOGRAPHIC = /^(?:DEM|PID-\d+)$/;
 
 type Chart = Pick<ChartDraft, 'get' | 'all' | 'changes'>;
 
+/** Whether `findRestricted` can find anything, which is known without the chart. */
+export function mayRestrict(original: Resource): boolean {
+  const segments = segmentsOf(original) ?? [];
+  return (
+    patientNotes(segments).length > 0 ||
+    segments.some(
+      (one) => restrictsMessage(one) || restrictsContent(one) || accessRestriction(one).length > 0,
+    )
+  );
+}
+
 /** Returns the restricted entries as `Type/id`. */
 export function findRestricted(original: Resource, chart: Chart): string[] {
   const segments = segmentsOf(original);

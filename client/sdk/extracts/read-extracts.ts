@@ -1,11 +1,12 @@
 /** Adds the extracts of the documents that a delegate cannot open to the sources of his key information. */
-import { toHex } from '#crypto';
-import { extractSectionOf, isNotice } from '#client/clinical';
+import { equalBytes, toHex } from '#crypto';
+import { extractSectionOf, isFromImport, isNotice, type AuthorKind } from '#client/clinical';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import { recordGaps, type ChartGap } from '../chart/gaps.ts';
-import { oldestFirst, parseRecordResource } from '../chart/versions.ts';
+import { authorKindOf, oldestFirst, parseRecordResource } from '../chart/versions.ts';
 import { uniqueBy } from '../collections.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
+import { entryIdOf } from '../records/refiled.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { findExtracts, isOutdated, withSources, type StoredExtract } from './find-extracts.ts';
 
@@ -18,7 +19,7 @@ export async function readExtracts(
   const hits = (await findExtracts(chart, options)).filter(({ amendedBy }) => amendedBy === null);
   if (hits.length === 0) return { records: [], gaps: [] };
   const { records, unavailable } = await chart.openAvailable(hits.toSorted(oldestFirst), options);
-  const held = new Set(opened.flatMap(({ hit }) => [hit.recordId, hit.previous ?? hit.recordId]).map(toHex));
+  const held = new Set(opened.map(({ hit }) => entryIdOf(hit)));
   const needed = (await withSources(chart, records, options)).filter(
     ({ sources: [document] }) => document === undefined || !held.has(toHex(document.id)),
   );
@@ -27,7 +28,7 @@ export async function readExtracts(
   );
   const hasNotice = current.some((one) => isNotice(parseRecordResource(one)));
   return {
-    records: uniqueBy(current, topicOf),
+    records: await withAuthors(chart, uniqueBy(current, topicOf), options),
     gaps: [
       ...recordGaps('unavailable', unavailable),
       ...recordGaps(
@@ -37,6 +38,38 @@ export async function readExtracts(
       ...(hasNotice ? [{ reason: 'not-shared' as const, records: [] }] : []),
     ],
   };
+}
+
+/** Credits each extract to its document's writer on the ledger, and names whoever else copied the text. */
+async function withAuthors(
+  chart: ChartRecords,
+  extracts: readonly StoredExtract[],
+  options: CallOptions,
+): Promise<OpenedRecord[]> {
+  const roles = await chart.writerRoles(
+    extracts.flatMap(({ hit, sources }) => [hit, ...sources]),
+    options,
+  );
+  const kindOf = (record: Parameters<typeof authorKindOf>[0]): AuthorKind =>
+    authorKindOf(record, roles.get(toHex(record.writer)) ?? 'patient');
+  return extracts.map((extract) => {
+    const { writerRole: _, sources, ...record } = extract;
+    const { hit } = record;
+    const document = sources[0] ?? hit;
+    return {
+      ...record,
+      // Resources are cached by their bytes, with their authors.
+      resource: record.resource.subarray(),
+      quotedAuthorship: {
+        kind: kindOf(document),
+        writer: toHex(document.writer),
+        isImported: isFromImport(parseRecordResource(extract)),
+        record: toHex(hit.recordId),
+        timeMs: document.timeMs,
+        ...(!equalBytes(document.writer, hit.writer) && { refiledBy: kindOf(hit) }),
+      },
+    };
+  });
 }
 
 /** The same for the copies of one extract in several months. */

@@ -1,7 +1,7 @@
 /** Derives the marks that follow from new records: from their labels, and from the withheld entries that they belong to. */
 import { fromHex, linkOf, RECORD_NONCE_BYTES, toHex } from '#crypto';
 import type { AutomaticMark } from '#consensus/ledger';
-import { isClosed, isFromMessage, withholdingOf } from '#client/clinical';
+import { isClosed, isFromMessage, isRestrictedCda, withholdingOf } from '#client/clinical';
 import { readEntries } from '../chart/erase/copies.ts';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -132,7 +132,10 @@ export async function deriveUploadMarks(
     isBarred ||= !isAllowed;
     return isAllowed;
   };
-  const restricted = drafts.filter((_, i) => init.records[i]?.mark === 'restricted');
+  const upload = contextOf(drafts);
+  const restricted = drafts.filter(
+    (one, i) => init.records[i]?.mark === 'restricted' || isRestrictedCda(resourceOf(one), upload),
+  );
   const { ids, records } = await deriveMarks(related, { records: drafts, restricted, mayMark });
   const own = new Set(drafts.map(idOf));
   const stored = await readEntries(

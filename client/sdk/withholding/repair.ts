@@ -15,6 +15,7 @@ import { deriveMarks } from './derive-marks.ts';
 import { CHECKED_KEYWORD, setMarks, type Marks } from './marks.ts';
 import { markSummaries, withholdQuotes, type MarkContext } from './quotes.ts';
 import { idOf, RelatedRecords, resourceOf } from './related-records.ts';
+import { findRestrictedAtSource } from './stored-restrictions.ts';
 
 /** The number of records that are in memory at once. */
 const BATCH_RECORDS = 1024;
@@ -77,7 +78,10 @@ async function markBatch(
   const entries = records.filter(({ keywords }) =>
     keywords.every(({ keyword }) => keyword !== SUMMARY_KEYWORD),
   );
-  const restricted = entries.filter((one) => withholdingOf(resourceOf(one)) === 'restricted');
+  const restricted = [
+    ...entries.filter((one) => withholdingOf(resourceOf(one)) === 'restricted'),
+    ...(await findRestrictedAtSource(related, entries)),
+  ];
   const derived = await deriveMarks(related, { records: entries, restricted, mayMark: () => true });
   const ids = (
     await readChains(

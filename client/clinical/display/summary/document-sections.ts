@@ -6,15 +6,15 @@ import { categoryOf, isMedicationConfirmation } from '../../category.ts';
 import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
 import { extractSectionOf } from '../../fhir/extract.ts';
 import { isConvertedOriginal, isOriginal, originalText } from '../../hl7/names.ts';
-import { extractCdaNarrative, type CdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
-import { RecordsError } from '../../records-error.ts';
+import { isXml, readCda } from '../../import/cda/attached-cda.ts';
+import type { CdaNarrative, CdaSection } from '../../import/cda/narrative.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../../datatypes/narrative.ts';
 import { displayResource } from '../display-resource.ts';
 import type { Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { attachedText } from '../resources/document.ts';
+import { attachedText } from '../../datatypes/attached-text.ts';
 import {
   absenceStatement,
   isCodedUnknown,
@@ -281,35 +281,11 @@ const xmlAttachments = (reference: JsonObject): JsonObject[] =>
     .flatMap(({ attachment }) => objectsOf(attachment))
     .filter(isXml);
 
-const isXml = ({ contentType }: JsonObject): boolean =>
-  /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? '');
-
 /** References to the Binary resources that hold a document's XML, which must be loaded for its sections to be read. */
 export const xmlOriginalsOf = (resource: JsonObject): string[] =>
   resource['resourceType'] === 'DocumentReference'
     ? xmlAttachments(resource).flatMap(({ data, url }) => (data === undefined ? (textOf(url) ?? []) : []))
     : [];
-
-/**
- * A cache of parsed documents. Several views read the same document, and parsing is by far their largest
- * cost.
- */
-const parsed = new WeakMap<JsonObject, CdaNarrative | undefined>();
-
-function readCda(file: JsonObject): CdaNarrative | undefined {
-  if (!parsed.has(file)) parsed.set(file, parseCda(file));
-  return parsed.get(file);
-}
-
-function parseCda({ contentType, data }: JsonObject): CdaNarrative | undefined {
-  const xml = attachedText((textOf(contentType) ?? '').replace(/^[^;]*/, 'application/xml'), data);
-  try {
-    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml) : undefined;
-  } catch (error) {
-    if (error instanceof RecordsError) return undefined;
-    throw error;
-  }
-}
 
 function quoted(
   section: KeyInformationSectionId,

@@ -1,7 +1,8 @@
 /** Decides which extracts a record needs, so that a colleague reads from them what the patient reads from her documents. */
 import { isMedicationConfirmation } from '../../category.ts';
 import { escapeMarkup } from '../../escape-markup.ts';
-import { EXTRACT_SECTIONS, EXTRACT_SYSTEM, type ExtractSection } from '../../fhir/extract.ts';
+import { EXTRACT_SECTIONS, EXTRACT_SYSTEM, IMPORTED_TAG, type ExtractSection } from '../../fhir/extract.ts';
+import { authorshipOf } from '../../identity/authorship.ts';
 import { referencesIn } from '../../identity/reference.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { keyInformationSectionFor, type OmissionReason } from '../../meaning/sections.ts';
@@ -70,15 +71,19 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
 
 /**
  * Builds an extract's resource. It omits the document's title and authors, which can reveal its subject.
- * @param sources see `extractSources`
+ * @param ids see `extractSources`
  */
-export function extractResource({ section, date, parts }: Extract, sources: readonly string[]): Resource {
+export function extractResource(
+  { section, sources, date, parts }: Extract,
+  ids: readonly string[],
+): Resource {
   return {
     resourceType: 'Composition',
+    meta: authorshipOf(sources[0])?.isImported ? { tag: [IMPORTED_TAG] } : undefined,
     status: 'final',
     type: { coding: [{ system: EXTRACT_SYSTEM, code: section }] },
     date,
-    relatesTo: sources.map((value) => ({ code: 'transforms', targetIdentifier: { value } })),
+    relatesTo: ids.map((value) => ({ code: 'transforms', targetIdentifier: { value } })),
     section: parts.length === 0 ? [{ emptyReason: reasonConcept('withheld') }] : parts.map(sectionElement),
   };
 }

@@ -11,7 +11,14 @@
 import { DAY_MS } from '#base';
 import { changeOf } from '../../fhir/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
-import { authorNamePhrase, authorsOf, authorsPhrase, dayOf, type LineAuthor } from '../authorship.ts';
+import {
+  authorNamePhrase,
+  authorsOf,
+  authorsPhrase,
+  dayOf,
+  refilingPhrase,
+  type LineAuthor,
+} from '../authorship.ts';
 import { confirmationPhrase, findConfirmation, type ListConfirmation } from './confirmation.ts';
 import { fhirDateStartMs } from '../../datatypes/date.ts';
 import { displayResource } from '../display-resource.ts';
@@ -300,7 +307,9 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
   for (const part of sections) {
     const { quotes, absences, omitted } = materials[part.section];
     const titles = [part.title ?? '', 'isFromCodes' in part ? keyedPhrase('from-codes') : ''];
-    const source = joinPhrases(distinctPhrases([display.statement, dayPhrase(entry), ...titles]));
+    const source = joinPhrases(
+      distinctPhrases([display.statement, refilingPhrase(resource), dayPhrase(entry), ...titles]),
+    );
     const title = joinPhrases(titles);
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));

@@ -1,0 +1,114 @@
+import { zipSync } from 'fflate';
+import { describe, expect, it } from 'vitest';
+import { utf8 } from '#crypto';
+import { releasedClient } from '../../../support/released-programs.ts';
+import { letter, RESTRICTED_CODE } from './letters.ts';
+import { bundle, everyWord, found, message, openScene, SODIUM } from './scene.ts';
+
+const UTC = { zone: 'UTC' };
+
+describe('the unread columns of a table', () => {
+  const diary = new File(
+    [
+      'time,systolic,diastolic,intakes,note\n2025-03-01 08:00,142,91,zqsertraline,zqdizzy\n2025-03-02 08:00,130,80,zqlithium,\n',
+    ],
+    'diary.csv',
+  );
+
+  it('stay out of shares, and go with their reading in an erasure and an undo', async () => {
+    using scene = await openScene();
+    const { own, doctors } = scene;
+    expect(await own.import(diary, UTC)).toMatchObject({ stored: 2 });
+    expect(await own.import(diary, UTC)).toMatchObject({ stored: 0 });
+    expect(await everyWord(doctors)).toBe('zqdizzy zqlithium zqsertraline');
+    const { shared } = await scene.share();
+    expect(await everyWord(shared)).toBe('zqdizzy');
+    expect(await found(shared, { categories: ['vital-signs'] })).toEqual({
+      words: 'zqdizzy',
+      complete: true,
+    });
+    await own.erase(await scene.entry('zqdizzy'));
+    expect(await everyWord(own)).toBe('zqlithium');
+    expect(await own.undoImport()).toMatchObject({ erased: 1 });
+    expect(await everyWord(own)).toBe('');
+    await own.import(diary, UTC);
+    expect(await everyWord(own)).toBe('zqdizzy zqlithium zqsertraline');
+  });
+
+  it('add nothing to a table that release 0.4.0 imported', async () => {
+    using scene = await openScene();
+    await (await releasedClient('0.4.0', scene.world, 'pat')).chart().import(diary, UTC);
+    const { hits } = await scene.own.records.find({});
+    for (const chart of [scene.own, scene.doctors]) await chart.import(diary, UTC);
+    expect((await scene.own.records.find({})).hits).toHaveLength(hits.length);
+  });
+});
+
+describe('a restriction by the source', () => {
+  it.each(['this release', '0.4.0'] as const)(
+    'holds for what %s imported, under the same ids',
+    async (release) => {
+      using scene = await openScene();
+      const importer = release === '0.4.0' ? await releasedClient(release, scene.world, 'pat') : scene.pat;
+      const files = [
+        letter(2020, { Course: 'zqwhole' }, { header: RESTRICTED_CODE }),
+        letter(2021, { Course: 'zqsection' }, { section: RESTRICTED_CODE }),
+        letter(2022, { Course: 'zqnormal' }, { header: '<confidentialityCode code="N"/>' }),
+        message(1, SODIUM, `OBX|2|ST|H^zqhiv||Reactive||||||F${'|'.repeat(15)}SWTH`),
+      ];
+      for (const file of files) await importer.chart().import(file, UTC);
+      expect(await everyWord((await scene.share()).shared)).toBe('zqnormal zqsodium zqtitle');
+      expect(await everyWord(scene.doctors)).toBe('zqhiv zqnormal zqraw zqsection zqsodium zqtitle zqwhole');
+      for (const file of files) expect(await scene.own.import(file, UTC)).toMatchObject({ stored: 0 });
+    },
+  );
+
+  it('holds when a later message adds nothing else', async () => {
+    using scene = await openScene();
+    const { shared } = await scene.share();
+    await scene.own.import(message(1, SODIUM), UTC);
+    expect(await everyWord(shared)).toBe('zqsodium');
+    await scene.own.import(message(2, SODIUM, 'ARV|1|A|ALL'), UTC);
+    expect(await everyWord(shared)).toBe('');
+  });
+
+  it('is read from a CDA that arrives as a FHIR attachment', async () => {
+    using scene = await openScene();
+    const { shared } = await scene.share();
+    const file = {
+      contentType: 'text/xml',
+      data: btoa(await letter(2020, {}, { header: RESTRICTED_CODE }).text()),
+    };
+    const reference = (id: string, attachment: object) => ({
+      resourceType: 'DocumentReference',
+      id,
+      content: [{ attachment }],
+    });
+    await scene.own.create(reference('zqinline', file));
+    await scene.own.import(
+      bundle(
+        reference('zqlinked', { contentType: 'text/xml', url: 'Binary/b' }),
+        { resourceType: 'Binary', id: 'b', ...file },
+        reference('zqopen', {}),
+      ),
+    );
+    expect(await everyWord(shared)).toBe('zqopen');
+  });
+
+  it("is read from an XDM package's metadata", async () => {
+    using scene = await openScene();
+    const entries = Object.entries({ 'a.xml': 'V', 'zqsealed.png': 'R', 'zqopen.png': 'N' }).map(
+      ([name, code]) =>
+        `<ExtrinsicObject id="${name}"><Slot name="URI"><ValueList><Value>${name}</Value></ValueList></Slot><Classification classificationScheme="urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f" nodeRepresentation="${code}"/></ExtrinsicObject>`,
+    );
+    const archive = zipSync({
+      'IHE_XDM/S/METADATA.XML': utf8(`<List>${entries.join('')}</List>`),
+      'IHE_XDM/S/a.xml': utf8(await letter(2020, { Course: 'zqcourse' }).text()),
+      'IHE_XDM/S/zqsealed.png': Uint8Array.of(0x89, 0, 1),
+      'IHE_XDM/S/zqopen.png': Uint8Array.of(0x89, 0, 2),
+    });
+    await scene.own.import(new File([Uint8Array.from(archive)], 'portal.zip'));
+    expect(await everyWord(scene.own)).toBe('zqcourse zqopen zqsealed zqtitle');
+    expect(await everyWord((await scene.share()).shared)).toBe('zqopen');
+  });
+});
