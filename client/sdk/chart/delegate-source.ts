@@ -1,6 +1,6 @@
 /** A delegate's chart source, which treats all grants of one share as a unit. */
 import { fromHex, toHex } from '#crypto';
-import { ClientError } from '#node/api';
+import { ClientError, isLedgerRefusal } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -9,6 +9,7 @@ import type { Hit } from '../search/search.ts';
 import { incompleteLists } from '../sharing/complete-lists.ts';
 import { receivedShare, type ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { isWithheld } from '../withholding/marks.ts';
 import { joinSearches, ShareSource, type ShareCoverage } from './share-source.ts';
 import type { FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
 
@@ -71,7 +72,26 @@ export class DelegateSource extends ShareSource {
     return joinSearches((await Promise.all(searches)).flat());
   }
 
-  async open(wanted: readonly Hit[], options: CallOptions): Promise<OpenedRecords> {
+  /** A record that was withheld since the search fails its whole access request, so the others are requested again. */
+  async open(wanted: readonly Hit[], options: CallOptions, isTolerant = false): Promise<OpenedRecords> {
+    try {
+      return await this.#open(wanted, options);
+    } catch (error) {
+      const isShort = error instanceof ClientError && error.code === 'not-enough-conversions';
+      if (!isTolerant || !(isShort || isLedgerRefusal(error, 'not-permitted'))) throw error;
+      const marks = await this.#client.records.marks(
+        { patient: await this.patient(options), grant: this.#grant },
+        options,
+      );
+      const { shared = [], withheld = [] } = Object.groupBy(wanted, ({ recordId }) =>
+        isWithheld(marks, recordId) ? 'withheld' : 'shared',
+      );
+      if (withheld.length === 0) throw error;
+      return { ...(await this.#open(shared, options)), unavailable: withheld };
+    }
+  }
+
+  async #open(wanted: readonly Hit[], options: CallOptions): Promise<OpenedRecords> {
     const opened: OpenedRecord[] = [];
     for (const [grant, hits] of Map.groupBy(wanted, (hit) => toHex(this.grantOf(hit)))) {
       const init = { grant: fromHex(grant), hits };

@@ -1,10 +1,12 @@
-import { describe, expect, it, vi } from 'vitest';
-import { fromHex } from '#crypto';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { fromHex, toHex } from '#crypto';
+import { FhirRouter, PersonAccount } from '#client/fhir';
 import { blobSource, resourceRecord, type PhrClient } from '#client/sdk';
 import { partKeyword } from '../../../../client/sdk/files/manifest.ts';
 import { setMarks } from '../../../../client/sdk/withholding/marks.ts';
 import { repairMarks } from '../../../../client/sdk/withholding/repair.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
+import { createFhirClient } from '../../fhir/ward.ts';
 import {
   allergy,
   bundle,
@@ -52,6 +54,30 @@ describe('an entry that its source restricts', () => {
     ])
       await scene.doctors.import(one);
     expect(await everyWord(shared)).toBe('zqnormal');
+  });
+
+  it('is withheld by the label of a FHIR transaction', async () => {
+    using scene = await openScene();
+    const { shared } = await scene.share('allergy');
+    const router = new FhirRouter({
+      version: '1',
+      account: new PersonAccount(scene.alice, vi.fn()),
+      onFailure: vi.fn(),
+    });
+    onTestFinished(() => router.close());
+    const patient = { reference: `Patient/${toHex(scene.patient)}` };
+    for (const [word, meta] of [
+      ['zqabacavir', RESTRICTED],
+      ['zqlatex', undefined],
+    ] as const) {
+      const entry = [
+        { request: { method: 'POST', url: 'AllergyIntolerance' }, resource: allergy(word, { patient }) },
+      ];
+      await createFhirClient(router).call('POST', '', {
+        body: { resourceType: 'Bundle', type: 'transaction', meta, entry },
+      });
+    }
+    expect(await found(shared)).toEqual({ words: 'zqlatex', complete: false });
   });
 
   it('takes its file, whichever of the two is stored first', async () => {

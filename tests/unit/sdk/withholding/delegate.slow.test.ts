@@ -62,6 +62,21 @@ describe('a delegate', () => {
     expect(first.hits).toHaveLength(1);
   });
 
+  it('opens the other hits if one is withheld after his search', async () => {
+    using scene = await openScene();
+    const [{ recordId }] = [
+      await scene.own.create(allergy('zqabacavir')),
+      await scene.own.create(allergy('zqlatex')),
+    ];
+    const { records } = (await scene.share('allergy')).shared;
+    const { hits } = await records.find({});
+    await scene.own.withhold(recordId);
+    expect(await records.openAvailable(hits)).toMatchObject({
+      records: { length: 1 },
+      unavailable: [{ recordId }],
+    });
+  });
+
   it('loses a record that is withheld from his share alone, without a warning', async () => {
     using scene = await openScene();
     const [one, other] = [await scene.share('allergy'), await scene.share('allergy')];
