@@ -18,6 +18,8 @@ export interface Entry {
 
 /** One line of a section. `resource` and `display` are those of its main entry. */
 export interface Item extends Entry {
+  /** Entries under another name that a remark on this line rests on. */
+  readonly cited?: readonly Entry[];
   readonly text: Phrase;
   /** Every entry whose content the line shows, the main one first. */
   readonly entries: readonly Entry[];

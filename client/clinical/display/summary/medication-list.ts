@@ -271,12 +271,12 @@ function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugIte
     : distinctPhrases(doses).length > 1
       ? 'doses-differ'
       : undefined;
-  const namesakes = reader.entries
+  const cited = reader.entries
     .filter((one) => (one.state === 'stopped' || one.state === 'paused') && !drug.includes(one))
-    .filter((stop) => contradicts(stop, main, linksOf) && mayBeSameDrug(stop, main, linksOf))
-    .map(({ display }) => keyedPhrase('see-stop', { name: display.statement }));
+    .filter((stop) => contradicts(stop, main, linksOf) && mayBeSameDrug(stop, main, linksOf));
+  const namesakes = cited.map(({ display }) => keyedPhrase('see-stop', { name: display.statement }));
   const remarks = [warning === undefined ? '' : keyedPhrase(warning), ...distinctPhrases(namesakes)];
-  return itemOf(main, entries, isDisputed ? 'drugs-disputed' : section, remarks, reader);
+  return { ...itemOf(main, entries, isDisputed ? 'drugs-disputed' : section, remarks, reader), cited };
 }
 
 /** The line for a drug whose entries are all closed; undefined if they are old and no longer relevant. */

@@ -122,7 +122,7 @@ export function patientSummarySections(
 
 /** IPS has no `emptyReason` code for "No known drug allergies", so that statement is kept as an entry. */
 const shownResources = ({ items, absence }: KeyInformationGroup): Resource[] => [
-  ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+  ...items.flatMap(({ entries, cited = [] }) => [...entries, ...cited].map(({ resource }) => resource)),
   ...(absence?.kind === 'partial' ? absence.resources.filter((one) => !isDocument(one)) : []),
 ];
 
@@ -151,7 +151,7 @@ function keySection(
   });
   const textsOf = (...kinds: KeyInformationLine['kind'][]): string[] =>
     all.filter(({ kind }) => kinds.includes(kind)).map(({ text }) => text);
-  const resources = groups.flatMap(shownResources);
+  const resources = [...new Set(groups.flatMap(shownResources))];
   const isNoneKnown = groups.every(({ absence }) => absence?.kind === 'none');
   return [
     {

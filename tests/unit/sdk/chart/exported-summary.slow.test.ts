@@ -60,6 +60,11 @@ await send('2020-01-01T00:00:00Z');
 await doctor.stopMedication('Naproxen', { reason: 'ulcer' });
 world.wait(1);
 await send(new Date(world.now).toISOString());
+
+// This stop has no line, and appears only as a remark on the first entry.
+await doctor.create({ ...drug('Sotalol', 'one'), authoredOn: '2020-01-01' });
+await doctor.create({ ...drug('Sotalol tablet', 'one'), authoredOn: '2021-01-01', status: 'stopped' });
+await doctor.create({ ...drug('Sotalol tablet', 'two'), authoredOn: '2022-01-01' });
 await doctor.confirmMedication();
 await pat.emergencies.allow(patient);
 
@@ -99,7 +104,9 @@ it.each(
   }),
 )('has every line and both versions of a corrected entry for %s', async (_, summarise) => {
   const [composition, ...entries] = (await summarise()).entry;
-  const narrative = composition.resource.section.map(({ text }) => text.div).join('\n');
+  const narrative = composition.resource.section
+    .flatMap(({ text }) => text.div.match(/(<li|summary-omitted")>[^<]*/g))
+    .join('\n');
   expect(
     lines.filter((line) => !withoutIdRemark(narrative).includes(escapeMarkup(withoutIdRemark(line)))),
     narrative,
