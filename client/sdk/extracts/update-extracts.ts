@@ -26,7 +26,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { EXTRACT_KEYWORD, FILE_PART_KEYWORD } from '../search/tag-match.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { withFreshState, type CallOptions } from '../transport/call-options.ts';
 import { isWithheld, setMarks, type Marks } from '../withholding/marks.ts';
 import { findExtracts, isOrphan, isOutdated, openExtracts, type StoredExtract } from './find-extracts.ts';
 
@@ -46,7 +46,7 @@ interface Update extends Context {
  */
 export async function updateExtracts(
   context: Context,
-  { onProgress: _progress, known: _known, ...options }: CallOptions,
+  { onProgress: _progress, ...options }: CallOptions,
   next?: { readonly months?: readonly string[] | undefined },
 ): Promise<void> {
   const { client, records: chart, now } = context;
@@ -166,7 +166,7 @@ async function write(
   const records = extracts.map((one) => ({ ...one, nonce: client.backend.random(RECORD_NONCE_BYTES) }));
   const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
   await setMarks(client, { patient, records: ids, mark: 'evidence', grants: studies }, options);
-  await client.records.upload({ patient, records }, options);
+  await withFreshState(options, (fresh) => client.records.upload({ patient, records }, fresh));
 }
 
 /** A writer who may not withhold another's extract replaces it with an empty one, so that it is no longer shown. */
@@ -190,7 +190,8 @@ async function retire(
       amends: { recordId, header },
       mark: 'evidence' as const,
     }));
-  if (records.length > 0) await client.records.upload({ patient, records }, options);
+  if (records.length > 0)
+    await withFreshState(options, (fresh) => client.records.upload({ patient, records }, fresh));
 }
 
 /** Completes the patient's erasure of a document by a program that does not know extracts. */
@@ -203,5 +204,7 @@ async function erase(
     orphans.map(({ hit }) => hit.recordId),
     ERASE_RECORDS_MAX,
   ))
-    await client.submit('record.erase', { patient: client.keys.id, records }, options);
+    await withFreshState(options, (fresh) =>
+      client.submit('record.erase', { patient: client.keys.id, records }, fresh),
+    );
 }

@@ -1,8 +1,8 @@
 /** Keeps the months that a running share has only for their current entries from opening anything else. */
-import { PERIOD_ALL } from '#client/clinical';
+import { isCurrentEntry, PERIOD_ALL } from '#client/clinical';
 import { LASTING_CATEGORIES, readCurrentEntries, withoutVersionsOf } from '../chart/current-entries.ts';
 import { correctionChains } from '../chart/versions.ts';
-import { idOf } from '../checkpoint/key-sources.ts';
+import { idOf, resourcesOf } from '../checkpoint/key-sources.ts';
 import { entryIdOf } from '../records/refiled.ts';
 import type { Hit } from '../search/search.ts';
 import { categoriesOf, type RepairedShare, type RepairRun } from './repair-run.ts';
@@ -36,6 +36,7 @@ export async function trimAddedMonths(run: RepairRun, share: RepairedShare): Pro
     chosen.every((month) => hit.compartment.period < month);
   if (!(await run.find({ categories })).some((hit) => !parts.has(idOf(hit)) && isLeftOut(hit))) return;
 
+  if (await isTrimmed(run, share, added)) return;
   const current = await readCurrentEntries(run.context, run.options);
   if (!current.complete) return;
   const needed = added.filter((hit) => current.records.has(entryIdOf(hit)));
@@ -46,6 +47,13 @@ export async function trimAddedMonths(run: RepairRun, share: RepairedShare): Pro
   await run.mark(share, [...surplus].map(idOf), true);
   // An old stop matters again once its drug is prescribed.
   if (!share.isFrozen) await run.mark(share, neighbours.filter((hit) => !surplus.has(hit)).map(idOf), false);
+}
+
+/** Whether the lists need not be read: the months hold only current entries, or were trimmed and no list has changed. */
+async function isTrimmed(run: RepairRun, share: RepairedShare, added: readonly Hit[]): Promise<boolean> {
+  if (added.some((hit) => share.withheld.has(idOf(hit))))
+    return (await run.find({ categories: LASTING_CATEGORIES })).every(({ height }) => height <= share.height);
+  return resourcesOf(await run.open(added)).every((resource) => isCurrentEntry(resource, run.context.now()));
 }
 
 /** The ledger passes only the marks for all shares to a correction. One that has gained a month is judged by that. */

@@ -85,6 +85,8 @@ export async function bringInEntries(run: RepairRun, shares: readonly RepairedSh
   const key = hasWarnings
     ? (await findKeyRecords(run.context.records, { part: 'key' }, run.options)).hits
     : [];
+  // The extracts need all of these, and one batch costs less than two.
+  await run.open(key.filter((hit) => !isReplaced(hit)));
   const warnings = new Set((await run.find({ anyOf: WARNING_KEYWORDS })).map(idOf));
   const candidates = [
     ...unshared,

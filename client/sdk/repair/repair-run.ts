@@ -12,7 +12,7 @@ import { entryIdOf, originalOf, readRefiled } from '../records/refiled.ts';
 import { resourceRecord } from '../records/resource-record.ts';
 import { isLabel, type QueuedRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { withFreshState, type CallOptions } from '../transport/call-options.ts';
 import { isWithheld, setMarks, type Marks } from '../withholding/marks.ts';
 import { hasLiveGrants } from '../sharing/given-shares.ts';
 
@@ -58,26 +58,19 @@ export const categoriesOf = ({ scope }: RepairedShare): string[] => [
 export class RepairRun {
   readonly context: RepairContext;
   readonly patient: Uint8Array;
-  /** For reading. Nothing is shown to anybody, so there are no audit lines. */
   readonly options: CallOptions;
   readonly live: RepairedShare[] = [];
   /** How many versions this run has written. */
   refiled = 0;
-  readonly #writing: CallOptions;
   readonly #finder: CopyFinder;
   readonly #searches = new Map<string, readonly Hit[]>();
   #marks: Marks = { isInForce: false, all: new Map(), ofShare: new Map() };
   #canMark: boolean | undefined;
 
-  private constructor(
-    context: RepairContext,
-    patient: Uint8Array,
-    { onProgress: _progress, known: _known, ...options }: CallOptions,
-  ) {
+  private constructor(context: RepairContext, patient: Uint8Array, options: CallOptions) {
     this.context = context;
     this.patient = patient;
-    this.#writing = options;
-    this.options = { ...options, reports: 'on-disclosure', known: new Map() };
+    this.options = options;
     this.#finder = new CopyFinder(context.records, this.options);
   }
 
@@ -127,7 +120,7 @@ export class RepairRun {
   async canMark(): Promise<boolean> {
     this.#canMark ??=
       this.hasMarks &&
-      (await this.context.client.care.standing(this.patient, this.#writing)).acts.has('share');
+      (await this.context.client.care.standing(this.patient, this.options)).acts.has('share');
     return this.#canMark;
   }
 
@@ -189,7 +182,7 @@ export class RepairRun {
     const changed = ids.filter((id) => share.withheld.has(id) !== isOut);
     if (changed.length === 0 || !(share.grants.length === 0 ? this.hasMarks : await this.canMark())) return;
     const marks = { patient: this.patient, records: changed.map(fromHex), grants: share.grants };
-    await setMarks(this.context.client, { ...marks, mark: isOut ? 'evidence' : 'lifted' }, this.#writing);
+    await setMarks(this.context.client, { ...marks, mark: isOut ? 'evidence' : 'lifted' }, this.options);
     for (const id of changed) share.withheld[isOut ? 'add' : 'delete'](id);
   }
 
@@ -206,7 +199,7 @@ export class RepairRun {
     const chains = await readRefiled(
       client,
       wanted.map(({ record }) => originalOf(record.hit).recordId),
-      this.#writing,
+      this.options,
     );
     // Versions form one chain, so nothing can be inserted before the patient's correction. Devices replace their own records.
     let versions = wanted
@@ -247,13 +240,15 @@ export class RepairRun {
     };
     const records = versions.map(({ refiling, amends }) => refiledRecord(refiling, amends));
     try {
-      if (records.length > 0) await client.records.upload({ patient, records, onUploaded }, this.#writing);
+      if (records.length > 0)
+        await withFreshState(this.options, (fresh) =>
+          client.records.upload({ patient, records, onUploaded }, fresh),
+        );
     } catch (error) {
       if (!isLedgerRefusal(error, 'not-a-reader', 'not-permitted', 'too-many-writers')) throw error;
     }
     this.refiled += wanted.length - left.size;
     this.#searches.clear();
-    this.options.known?.clear();
     return [...left];
   }
 }

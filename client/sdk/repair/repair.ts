@@ -3,10 +3,11 @@
  * whichever release stored the records. It never moves a record: it takes one out with a mark, and brings one in with a
  * refiled version. It compares what is with what should be, so it can be interrupted and repeated.
  */
+import { listCountKey, stateKeys } from '#consensus/ledger';
 import { fromHex, toHex } from '#crypto';
 import { LIST_CATEGORIES, PERIOD_ALL } from '#client/clinical';
 import type { QueuedRecord } from '../records/seal-and-upload.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { unlogged, type CallOptions } from '../transport/call-options.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { bringInEntries, withholdMisdated } from './entries.ts';
 import { StoredParts } from './parts.ts';
@@ -16,6 +17,8 @@ import { findExtracts } from '../extracts/find-extracts.ts';
 import { idOf } from '../checkpoint/key-sources.ts';
 import { repairMarks } from '../withholding/repair.ts';
 import { trimAddedMonths } from './added-months.ts';
+import { markStateKeys } from '../withholding/marks.ts';
+import { checkpointKeys } from '../checkpoint/thresholds.ts';
 
 /** Refusals which show that somebody else is repairing or correcting the same records. */
 const RACES = ['previous-amended', 'record-exists', 'record-erased'];
@@ -46,8 +49,9 @@ export async function repairChart(
   options: CallOptions,
 ): Promise<Repair> {
   return await retryOnRefusal(RACES, ATTEMPTS_MAX, async () => {
-    const { missing } = await repairMarks(context, options);
-    const run = await RepairRun.begin(context, options);
+    const reading = await startReading(context, options);
+    const { missing } = await repairMarks(context, reading);
+    const run = await RepairRun.begin(context, reading);
     const planned = next && {
       ...next,
       grants: [],
@@ -64,7 +68,6 @@ export async function repairChart(
         next.scope.find(({ categories }) => categories.some((name) => LIST_CATEGORIES.includes(name)));
       if (!run.hasMarks || (!wanted && run.live.length === 0)) return;
       await updateExtracts(context, run.options, wanted || undefined);
-      run.options.known?.clear();
     };
     await extract();
     const shares = [...run.live];
@@ -92,7 +95,7 @@ export async function withholdOrphans(
   records: readonly QueuedRecord[],
   options: CallOptions,
 ): Promise<readonly QueuedRecord[]> {
-  const run = await RepairRun.begin(context, options);
+  const run = await RepairRun.begin(context, await startReading(context, options));
   if (!(await run.canMark())) return records;
   const limited: RepairedShare[] = [];
   for (const share of run.live) if (await run.isLimited(share)) limited.push(share);
@@ -115,10 +118,23 @@ export async function followUpload(
   options: CallOptions,
 ): Promise<void> {
   await retryOnRefusal(RACES, ATTEMPTS_MAX, async () => {
-    const run = await RepairRun.begin(context, options);
+    const run = await RepairRun.begin(context, await startReading(context, options));
     if (await alignParts(run, run.live, entries && new Set(entries.map(toHex))))
       await updateExtracts(context, run.options);
   });
+}
+
+/** The options of one run. It reads the ledger's state once, and shows nothing to anybody, so it writes no audit line. */
+async function startReading({ client, records }: RepairContext, given: CallOptions): Promise<CallOptions> {
+  const options = { ...unlogged(given), known: new Map() };
+  const patient = await records.source.patient(options);
+  const keys = [
+    listCountKey('grants-of', patient),
+    stateKeys.runningGrants(patient),
+    stateKeys.marksChecked(patient),
+  ];
+  await client.read([...keys, ...markStateKeys(patient), ...checkpointKeys(patient)], options);
+  return options;
 }
 
 /** @returns whether a Binary was refiled */

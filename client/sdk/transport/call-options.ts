@@ -96,3 +96,15 @@ export const unlogged = (options: CallOptions): CallOptions => ({
   reports: 'on-disclosure',
   onProgress: () => undefined,
 });
+
+/** Writes in the middle of a reading that caches the ledger's state: the write ignores the cache, and then empties it. */
+export async function withFreshState<T>(
+  { known, ...options }: CallOptions,
+  write: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  try {
+    return await write(options);
+  } finally {
+    known?.clear();
+  }
+}

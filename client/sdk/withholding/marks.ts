@@ -17,7 +17,7 @@ import {
 import type { PhrClient } from '../client.ts';
 import { chunks, uniqueIds } from '../collections.ts';
 import type { StateReader } from '../ledger/follow-state.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { withFreshState, type CallOptions } from '../transport/call-options.ts';
 
 /** The tag by which one record vouches that all records of its anchor have the marks that they need. */
 export const CHECKED_KEYWORD = 'marks:checked';
@@ -73,10 +73,12 @@ export async function setMarks(
   const how = mark === 'chosen' || mark === 'lifted' ? {} : { automatic: { reason: mark, nonces } };
   for (const grant of grants)
     for (const records of chunks(uniqueIds(init.records), WITHHOLD_RECORDS_MAX))
-      await sender.submit(
-        'record.withhold',
-        { patient, records, grant, isWithheld: withholds(mark), ...how },
-        options,
+      await withFreshState(options, (fresh) =>
+        sender.submit(
+          'record.withhold',
+          { patient, records, grant, isWithheld: withholds(mark), ...how },
+          fresh,
+        ),
       );
 }
 

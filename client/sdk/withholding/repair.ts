@@ -10,7 +10,7 @@ import { chunks } from '../collections.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
-import { unlogged, type CallOptions } from '../transport/call-options.ts';
+import { unlogged, withFreshState, type CallOptions } from '../transport/call-options.ts';
 import { deriveMarks } from './derive-marks.ts';
 import { CHECKED_KEYWORD, setMarks, type Marks } from './marks.ts';
 import { markSummaries, withholdQuotes, type MarkContext } from './quotes.ts';
@@ -59,7 +59,7 @@ export async function repairMarks(
     gaps.push(...related.finder.gaps);
     const height = (due[(i + 1) * BATCH_RECORDS]?.height ?? listing.height + 1) - 1;
     if (gaps.length === 0 && due.length >= NOTED_RECORDS_MIN)
-      await client.submit('record.checked', { patient, height }, options);
+      await withFreshState(options, (fresh) => client.submit('record.checked', { patient, height }, fresh));
   }
   await markSummaries(context, options);
   return { marked, ...completenessOf(gaps) };

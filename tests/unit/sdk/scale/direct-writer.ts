@@ -31,6 +31,7 @@ import { padAndSortTags } from '../../../../client/sdk/records/tag-padding.ts';
 import { LISTING_KEYWORD } from '../../../../client/sdk/search/tag-match.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { signReceipts } from '../support/fake-responses.ts';
+import { CHECKED_KEYWORD } from '../../../../client/sdk/withholding/marks.ts';
 
 const RECEIPTS = 3;
 
@@ -64,7 +65,11 @@ export class DirectWriter {
     for (const { patient, records: given } of uploads) {
       const [kitSerial, first] = [readKitSerial(get, patient), readNextSequence(get, patient, sender)];
       const records: AnchoredRecord[] = [];
-      for (const record of given)
+      // Like the SDK, it notes in each anchor that the records have the marks that they need.
+      const checked = given.map((one, i) =>
+        i === 0 ? { ...one, keywords: [...one.keywords, CHECKED_KEYWORD] } : one,
+      );
+      for (const record of checked)
         records.push(await this.#seal({ patient, kitSerial, sequence: first + records.length }, record));
       const stored = records.map(({ nonce, header }) => ({
         recordId: recordIdOf(patient, sender, nonce),
