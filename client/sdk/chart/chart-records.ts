@@ -13,7 +13,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { recordGaps, type ChartGap } from './gaps.ts';
 import { ShareSource } from './share-source.ts';
 import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
-import { correctionChains, isReplaced, successorOf } from './versions.ts';
+import { correctionChains, isReplaced, successorOf, withoutRepeatedHits } from './versions.ts';
 
 /** Tells the emergency summary updater which chart has already decrypted a patient's key information. */
 export type ChartBorrower = (patient: Uint8Array, chart: ChartRecords) => void;
@@ -82,7 +82,7 @@ export class ChartRecords {
     if (query.isErased) return found;
     for (const hit of found.hits) if (hit.previous) this.noteCorrection(hit.previous, hit);
     for (const hit of found.hits) if (hit.amendedBy) this.#revise(hit.recordId, hit);
-    return found;
+    return this.share && !query.withRefiled ? { ...found, hits: withoutRepeatedHits(found.hits) } : found;
   }
 
   /** Returns the chart's checkpoint and what the ledger says about it. A delegate never gets one. */
@@ -235,7 +235,8 @@ export class ChartRecords {
     const search = async (query: RecordQuery): Promise<Hit[]> =>
       (await this.find(query, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
     // A record may have been withheld from a share since it was cached.
-    if (this.share || (!known && this.#hasWholeLog)) return await search({});
+    if (this.share || (!known && this.#hasWholeLog))
+      return await search({ withRefiled: this.share !== undefined });
     const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
     if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
     // Only a search shows whether a newer version replaces the record or is shown alongside it.

@@ -17,7 +17,7 @@ export interface RecordQuery extends Pick<
   readonly months?: readonly string[];
   /** Keywords that must all match. */
   readonly keywords?: readonly string[];
-  /** Lets a key holder find refiled versions, as a delegate always does; see `Hit.refiled`. */
+  /** Finds refiled versions beside their originals; see `Hit.refiled`. */
   readonly withRefiled?: boolean;
 }
 

@@ -111,6 +111,10 @@ export function withoutRepeats<T extends Pick<RecordContent, 'hit'>>(records: re
   );
 }
 
+/** See `withoutRepeats`. */
+export const withoutRepeatedHits = (hits: readonly Hit[]): Hit[] =>
+  withoutRepeats(hits.map((hit) => ({ hit }))).map(({ hit }) => hit);
+
 const unreplacedResources = (records: readonly RecordContent[]): Resource[] =>
   withoutRepeats(records)
     .filter(({ hit }) => !isReplaced(hit))

@@ -16,6 +16,7 @@ import {
   isReplaced,
   parseRecordResource,
   separateCorrection,
+  withoutRepeatedHits,
   type RecordContent,
 } from '../versions.ts';
 import type { ExportSpool } from './spool.ts';
@@ -124,7 +125,7 @@ async function* openUnreplaced(
   spool: ExportSpool,
   options: CallOptions,
 ): AsyncGenerator<RecordContent> {
-  const wanted = hits.filter((hit) => !isReplaced(hit));
+  const wanted = withoutRepeatedHits(hits).filter((hit) => !isReplaced(hit));
   for (const [i, batch] of chunks(wanted, spool.batchSize).entries()) {
     const spooled = batch.map((hit) => spool.load(hit));
     const fresh = batch.filter((_, at) => spooled[at] === undefined);

@@ -140,7 +140,9 @@ describe('bringing in what an earlier release stored', () => {
       await scene.released('alice')
     ).import(bundle(letter('will', LONG_AGO, { type: { text: 'Living will' } }), binary('will')));
     expect((await found(await scene.give({ categories: ['condition'] }))).words).toBe('zqwill');
-    const { entries } = await (await scene.give({ from: FIRST_RECORD })).search();
+    const whole = await scene.give({ from: FIRST_RECORD });
+    expect((await whole.records.find({})).hits).toHaveLength(2);
+    const { entries } = await whole.search();
     expect(entries.map(({ resource, refiledBy }) => [resource.resourceType, refiledBy]).toSorted()).toEqual([
       ['Binary', undefined],
       ['DocumentReference', undefined],
