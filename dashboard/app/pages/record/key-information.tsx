@@ -84,7 +84,7 @@ export function ChartKeyInformation(props: {
       {view.hasErasures ? <RemovedEntries chart={chart} /> : null}
       <KeyInformationSections
         sections={sections}
-        gap={view.banner.gap}
+        gap={view.proof?.gap === 'withheld' ? null : view.banner.gap}
         base={chart.base}
         withheld={view.withheld}
         scope={view.rights && { ...view.rights, chart }}

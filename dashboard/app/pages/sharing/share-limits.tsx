@@ -26,6 +26,8 @@ export function ShareLimits({
   const failed = [marks, scope].find((state) => state.kind === 'failed');
   const withheld = marks.kind === 'ready' ? marks.value : undefined;
   const { emptyCategories = [], incompleteLists = [] } = scope.kind === 'ready' ? scope.value : {};
+  const hasExtracts =
+    !isStudy && ['allergy', 'medication', 'condition'].some((name) => categories.includes(name));
   const empty = isStudy ? emptyCategories : [];
   const missing = [
     { key: 'empty', names: empty },
@@ -42,10 +44,11 @@ export function ShareLimits({
   return (
     <div role="status" class="stack">
       <p class="small">
-        {t('sharing.new.documents')} {withheld ? t('sharing.new.kept-out') : null}
+        {t('sharing.new.documents')} {withheld && hasExtracts ? t('sharing.new.extracts') : null}{' '}
+        {withheld ? t('sharing.new.kept-out') : null}
       </p>
       {withheld === null ? (
-        <Notice tone="wait" title={t('sharing.new.more')} text={t('sharing.new.more.text')} />
+        <Notice tone="busy" title={t('sharing.new.more')} text={t('sharing.new.more.text')} />
       ) : null}
       {lines.length === 0 ? null : (
         <Notice tone="wait" title={t('sharing.new.missing')}>

@@ -1,7 +1,7 @@
 /** Keeps entries out of shares, and tells the share form what a share would leave out. */
 import { toHex } from '#crypto';
 import { hidesEntry, parseRecordResource } from '#client/sdk';
-import { isSafetyRelevant } from '#client/clinical';
+import { CATEGORIES, isSafetyRelevant } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { chartOf } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
@@ -78,10 +78,12 @@ export async function listWithheldCategories(
   const { client, patient, options } = chart;
   const { isInForce, all } = await client.records.marks({ patient, withEvidence: false }, options);
   if (!isInForce) return null;
-  const hits = all.size === 0 ? [] : (await findHits(chart, {})).hits;
-  const categories = hits.flatMap(({ recordId, compartment }) => {
-    const mark = all.get(toHex(recordId));
-    return mark === 'unconverted' ? ['allergy'] : hidesEntry(mark) ? [compartment.category] : [];
-  });
+  // A directive is also filed under `other`, and a hit names only one category.
+  const query = { categories: CATEGORIES.filter((name) => name !== 'other') };
+  const hits = [...all.values()].some(hidesEntry) ? (await findHits(chart, query)).hits : [];
+  const categories = hits
+    .filter(({ recordId }) => hidesEntry(all.get(toHex(recordId))))
+    .map(({ compartment }) => compartment.category);
+  if ([...all.values()].includes('unconverted')) categories.push('allergy');
   return [...new Set(categories)];
 }

@@ -54,6 +54,10 @@ it("warns only about entries that matter for safety, and offers a doctor no way 
 
   await patientCalls['share.setWithheld'](doctor, at(drug));
   expect(await patientCalls['share.listWithheldCategories'](doctor, { patient })).toEqual(['medication']);
+  await own.withhold(
+    await own.create({ resourceType: 'Flag', status: 'active', code: { text: 'zqairway' } }),
+  );
+  expect(await patientCalls['share.listWithheldCategories'](doctor, { patient })).toContain('condition');
   await own.withhold(result);
   expect(await switchOf(drug)).toEqual({ isWithheld: true, canChange: true });
   expect(await switchOf(result)).toEqual({ isWithheld: true, canChange: false });

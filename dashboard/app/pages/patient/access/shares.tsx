@@ -31,6 +31,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
                   <Facts row={row} />
                 </>
               }
+              actions={<PreviewButton patient={ward} share={row} name={nameOf(row)} />}
               whoCanEnd={row.whoCanEnd}
               end={
                 <AskFirst
@@ -48,9 +49,6 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
               }
             >
               <Terms row={row} unread={unread} />
-              <div class="actions">
-                <PreviewButton patient={ward} share={row} name={nameOf(row)} />
-              </div>
             </AccessRow>
           ))}
         </ul>
