@@ -19,7 +19,7 @@ export interface ActionState<I, O> {
 }
 
 /** Calls that only read, by their verb. */
-const READS = /\.(?:check|compare|download|export|find|get|preview|read)[A-Z]/;
+const READS = /\.(?:check|compare|download|export|find|get|plan|preview|read)[A-Z]/;
 /** Other calls that leave nothing unsaved, or whose own page resumes them. Every other call is a write. */
 const UNTRACKED = new Set<CallName>([
   'account.beginReplacement',
