@@ -74,7 +74,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
 
   await navigateAndWait(page, '/patient/records');
   await page.getByText(uiText('sharing.withheld')).waitFor();
-  await page.getByRole('link', { name: 'Abacavir' }).click();
+  await page.getByRole('link', { name: 'Abacavir', exact: true }).click();
   await click(page, 'sharing.allow');
   await click(page.getByRole('dialog'), 'sharing.allow');
   await his.locator('.patient-banner').getByText('Abacavir').waitFor();

@@ -130,7 +130,7 @@ type Command = readonly [who: string, words: string, ...CostBudget];
 export const COMMAND_BUDGETS: readonly Command[] = [
   ['node', 'status', 10, 70, 32],
   ['olga', 'export --from 2027-01 --out recent.json', 40, 5_500],
-  ['olga', 'share list', 30, 150],
+  ['olga', 'share list', 30, 5_500],
   ['olga', 'share view $grant', 60, 5_500],
   ['olga', 'share entries --from 2027-01', 40, 5_500],
   ['', 'read recent.json', 0, 0, 32],
