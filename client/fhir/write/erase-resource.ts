@@ -12,6 +12,7 @@ const COPY_NAMES: Record<EntryCopy['kind'], string> = {
   version: 'a version of the resource',
   file: 'an attached file',
   original: 'the original message or report',
+  extract: 'an extract for shares',
   summary: 'an emergency summary',
   duplicate: 'the record of a closed duplicate',
 };
