@@ -11,7 +11,6 @@ export default {
     'node/{main,config}.ts',
     'dashboard/app/{main.tsx,service-worker.ts,design/index.ts,worker/worker.ts}',
     'scripts/{test.ts,test-times.ts,screens.ts,runtime.cjs}',
-    'scripts/dev/main.ts',
     'scripts/devnet/{,actor/,hospital/}main.ts',
     'scripts/mutation/{main,line-coverage,test-interface}.ts',
     'tests/bench/**/*.ts',

@@ -16,8 +16,8 @@ describe('when other people commit blocks quickly', () => {
     const { network, maria, alice } = await openClinic();
     const [patient, direct] = [maria.keys.id, network.fetchOf()];
     let posts = 0;
-    const delayed = network.clientOver(alice.keys, async (url, init) => {
-      if (String(url).endsWith('/transactions') && (posts += 1) === 1) {
+    const delayed = network.clientOver(alice.keys, async (url: string, init) => {
+      if (url.endsWith('/transactions') && (posts += 1) === 1) {
         if (isDelivered) await direct(url, init);
         pass(network, 1_000);
       }

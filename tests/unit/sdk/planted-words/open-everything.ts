@@ -25,7 +25,7 @@ export async function openEverything(world: World, delegate: PhrClient, share: U
     });
     opened.push(...(await openPermitted(delegate, grant, hits)));
   }
-  return textOf([letter, opened.map(({ hit: _, ...content }) => content)]);
+  return textOf([letter, opened.map(({ hit: _hit, ...content }) => content)]);
 }
 
 /** All anchored records, including those that no search lists. */
