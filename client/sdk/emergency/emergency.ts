@@ -19,7 +19,6 @@ import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
 import type { EmergencyOpening } from './compartment.ts';
-import { openDeposit } from './deposit/open-deposit.ts';
 import { depositNewGeneration, optIn } from './deposit/opt-in.ts';
 import { emergencyNotices, type EmergencyNotice, type EmergencyNoticeOptions } from './notices.ts';
 import type { EmergencySummaryUpdater } from './summary-updater.ts';
@@ -141,8 +140,10 @@ export class Emergencies {
     if (!found) throw new ClientError('not-found', { what: 'emergency' });
     const [{ patient }, { keywords = '*' }] = [found, options];
     const care = await this.#connection.state.entry(STATE.care, patient, options);
-    if (!isSameId(care?.emergency, found.sharing))
+    if (!isSameId(care?.emergency, found.sharing)) {
+      const { openDeposit } = await import('./deposit/open-deposit.ts').catch(throwUnreachable);
       return await openDeposit(this.#connection, found, keywords, options);
+    }
     if (found.phase !== 'open') throw new ClientError('no-access', { what: 'emergency not open' });
     const parts = { connection: this.#connection, records: this.#records, checkpoints: this.#checkpoints };
     const { openSummaryScope } = await import('./open-summary-scope.ts').catch(throwUnreachable);

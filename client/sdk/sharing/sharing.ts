@@ -34,7 +34,8 @@ import {
   type SearchResult,
 } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
-import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } from './open-shared.ts';
+import type { SharedHits, SharedOpening } from './open-shared.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { NOTE_READERS_MAX, openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
@@ -470,6 +471,7 @@ export class Sharing {
     const batches = byPart(received, hits);
     if (access && batches.length > 1)
       throw new ClientError('input-invalid', { what: 'hits of more than one grant' });
+    const { openSharedHits } = await loadOpening();
     const opening = await openSharedHits(
       this.#connection,
       { batches, purpose, ...(access ? { access } : {}) },
@@ -487,9 +489,13 @@ export class Sharing {
   ): AsyncGenerator<OpenedRecord> {
     const received = await this.open(init.grant, options);
     const { purpose } = received.terms;
+    const { openSharedEach } = await loadOpening();
     yield* openSharedEach(this.#connection, { batches: inOrder(received, init.hits), purpose }, options);
   }
 }
+
+/** Only delegates open shares, so a patient's pages never load this code. */
+const loadOpening = () => import('./open-shared.ts').catch(throwUnreachable);
 
 /**
  * Finds the part that opens each hit. If none does, it returns the grant itself, which then rejects the hit.

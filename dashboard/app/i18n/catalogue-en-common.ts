@@ -1,8 +1,6 @@
 import { REJECT_TEXTS } from '#client/clinical';
 import access from './en/access.json' with { type: 'json' };
-import account from './en/account.json' with { type: 'json' };
 import administrator from './en/administrator.json' with { type: 'json' };
-import alerts from './en/alerts.json' with { type: 'json' };
 import auditor from './en/auditor.json' with { type: 'json' };
 import clinical from './en/clinical.json' with { type: 'json' };
 import common from './en/common.json' with { type: 'json' };
@@ -10,19 +8,16 @@ import desk from './en/desk.json' with { type: 'json' };
 import doctor from './en/doctor.json' with { type: 'json' };
 import entry from './en/entry.json' with { type: 'json' };
 import errors from './en/errors.json' with { type: 'json' };
-import messaging from './en/messaging.json' with { type: 'json' };
 import movesAndGuardians from './en/moves-and-guardians.json' with { type: 'json' };
 import network from './en/network.json' with { type: 'json' };
 import openid from './en/openid.json' with { type: 'json' };
 import patientAdd from './en/patient-add.json' with { type: 'json' };
 import patientHome from './en/patient-home.json' with { type: 'json' };
 import patientImport from './en/patient-import.json' with { type: 'json' };
-import patientSharing from './en/patient-sharing.json' with { type: 'json' };
 import proposals from './en/proposals.json' with { type: 'json' };
 import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import researcher from './en/researcher.json' with { type: 'json' };
-import sharing from './en/sharing.json' with { type: 'json' };
 import team from './en/team.json' with { type: 'json' };
 import urgent from './en/urgent.json' with { type: 'json' };
 import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
@@ -35,9 +30,7 @@ const rejectReasons = Object.fromEntries(
 /** The English texts that any page may show, including the titles of all routes. */
 export const commonTexts = {
   ...access,
-  ...account,
   ...administrator,
-  ...alerts,
   ...auditor,
   ...clinical,
   ...common,
@@ -45,19 +38,16 @@ export const commonTexts = {
   ...doctor,
   ...entry,
   ...errors,
-  ...messaging,
   ...movesAndGuardians,
   ...network,
   ...openid,
   ...patientAdd,
   ...patientHome,
   ...patientImport,
-  ...patientSharing,
   ...proposals,
   ...publicPages,
   ...record,
   ...researcher,
-  ...sharing,
   ...team,
   ...urgent,
   ...transactionKinds,

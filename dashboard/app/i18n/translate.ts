@@ -9,7 +9,8 @@ export type TranslationParams = Readonly<Record<string, string | number>>;
 /** The page's language. A component that reads it re-renders when it changes. */
 export const language = signal<Language>('en');
 
-let english: Catalogue = commonTexts;
+/** The parts of the English catalogue that have loaded. */
+const english = new Set<Catalogue>([commonTexts]);
 const rules = new Map<string, Intl.PluralRules>();
 /** Only tests use the pseudo-locale, so it is loaded when it is chosen. */
 let pseudo = (text: string): string => text;
@@ -47,7 +48,7 @@ export function hasTranslation(key: string): key is `error.${string}` | `refusal
 }
 
 function lookUpText(key: string): TranslationText | undefined {
-  return translation()?.arabicCatalogue[key] ?? english[key];
+  return translation()?.arabicCatalogue[key] ?? [...english].find((part) => key in part)?.[key];
 }
 
 function pluralForm(message: TranslationText, facts: TranslationParams, chosen: Language): string {
@@ -75,11 +76,15 @@ export function bidiIsolate(fact: string): string {
   return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
 }
 
-/** Loads the English texts used only by staff routes. */
+/** Loads the English texts that staff routes need. */
 export async function loadStaffTexts(): Promise<void> {
-  if (english !== commonTexts) return;
-  const { staffTexts } = await import('./catalogue-en-staff.ts');
-  english = { ...commonTexts, ...staffTexts };
+  const [{ staffTexts }] = await Promise.all([import('./catalogue-en-staff.ts'), loadDeferredTexts()]);
+  english.add(staffTexts);
+}
+
+/** Loads the English texts that the first load leaves out. */
+export async function loadDeferredTexts(): Promise<void> {
+  english.add((await import('./catalogue-en-deferred.ts')).deferredTexts);
 }
 
 const LANGUAGE_KEY = 'phr.language';

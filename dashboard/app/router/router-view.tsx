@@ -7,7 +7,7 @@ import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { ALERTS_PATH, lockedUpdates, totalTaskCount } from '../state/tasks.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
-import { language, loadStaffTexts, t } from '../i18n/translate.ts';
+import { language, loadDeferredTexts, loadStaffTexts, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
 import { currentPath } from './location.ts';
 import { matchRoute } from './match.ts';
@@ -62,9 +62,12 @@ type Loaded = { retry: () => void } & (
   | ({ kind: 'shown' } & RoutePage)
 );
 
-async function loadPage({ role, page }: PageRoute): ReturnType<PageRoute['page']> {
+const FIRST_PAGES = new Set(['/', '/patient']);
+
+async function loadPage({ role, path, page }: PageRoute): ReturnType<PageRoute['page']> {
   const isStaffRoute = !['public', 'signed-in', 'patient'].includes(role);
-  const [loaded] = await Promise.all([page(), isStaffRoute ? loadStaffTexts() : undefined]);
+  const loadTexts = isStaffRoute ? loadStaffTexts : loadDeferredTexts;
+  const [loaded] = await Promise.all([page(), FIRST_PAGES.has(path) ? undefined : loadTexts()]);
   return loaded;
 }
 

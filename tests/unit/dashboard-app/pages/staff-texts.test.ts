@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { deferredTexts } from '../../../../dashboard/app/i18n/catalogue-en-deferred.ts';
 import { staffTexts } from '../../../../dashboard/app/i18n/catalogue-en-staff.ts';
 import { hasTranslation, loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
 
@@ -15,19 +16,23 @@ const captures = (source: string, pattern: RegExp): string[] =>
   [...source.matchAll(pattern)].map(([, captured = '']) => captured);
 
 /** The files that can run before a staff route has been opened. */
-function commonFiles(): string[] {
-  const files = new Set([join(APP, 'main.tsx')]);
+const commonFiles = () => filesFrom(['main.tsx'], STAFF_ROUTES);
+const staffKeysIn = (file: string) => keysIn(file, staffTexts);
+
+/** The files that `roots` can load, without opening a page of `closedRoutes`. */
+function filesFrom(roots: string[], closedRoutes: RegExp): string[] {
+  const files = new Set(roots.map((root) => join(APP, root)));
   for (const file of files) {
     const source = readFileSync(file, 'utf8');
-    const onDemand = STAFF_ROUTES.test(file) ? [] : captures(source, DYNAMIC_IMPORT);
+    const onDemand = closedRoutes.test(file) ? [] : captures(source, DYNAMIC_IMPORT);
     for (const path of [...captures(source, STATIC_IMPORT), ...onDemand])
       files.add(join(dirname(file), path));
   }
   return [...files];
 }
 
-/** The staff texts that a file refers to, by full key or by prefix. */
-function staffKeysIn(file: string): string[] {
+/** The texts that a file refers to, by full key or by prefix. */
+function keysIn(file: string, texts: object): string[] {
   const source = readFileSync(file, 'utf8');
   const names = captures(source, /['"]([a-z-]+\.[\w.-]+)['"]/g);
   const prefixes = captures(source, /`([a-z-]+\.[\w.-]+)\$\{/g);
@@ -35,7 +40,7 @@ function staffKeysIn(file: string): string[] {
   // appears in the file.
   const words = captures(source, /([\w-]+)[':]/g);
   for (const area of captures(source, /`([a-z-]+\.)\$\{/g)) names.push(...words.map((word) => area + word));
-  return Object.keys(staffTexts).filter(
+  return Object.keys(texts).filter(
     (key) =>
       names.includes(key) ||
       names.includes(key.replace(/\.(title|lead|text)$/, '')) ||
@@ -48,6 +53,13 @@ it('only staff routes use the staff translations', () => {
   // Controls: the search reaches pages that load on demand, and finds the texts of a staff page.
   expect(commonFiles()).toContain(join(APP, 'pages/patient/home-cards.tsx'));
   expect(staffKeysIn(join(APP, 'pages/doctor/home.tsx'))).not.toEqual([]);
+});
+
+it('the start page and the patient’s home page use no deferred text, and no error message is deferred', () => {
+  const files = filesFrom(['main.tsx', 'pages/public/start.tsx', 'pages/patient/home.tsx'], /routes\.ts$/);
+  expect(files.flatMap((file) => keysIn(file, deferredTexts))).toEqual([]);
+  expect(Object.keys(deferredTexts).filter((key) => /^(error|refusal)\./.test(key))).toEqual([]);
+  expect(commonFiles().flatMap((file) => keysIn(file, deferredTexts))).not.toEqual([]);
 });
 
 it('the staff translations are available after loading, and include no error messages', async () => {

@@ -1,0 +1,8 @@
+import account from './en/account.json' with { type: 'json' };
+import alerts from './en/alerts.json' with { type: 'json' };
+import messaging from './en/messaging.json' with { type: 'json' };
+import patientSharing from './en/patient-sharing.json' with { type: 'json' };
+import sharing from './en/sharing.json' with { type: 'json' };
+
+/** The English texts that neither the start page nor a patient's home page shows. Every other route loads them. */
+export const deferredTexts = { ...account, ...alerts, ...messaging, ...patientSharing, ...sharing };
