@@ -128,7 +128,7 @@ export class Filing {
     const drafts = records.map((record, i) => draftOf(record, resources[i], contextOf, nowMs));
     const isWider = ({ placement }: Draft): boolean =>
       placement.categories.length * placement.months.length > 1;
-    if (equalBytes(patient, keys.id) || !drafts.some(isWider)) return drafts;
+    if (!drafts.some(isWider) || equalBytes(patient, keys.id)) return drafts;
     // A device has kits for only some categories and months.
     const { seeds, kits } = await this.#keyrings.load(patient, options);
     const canWrite = ({ categories, months }: Placement): boolean =>
