@@ -13,7 +13,11 @@ describe('printing a page', () => {
     expect(shown).toContain('/patient/wards/:patient');
     expect(shown.length).toBeGreaterThan(4);
     for (const path of shown.filter((each) => !each.endsWith('/node'))) {
-      const real = path.replace(':patient', PATIENT).replace(':id', RECORD).replace(':code', '8867-4');
+      const real = path
+        .replace(':patient', PATIENT)
+        .replace(':share', 'new')
+        .replace(':id', RECORD)
+        .replace(':code', '8867-4');
       const records = path.includes('/records/:id') ? [RECORD] : [];
       expect([path, printedRecord(real)]).toEqual([path, { patient: PATIENT, records }]);
     }
