@@ -19,6 +19,9 @@ import { repairMarks } from '../withholding/repair.ts';
 import { trimAddedMonths } from './added-months.ts';
 import { markStateKeys } from '../withholding/marks.ts';
 import { checkpointKeys } from '../checkpoint/thresholds.ts';
+import { ChartRecords } from '../chart/chart-records.ts';
+import type { ChartSource } from '../chart/source.ts';
+import { distinct } from '../records/placement.ts';
 
 /** Refusals which show that somebody else is repairing or correcting the same records. */
 const RACES = ['previous-amended', 'record-exists', 'record-erased'];
@@ -44,15 +47,20 @@ export interface Repair {
 }
 
 export async function repairChart(
-  context: RepairContext,
+  whole: RepairContext,
   next: NextShare | undefined,
   options: CallOptions,
 ): Promise<Repair> {
   return await retryOnRefusal(RACES, ATTEMPTS_MAX, async () => {
-    const reading = await startReading(context, options);
+    const reading = await startReading(whole, options);
+    const probe = { categories: LIST_CATEGORIES, months: [PERIOD_ALL], isByPeople: true };
+    const hasLog = (await whole.records.find(probe, reading)).matched === 'device';
+    if (!hasLog && next === undefined) return { withheld: [], incomplete: [], isSettled: false };
+    const context = hasLog || next === undefined ? whole : narrowedTo(next, whole);
     const { missing } = await repairMarks(context, reading);
     const run = await RepairRun.begin(context, reading);
     const planned = next && {
+      ...(!hasLog && { isLimited: true }),
       ...next,
       grants: [],
       timeMs: context.now(),
@@ -60,8 +68,9 @@ export async function repairChart(
       isFrozen: false,
       withheld: new Set<string>(),
     };
-    const gaining = [...run.live, ...(planned ? [planned] : [])].filter(({ isFrozen }) => !isFrozen);
-    const incomplete = await bringInEntries(run, gaining);
+    const shares = hasLog ? [...run.live] : [];
+    const gaining = [...shares, ...(planned ? [planned] : [])].filter(({ isFrozen }) => !isFrozen);
+    const incomplete = [...(await bringInEntries(run, gaining)), ...(hasLog ? [] : LIST_CATEGORIES)];
     const extract = async (): Promise<void> => {
       const wanted =
         next?.isForTreatment &&
@@ -70,7 +79,6 @@ export async function repairChart(
       await updateExtracts(context, run.options, wanted || undefined);
     };
     await extract();
-    const shares = [...run.live];
     for (const share of shares) await trimAddedMonths(run, share);
     if (planned) {
       const { scope = planned.scope, surplus = [] } = (await planned.settle?.(run.options)) ?? {};
@@ -122,6 +130,23 @@ export async function followUpload(
     if (await alignParts(run, run.live, entries && new Set(entries.map(toHex))))
       await updateExtracts(context, run.options);
   });
+}
+
+/**
+ * Without the record log, each compartment costs a proof for every writer. The repair then serves only the next share, and
+ * searches only its categories and months, with `other` and `all`.
+ */
+function narrowedTo({ scope }: NextShare, context: RepairContext): RepairContext {
+  const { source } = context.records;
+  const names = distinct([...scope.flatMap(({ categories }) => categories), 'other']);
+  const chosen = scope.every(({ months }) => months) && {
+    months: distinct([...scope.flatMap(({ months = [] }) => months), PERIOD_ALL]),
+  };
+  const search: ChartSource['search'] = async (query, options) => {
+    const categories = names.filter((name) => query.categories?.includes(name) ?? true);
+    return { ...(await source.search({ ...chosen, ...query, categories }, options)), complete: false };
+  };
+  return { ...context, records: new ChartRecords(context.client, { ...source, search }) };
 }
 
 /** The options of one run. It reads the ledger's state once, and shows nothing to anybody, so it writes no audit line. */
