@@ -122,9 +122,9 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 2,
   },
   'rules-6-care.chain': {
-    root: 'a24edc284b485668d10bb9394b22edbf5f1835ff9e7686207180063d92f54b58',
+    root: 'b61737fcc0aeadb1a8860b9e9de1d169a4c22e0382b83ed26a4d5ea5706a6094',
     versions: { 6: { from: 1, kinds: 59 } },
-    refusals: 92,
+    refusals: 93,
   },
 };
 

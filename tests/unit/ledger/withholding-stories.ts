@@ -73,7 +73,9 @@ export const WITHHOLDING_STORIES = {
     for (const record of [theirs, recordId('raw', 'gp', name)])
       mark('not-permitted', 'day nurse', record, proof);
     mark('not-permitted', 'day nurse', own);
-    mark('not-permitted', 'day nurse', own, { ...proof, grant });
+    mark('not-permitted', 'day nurse', theirs, { ...proof, grant });
+    mark('ok', 'day nurse', own, { ...proof, grant });
+    mark('not-permitted', 'day nurse', own, { ...LIFT, grant });
     mark('not-permitted', 'surgeon', recordId('raw', 'surgeon', name), proof);
     mark('duplicate', 'day nurse', own, { ...proof, records: [own, own] });
     const lines = readAuditCount(chain.get, patient);

@@ -65,13 +65,13 @@ function upcomingIds({ state, sender }: Run, { patient, automatic }: Bodies['rec
   return new Set(ids.filter((id) => readRecord(state.get, id) === undefined).map(toHex));
 }
 
-/** A writer who may not share can only withhold the writer's own records, from all grants. @throws Refused */
+/** A writer who may not share can only withhold the writer's own records. @throws Refused */
 function requireOwnRecords(run: Run, body: Bodies['record.withhold']): void {
   const { state, sender } = run;
   if (sender.role === 'device')
     require(sender.owner !== null && equalBytes(sender.owner, body.patient), 'other-patient');
   else requireRight(run, body.patient, 'write');
-  require(body.isWithheld && body.grant === null, 'not-permitted');
+  require(body.isWithheld, 'not-permitted');
   const upcoming = upcomingIds(run, body);
   for (const id of body.records) {
     const writer = readRecord(state.get, id)?.writer;
