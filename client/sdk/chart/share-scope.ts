@@ -3,18 +3,26 @@
  * cover completely.
  */
 import type { GrantCondition } from '#crypto';
-import { categoryOf, LIST_CATEGORIES, monthAt, PERIOD_ALL } from '#client/clinical';
+import {
+  categoryOf,
+  EXTRACT_CATEGORIES,
+  LIST_CATEGORIES,
+  monthAt,
+  PERIOD_ALL,
+  planExtracts,
+} from '#client/clinical';
 import { monthsUntil, TREATMENT } from '../sharing/grant-issuer.ts';
 import { scopeOf } from '../sharing/scope.ts';
 import type { GrantInit } from '../sharing/sharing.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { unlogged, type CallOptions } from '../transport/call-options.ts';
 import type { ChartContext } from './context.ts';
 import type { ShareInit } from './share.ts';
-import { parseRecordResource } from './versions.ts';
+import { buildDisplayContext, parseRecordResource } from './versions.ts';
 import { entryIdOf } from '../records/refiled.ts';
 import { LASTING_CATEGORIES, readCurrentEntries, withoutVersionsOf } from './current-entries.ts';
 import { repairChart, type NextShare } from '../repair/repair.ts';
 import type { Hit } from '../search/search.ts';
+import { readKeyPart } from '../checkpoint/key-records.ts';
 import { idOf } from '../checkpoint/key-sources.ts';
 import { findExtracts } from '../extracts/find-extracts.ts';
 
@@ -149,6 +157,8 @@ async function planScope(context: ChartContext, init: PlanInit, options: CallOpt
   const surplus = withoutVersionsOf([...inside, ...brought], neighbours, current?.opened ?? []).map(idOf);
 
   const isCertain = all.complete && current?.complete !== false && months.includes(monthAt(nowMs));
+  if (isCertain)
+    for (const name of await listsLeftInDocuments(context, categories, left, options)) missing.add(name);
   const { completeLists = [], incompleteLists = [] } = Object.groupBy(
     LIST_CATEGORIES.filter((name) => categories.includes(name)),
     (name) => (isCertain && !missing.has(name) ? 'completeLists' : 'incompleteLists'),
@@ -156,6 +166,32 @@ async function planScope(context: ChartContext, init: PlanInit, options: CallOpt
   const further = scopeOf([...added, ...brought].map(({ compartment }) => compartment));
   const reduced = [...new Set(left.map(({ compartment }) => compartment.category))];
   return { months, further, completeLists, incompleteLists, reduced, surplus };
+}
+
+/**
+ * The lists of which documents outside a share say more. From rules version 6, extracts make up for those.
+ * @param left the records of the shared categories that are outside its months
+ */
+async function listsLeftInDocuments(
+  { client, records: chart, now }: ChartContext,
+  categories: readonly string[],
+  left: readonly Hit[],
+  options: CallOptions,
+): Promise<string[]> {
+  if (!LIST_CATEGORIES.some((name) => categories.includes(name))) return [];
+  const patient = await chart.source.patient(options);
+  if ((await client.records.marks({ patient, withEvidence: false }, options)).isInForce) return [];
+  const documents = categories.includes('document')
+    ? left.filter(({ compartment }) => compartment.category === 'document')
+    : (await chart.find({ categories: ['document'], isByPeople: true }, options)).hits;
+  if (documents.length === 0) return [];
+  const { records, complete } = await readKeyPart(chart, { part: 'key' }, unlogged(options));
+  if (!complete) return [...LIST_CATEGORIES];
+  const ids = new Set(documents.map(entryIdOf));
+  const outside = new Set(records.filter(({ hit }) => ids.has(entryIdOf(hit))).map(parseRecordResource));
+  return planExtracts(buildDisplayContext(records, undefined, { nowMs: now() }), () => false)
+    .filter(({ sources: [document] }) => outside.has(document))
+    .map(({ section }) => EXTRACT_CATEGORIES[section]);
 }
 
 /**

@@ -2,7 +2,7 @@
  * Keeps the extracts of a shared chart in step with its documents. It compares the stored extracts with those
  * that the chart needs now, so one repeatable step serves every kind of change, whichever program made it.
  */
-import { equalBytes, RECORD_NONCE_BYTES, recordIdOf, sha256, toHex, utf8 } from '#crypto';
+import { equalBytes, RECORD_NONCE_BYTES, sha256, toHex, utf8 } from '#crypto';
 import { ERASE_RECORDS_MAX } from '#consensus/ledger';
 import {
   EXTRACT_CATEGORIES,
@@ -84,8 +84,7 @@ export async function updateExtracts(
     const mayShare = (await client.care.standing(patient, options)).acts.has('share');
     const studies = live.length === 0 ? [] : await findStudies(update);
     const hasColleague = next !== undefined || studies.length < live.length;
-    // Only somebody who may share can keep a record out of one share.
-    if (hasColleague && (mayShare || studies.length === 0)) await write(update, missing, studies);
+    if (hasColleague) await write(update, missing, studies);
     await retire(
       update,
       obsolete.map(({ hit }) => hit),
@@ -163,9 +162,11 @@ async function write(
   studies: readonly Uint8Array[],
 ): Promise<void> {
   if (extracts.length === 0) return;
-  const records = extracts.map((one) => ({ ...one, nonce: client.backend.random(RECORD_NONCE_BYTES) }));
-  const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
-  await setMarks(client, { patient, records: ids, mark: 'evidence', grants: studies }, options);
+  const records = extracts.map((one) => ({
+    ...one,
+    nonce: client.backend.random(RECORD_NONCE_BYTES),
+    withheldFrom: studies,
+  }));
   await withFreshState(options, (fresh) => client.records.upload({ patient, records }, fresh));
 }
 

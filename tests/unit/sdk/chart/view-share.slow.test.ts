@@ -10,7 +10,9 @@ import {
   toShareInput,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { fc } from '../../../seeded.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
 import { failureCode } from '../support/clinic.ts';
+import { letter } from '../withholding/letters.ts';
 import {
   ALLERGIES,
   allergy,
@@ -115,6 +117,25 @@ describe('chart.viewShare', () => {
       purpose: fc.constantFrom('TREAT', 'HRESCH'),
     });
     for (const scope of fc.sample(scopes, 8)) await scene.compare(scene.own, scope);
+  });
+
+  it("equals the colleague's chart with extracts and with refiled records of release 0.4.0", async () => {
+    using scene = await openFilledScene(5);
+    const { world, patient } = scene;
+    const old = (await releasedClient('0.4.0', world, 'alice')).chart({ patient });
+    await old.import(letter(2020, { Allergies: 'zqpenicillin', Problems: 'zqoverdose' }));
+    await old.create({ ...DIRECTIVE, category: [{ text: 'Do not intubate zqdni' }] });
+    await old.create(potassium({ category: undefined }));
+    await world.voteRules();
+    const scope = { categories: SHAREABLE_CATEGORIES, months: [now().slice(0, 7)], includeCurrent: true };
+    for (const purpose of ['TREAT', 'HRESCH']) {
+      const shown = JSON.stringify((await scene.compare(scene.own, { ...scope, purpose })).his);
+      for (const word of ['"refiled"', 'zqdni', 'zqpotassium']) expect(shown).toContain(word);
+      expect([shown.includes('zqpenicillin'), shown.includes('zqoverdose')]).toEqual([
+        purpose === 'TREAT',
+        false,
+      ]);
+    }
   });
 
   it.each([true, false])(

@@ -3,9 +3,20 @@ import { DAY_MS } from '#base';
 import { CATEGORIES, monthAt } from '#client/clinical';
 import type { Chart, ShareInit } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/extracts/find-extracts.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
-import { bundle, medicine, openScene, RESTRICTED, wordsIn } from './scene.ts';
+import {
+  allergy,
+  bundle,
+  everyWord,
+  medicine,
+  message,
+  openScene,
+  RESTRICTED,
+  SODIUM,
+  wordsIn,
+} from './scene.ts';
 
 type Scene = Awaited<ReturnType<typeof openScene>>;
 
@@ -217,3 +228,52 @@ it("names the document's writer, and whoever else made the extract", async () =>
     expect.stringMatching(/refiled by the patient.*zqlatex.*\[imported by a doctor\]$/),
   ]);
 });
+
+it('tells both people before the vote that a list lacks what an excluded letter says', async () => {
+  using scene = await openScene(5);
+  const { own, world } = scene;
+  await own.import(PENICILLIN);
+  const categories = ['allergy', 'medication', 'document'];
+  for (const scope of [{ categories, months: [monthAt(world.now)] }, { categories: ['allergy'] }])
+    expect(await own.previewShare(scope)).toMatchObject({ incompleteLists: ['allergy'] });
+  expect(await own.previewShare({ categories })).toMatchObject({ incompleteLists: [] });
+  expect((await linesOf(await share(scene)))['allergies']).toEqual([
+    'unknown: not everything is shared with you',
+  ]);
+  await world.voteRules();
+  expect(await own.previewShare({ categories: ['allergy'] })).toMatchObject({ incompleteLists: [] });
+});
+
+it.each(['program', 'clinician'] as const)(
+  "follows what a ward's %s writes for a patient with a card, while her doctor is away and a study runs",
+  async (job) => {
+    using world = await World.open();
+    world.wait(1);
+    const { patient } = await world.enrol();
+    const ward = await world.team('ward');
+    await (await world.as('chief')).teams.addMembers(ward, [await world.id('night')], { job });
+    const give = async (name: string, purpose: string) => {
+      const delegate = await world.as(name);
+      const { grant } = await (await world.as('gp')).chart({ patient }).share({
+        delegate: delegate.keys.id,
+        categories: ['allergy', 'laboratory', 'document'],
+        months: [monthAt(world.now)],
+        includeNew: true,
+        expiresAtMs: world.now + 90 * DAY_MS,
+        purpose,
+      });
+      return delegate.chart({ grant });
+    };
+    const [shared, study] = [await give('bob', 'TREAT'), await give('rosa', 'HRESCH')];
+    await world.admit('nurse', 'ward');
+    const writer = (await world.as('night')).chart({ patient });
+    await writer.import(letter(2020, { Allergies: 'zqpenicillin', Course: 'zqcourse' }));
+    await writer.import(letter(2021, { Allergies: 'zqabacavir' }, { header: RESTRICTED_CODE }));
+    const report = (await message(1, SODIUM).text()).replace('19610412', '19410302');
+    await writer.import(new File([report], '1.hl7'), { zone: 'UTC' });
+    await writer.create(allergy('zqsecret', { meta: RESTRICTED }));
+    expect((await linesOf(shared))['allergies']?.join()).toMatch(/zqpenicillin.*not shared with you/);
+    expect([await extracted(shared), await extracted(study)]).toEqual(['zqpenicillin', '']);
+    for (const chart of [shared, study]) expect(await everyWord(chart)).toBe('zqsodium');
+  },
+);
