@@ -6,6 +6,8 @@
 import { listCountKey, stateKeys } from '#consensus/ledger';
 import { fromHex, toHex } from '#crypto';
 import { LIST_CATEGORIES, PERIOD_ALL } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { ChartGap } from '../chart/gaps.ts';
 import type { QueuedRecord } from '../records/seal-and-upload.ts';
 import { unlogged, type CallOptions } from '../transport/call-options.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
@@ -84,6 +86,7 @@ export async function repairChart(
       const { scope = planned.scope, surplus = [] } = (await planned.settle?.(run.options)) ?? {};
       const extracts = planned.isForTreatment ? [] : await findExtracts(context.records, run.options);
       await run.mark(planned, [...surplus, ...extracts.map(idOf)], true);
+      await requireChecked(run, { ...planned, scope }, missing);
       shares.push({ ...planned, scope });
     }
     for (const share of shares) await withholdMisdated(run, share);
@@ -95,6 +98,22 @@ export async function repairChart(
       isSettled: run.isSettled && missing.every(({ reason }) => reason !== 'unavailable'),
     };
   });
+}
+
+/** A record that could not be fetched may be restricted, so a share that would open it has to wait. @throws ClientError */
+async function requireChecked(
+  run: RepairRun,
+  share: RepairedShare,
+  gaps: readonly ChartGap[],
+): Promise<void> {
+  const unchecked = gaps.flatMap(({ records }) => records);
+  if (unchecked.length === 0) return;
+  const visible = await run.visible(share);
+  const exposed = unchecked.filter((hit) => visible.has(idOf(hit)));
+  if (exposed.length === 0) return;
+  // This throws the node's own error, unless the records have just come back.
+  await run.context.records.source.open(exposed, run.options, false);
+  throw new ClientError('contended', { what: 'marks' });
 }
 
 /** Before an upload: a part that arrives ahead of its entry is undated, so it is withheld from limited shares. */

@@ -1,7 +1,14 @@
 /** Derives the marks that follow from new records: from their labels, and from the withheld entries that they belong to. */
 import { fromHex, linkOf, RECORD_NONCE_BYTES, toHex } from '#crypto';
 import type { AutomaticMark } from '#consensus/ledger';
-import { isClosed, isFromMessage, isRestrictedCda, withholdingOf } from '#client/clinical';
+import {
+  findHl7Sources,
+  isClosed,
+  isFromMessage,
+  isRestrictedCda,
+  withholdingOf,
+  xmlOriginalsOf,
+} from '#client/clinical';
 import { readEntries } from '../chart/erase/copies.ts';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -13,6 +20,7 @@ import {
   contextOf,
   idOf,
   isEvidence,
+  ofType,
   partFinder,
   RelatedRecords,
   resourceOf,
@@ -28,9 +36,10 @@ interface Arrivals {
   readonly mayMark: (writer: Uint8Array) => boolean;
 }
 
-/** The types of entry that can have a resource of another type as a part. */
-const HOLDERS: Readonly<Record<string, readonly string[]>> = {
+/** For each type of resource, the other types whose marks it can take. */
+const FOLLOWED_TYPES: Readonly<Record<string, readonly string[]>> = {
   Binary: ['DocumentReference', 'DiagnosticReport', 'Media', 'Communication', 'Consent'],
+  DiagnosticReport: ['Observation'],
   Medication: ['MedicationRequest', 'MedicationStatement', 'MedicationDispense', 'MedicationAdministration'],
   Observation: ['DiagnosticReport'],
 };
@@ -54,6 +63,11 @@ export async function deriveMarks(
   const carried = [
     ...unmarked.filter((one) => hidden.some((other) => areVersions(one, other))),
     ...hidden.filter((one) => partsOf(one).length > 0),
+    ...reportsRepeating(hidden, unmarked),
+    ...(await lettersOfRestrictedFiles(related, arrived, [
+      ...labelled,
+      ...restricted.filter((one) => hidesEntry(all.get(idOf(one)))),
+    ])),
     // The ledger passed on this mark, but not to a file that the correction added.
     ...arrived.filter((one) => one.hit.previous !== null && hidesEntry(all.get(idOf(one)))),
   ];
@@ -78,7 +92,46 @@ export async function deriveMarks(
   return { records, ids: new Set([...records.map(idOf), ...files]) };
 }
 
-/** Opens the marked records of which these may be versions or parts. */
+/** The HL7 reports among `records` that repeat a withheld result, for example in a conclusion that came later. */
+function reportsRepeating(hidden: readonly OpenedRecord[], records: readonly OpenedRecord[]): OpenedRecord[] {
+  const results = ofType('Observation', hidden).map(resourceOf).filter(isFromMessage);
+  const reports = ofType('DiagnosticReport', records);
+  const sources = new Set(findHl7Sources(results, reports.map(resourceOf)).map(({ resource }) => resource));
+  return reports.filter((one) => sources.has(resourceOf(one)));
+}
+
+/** The unmarked letters of restricted CDA files, where only one of the two is among `arrived`. */
+async function lettersOfRestrictedFiles(
+  { finder, marks: { all } }: RelatedRecords,
+  arrived: readonly OpenedRecord[],
+  restricted: readonly OpenedRecord[],
+): Promise<OpenedRecord[]> {
+  const stored = async (
+    type: string,
+    isWanted: (id: string) => boolean,
+  ): Promise<readonly OpenedRecord[]> => {
+    const hits = await finder.find({ keywords: [`type:${type}`], isByPeople: true });
+    return await finder.open(hits.filter((hit) => isWanted(idOf({ hit }))));
+  };
+  const isLetter = (one: OpenedRecord): boolean =>
+    !all.has(idOf(one)) && xmlOriginalsOf(resourceOf(one)).length > 0;
+  const lettersOf = (files: readonly OpenedRecord[], records: readonly OpenedRecord[]): OpenedRecord[] => {
+    const filesOf = partFinder(files.filter((one) => withholdingOf(resourceOf(one)) === 'restricted'));
+    return records.filter((one) => isLetter(one) && filesOf(one).length > 0);
+  };
+  const arrivedFilesOf = partFinder(ofType('Binary', arrived));
+  const attached = new Set(arrived.flatMap(arrivedFilesOf));
+  const files = ofType('Binary', restricted).filter((one) => !attached.has(one));
+  const letters = arrived.filter((one) => isLetter(one) && arrivedFilesOf(one).length === 0);
+  return [
+    ...(files.length === 0 ? [] : lettersOf(files, await stored('DocumentReference', (id) => !all.has(id)))),
+    ...(letters.length === 0
+      ? []
+      : lettersOf(await stored('Binary', (id) => hidesEntry(all.get(id))), letters)),
+  ];
+}
+
+/** Opens the marked records whose marks these may have to take. */
 async function openMarked(
   { finder, marks }: RelatedRecords,
   records: readonly OpenedRecord[],
@@ -90,7 +143,9 @@ async function openMarked(
     [...marks.all].flatMap(([id, mark]) => (hidesEntry(mark) || mark === 'lifted' ? [id] : [])),
   );
   if (marked.size === 0 || types.size === 0) return [];
-  const anyOf = [...types].flatMap((type) => [type, ...(HOLDERS[type] ?? [])]).map((type) => `type:${type}`);
+  const anyOf = [...types]
+    .flatMap((type) => [type, ...(FOLLOWED_TYPES[type] ?? [])])
+    .map((type) => `type:${type}`);
   const hits = await finder.find({ anyOf, isByPeople: true });
   return await finder.open(hits.filter((hit) => marked.has(idOf({ hit }))));
 }

@@ -34,10 +34,10 @@ export async function markUpload(
     return { ...record, mark: ownMarkOf(record, resources[i]) };
   });
   const dependsOnChart = records.some((record, i) => {
-    const { mark, amends, origin, isUnlisted } = record;
+    const { mark, amends, origin, loose, isUnlisted } = record;
     if (isSummary(record) || isUnlisted) return false;
     if (mark === 'restricted' || (amends && hidesEntry(marks.all.get(toHex(amends.recordId))))) return true;
-    return hasHidden && (resources[i]?.['id'] ?? origin?.fullUrl) !== undefined;
+    return hasHidden && (resources[i]?.['id'] ?? origin?.fullUrl ?? loose) !== undefined;
   });
   if (!dependsOnChart) return { ...init, records, isChecked: true };
   const { deriveUploadMarks } = await import('./derive-marks.ts').catch(throwUnreachable);

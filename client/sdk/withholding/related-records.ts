@@ -34,6 +34,9 @@ export const idOf = ({ hit }: Pick<OpenedRecord, 'hit'>): string => toHex(hit.re
 const NO_RESOURCE: Resource = { resourceType: '' };
 export const resourceOf = (record: OpenedRecord): Resource => parseRecordResource(record) ?? NO_RESOURCE;
 
+export const ofType = (type: string, records: readonly OpenedRecord[]): OpenedRecord[] =>
+  records.filter((one) => resourceOf(one).resourceType === type);
+
 export const contextOf = (records: readonly OpenedRecord[]): RecordContext =>
   createRecordContext(records.map(resourceOf), { nowMs: Date.now() });
 
@@ -144,7 +147,7 @@ export class RelatedRecords {
       if (next.length === 0) next = (await this.#drugs([...found.values()], isShared)).filter(isNew);
     }
     const records = [...found.values()];
-    const uploadedFilesOf = partFinder(this.#unstoredOfType('Binary'));
+    const uploadedFilesOf = partFinder(ofType('Binary', this.#unstored));
     const files = await this.finder.files(
       records.filter((one) => uploadedFilesOf(one).length < filesOf(one).length),
     );
@@ -220,15 +223,11 @@ export class RelatedRecords {
       ({ keywords }) => keywords.find(({ keyword }) => keyword.startsWith('loinc:'))?.keyword ?? [],
     );
     const scopes = type === 'Observation' ? [{ months }, ...(anyOf.length > 0 ? [{ anyOf }] : [])] : [{}];
-    const candidates = this.#unstoredOfType(type);
+    const candidates = ofType(type, this.#unstored);
     for (const scope of scopes)
       for (const record of await this.finder.open(await this.finder.find({ ...query, ...scope })))
         candidates.push(record);
     return candidates;
-  }
-
-  #unstoredOfType(type: string): OpenedRecord[] {
-    return this.#unstored.filter((one) => resourceOf(one).resourceType === type);
   }
 
   /** The results of reports, and the files that are being uploaded. */
@@ -238,7 +237,7 @@ export class RelatedRecords {
   ): Promise<OpenedRecord[]> {
     const reports = entries.filter((one) => resultsOf(one).length > 0);
     const results = reports.length === 0 ? [] : await this.#candidates('Observation', reports);
-    const partsOf = partFinder([...results, ...this.#unstoredOfType('Binary')]);
+    const partsOf = partFinder([...results, ...ofType('Binary', this.#unstored)]);
     return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));
   }
 
@@ -251,7 +250,7 @@ export class RelatedRecords {
       await this.finder.find({ categories: ['medication'], isByPeople: true }),
     );
     const all = [...stored, ...this.#unstored];
-    const drugsIn = partFinder(all.filter((one) => resourceOf(one).resourceType === 'Medication'));
+    const drugsIn = partFinder(ofType('Medication', all));
     const needed = new Set(all.filter(isShared).flatMap(drugsIn));
     return entries.flatMap(drugsIn).filter((drug) => !needed.has(drug));
   }

@@ -1,7 +1,7 @@
 /** Sets the marks that stored records lack, because they were written before the vote or by an older program. Loaded on demand. */
 import { fromHex, toHex } from '#crypto';
 import { STATE, stateKeys } from '#consensus/ledger';
-import { withholdingOf } from '#client/clinical';
+import { LIST_CATEGORIES, versionKeyOf, withholdingOf } from '#client/clinical';
 import { readChains } from '../chart/erase/copies.ts';
 import { completenessOf, searchGaps, type Completeness } from '../chart/gaps.ts';
 import { oldestFirst } from '../chart/versions.ts';
@@ -14,7 +14,7 @@ import { unlogged, withFreshState, type CallOptions } from '../transport/call-op
 import { deriveMarks } from './derive-marks.ts';
 import { CHECKED_KEYWORD, setMarks, type Marks } from './marks.ts';
 import { markSummaries, withholdQuotes, type MarkContext } from './quotes.ts';
-import { idOf, RelatedRecords, resourceOf } from './related-records.ts';
+import { areVersions, idOf, RelatedRecords, resourceOf } from './related-records.ts';
 import { findRestrictedAtSource } from './stored-restrictions.ts';
 
 /** The number of records that are in memory at once. */
@@ -32,21 +32,26 @@ export async function repairMarks(
 ): Promise<Completeness & { marked: number }> {
   const [{ client, records: chart }, options] = [context, unlogged(given)];
   const patient = await chart.source.patient(options);
-  const [{ isInForce }, { get }] = await Promise.all([
+  const [marks, { get }] = await Promise.all([
     client.records.marks({ patient, withEvidence: false }, options),
     client.read([stateKeys.marksChecked(patient)], options),
   ]);
-  if (!isInForce) return { marked: 0, ...completenessOf() };
+  if (!marks.isInForce) return { marked: 0, ...completenessOf() };
   const listing = await chart.find({ isByPeople: true }, options);
   const anchorOf = ({ writer, height }: Hit): string => `${toHex(writer)}/${height}`;
   const checked = new Set(
     (await chart.find({ keywords: [CHECKED_KEYWORD], isByPeople: true }, options)).hits.map(anchorOf),
   );
   const fromHeight = STATE.marksChecked.read(get, patient)?.height ?? 0;
-  const due = listing.hits
-    .filter((hit) => hit.height > fromHeight && !checked.has(anchorOf(hit)))
-    .toSorted(oldestFirst);
-  const gaps = searchGaps(listing);
+  const { vouched = [], unchecked = [] } = Object.groupBy(
+    listing.hits.filter(({ height }) => height > fromHeight),
+    (hit) => (checked.has(anchorOf(hit)) ? 'vouched' : 'unchecked'),
+  );
+  const stored = new RelatedRecords(chart, marks, options);
+  const due = [...unchecked, ...(await findMissedVersions(stored, listing.hits, vouched))].toSorted(
+    oldestFirst,
+  );
+  const gaps = [...searchGaps(listing), ...stored.finder.gaps];
   let marked = 0;
   for (const [i, hits] of chunks(due, BATCH_RECORDS).entries()) {
     const related = new RelatedRecords(chart, await client.records.marks({ patient }, options), options);
@@ -63,6 +68,28 @@ export async function repairMarks(
   }
   await markSummaries(context, options);
   return { marked, ...completenessOf(gaps) };
+}
+
+/** Finds the versions that were being imported while a person withheld their entry, so that neither saw the other. */
+async function findMissedVersions(
+  { finder, marks: { all } }: RelatedRecords,
+  listing: readonly Hit[],
+  vouched: readonly Hit[],
+): Promise<Hit[]> {
+  const mayFollow = ({ height, compartment: { category, period } }: Hit, entry: Hit): boolean =>
+    height > entry.height &&
+    category === entry.compartment.category &&
+    (period === entry.compartment.period || LIST_CATEGORIES.includes(category));
+  const unmarked = vouched.filter((hit) => !all.has(idOf({ hit })));
+  const chosen = listing.filter(
+    (hit) => all.get(idOf({ hit })) === 'chosen' && unmarked.some((other) => mayFollow(other, hit)),
+  );
+  if (chosen.length === 0) return [];
+  const entries = (await finder.open(chosen)).filter((one) => versionKeyOf(resourceOf(one)) !== undefined);
+  const later = await finder.open(
+    unmarked.filter((other) => entries.some(({ hit }) => mayFollow(other, hit))),
+  );
+  return later.filter((one) => entries.some((entry) => areVersions(one, entry))).map(({ hit }) => hit);
 }
 
 async function markBatch(

@@ -4,7 +4,7 @@ import { isHl7Original, isRestrictedCda, loadHl7, xmlOriginalsOf } from '#client
 import { oldestFirst } from '../chart/versions.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { throwUnreachable } from '../transport/on-demand.ts';
-import { contextOf, resourceOf, type RelatedRecords } from './related-records.ts';
+import { contextOf, ofType, resourceOf, type RelatedRecords } from './related-records.ts';
 
 /** What a message can write, apart from the results of its reports. */
 const CONVERTED_TYPES = [
@@ -28,9 +28,7 @@ async function restrictedLetters(
   related: RelatedRecords,
   records: readonly OpenedRecord[],
 ): Promise<OpenedRecord[]> {
-  const ofType = (type: string): OpenedRecord[] =>
-    records.filter((one) => resourceOf(one).resourceType === type);
-  const [letters, binaries] = [ofType('DocumentReference'), ofType('Binary')];
+  const [letters, binaries] = [ofType('DocumentReference', records), ofType('Binary', records)];
   const near = contextOf(binaries);
   const apart = letters.filter((one) =>
     xmlOriginalsOf(resourceOf(one)).some((url) => near.resolve(url, resourceOf(one)) === undefined),

@@ -3,7 +3,7 @@ import { fromHex, toHex } from '#crypto';
 import { FhirRouter, PersonAccount } from '#client/fhir';
 import { blobSource, resourceRecord, type PhrClient } from '#client/sdk';
 import { partKeyword } from '../../../../client/sdk/files/manifest.ts';
-import { setMarks } from '../../../../client/sdk/withholding/marks.ts';
+import { MarkReader, setMarks } from '../../../../client/sdk/withholding/marks.ts';
 import { repairMarks } from '../../../../client/sdk/withholding/repair.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { createFhirClient } from '../../fhir/ward.ts';
@@ -196,6 +196,43 @@ describe('the repair of marks', () => {
     expect(await everyWord(shared)).toBe('zqsecond');
     await repair(scene.alice, scene.patient);
     expect(await everyWord(shared)).toBe('');
+  });
+
+  it('carries a mark over to an import that was under way when it was set', async () => {
+    using scene = await openScene();
+    const { own, doctors, alice, patient } = scene;
+    const { shared } = await scene.share('allergy');
+    await doctors.import(bundle(allergy('zqfirst', version('a', 2020))));
+    const before = await alice.records.marks({ patient });
+    await own.withhold(await scene.entry('zqfirst'));
+    const stale = vi.spyOn(MarkReader.prototype, 'read').mockResolvedValue(before);
+    await doctors.import(
+      bundle(allergy('zqsecond', version('a', 2021)), allergy('zqlatex', version('b', 2021))),
+    );
+    stale.mockRestore();
+    expect(await everyWord(shared)).toBe('zqlatex zqsecond');
+    await own.repairShares();
+    expect(await everyWord(shared)).toBe('zqlatex');
+  });
+
+  it('holds up a share that would open a record which it cannot fetch', async () => {
+    using scene = await openScene(5);
+    await scene.doctors.create(potassium({ meta: RESTRICTED }));
+    await scene.world.voteRules();
+    const { source } = scene.own.records;
+    const open = source.open.bind(source);
+    const outage = vi.spyOn(source, 'open').mockImplementation(async (hits, options, isTolerant) => {
+      const { unavailable = [], others = [] } = Object.groupBy(hits, ({ compartment }) =>
+        compartment.category === 'laboratory' ? 'unavailable' : 'others',
+      );
+      if (unavailable.length > 0 && !isTolerant) throw new Error('block-unavailable');
+      return { ...(await open(others, options, isTolerant)), unavailable };
+    });
+    await expect(scene.share('laboratory')).rejects.toThrow('block-unavailable');
+    await scene.share('allergy');
+    expect(await scene.own.shares()).toHaveLength(1);
+    outage.mockRestore();
+    expect(await everyWord((await scene.share('laboratory')).shared)).toBe('');
   });
 
   it('opens an older record once for all callers, and a new one never', async () => {

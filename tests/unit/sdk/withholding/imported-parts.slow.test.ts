@@ -1,6 +1,6 @@
 import { zipSync } from 'fflate';
 import { describe, expect, it } from 'vitest';
-import { utf8 } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import { bundle, everyWord, found, message, openScene, SODIUM } from './scene.ts';
@@ -93,6 +93,33 @@ describe('a restriction by the source', () => {
       ),
     );
     expect(await everyWord(shared)).toBe('zqopen');
+  });
+
+  it('reaches a letter that is stored apart from its CDA, in either order', async () => {
+    using scene = await openScene();
+    const { shared } = await scene.share();
+    const contentType = 'text/xml';
+    const file = async (id: string, header = RESTRICTED_CODE) =>
+      await scene.own.create({
+        resourceType: 'Binary',
+        id,
+        contentType,
+        data: btoa(await letter(2020, {}, { header }).text()),
+      });
+    const reference = (description: string, id: string) =>
+      scene.own.create({
+        resourceType: 'DocumentReference',
+        description,
+        content: [{ attachment: { contentType, url: `Binary/${id}` } }],
+      });
+    await reference('zqopen', 'a');
+    await file('a', '');
+    await reference('zqearlier', 'b');
+    await file('b');
+    const { recordId } = await file('c');
+    await reference('zqlater', 'c');
+    await reference('zqserved', toHex(recordId));
+    expect(await everyWord(shared)).toBe('zqopen zqtitle');
   });
 
   it("is read from an XDM package's metadata", async () => {

@@ -141,6 +141,11 @@ describe('a withheld entry', () => {
     expect(await parts()).toEqual([]);
     await own.stopWithholding(await scene.entry('zqscan'));
     expect(await parts()).toHaveLength(1);
+    await own.import(bundle(drug('lithium'), order('zqfour', 'lithium')));
+    await own.stopWithholding(await scene.entry('zqfour'));
+    expect((await found(shared, { categories: ['medication'] })).words).toBe(
+      'zqaspirin zqfour zqlithium zqthree',
+    );
   });
 
   it('takes the HL7 report that repeats it, and returns without the original', async () => {
@@ -152,6 +157,20 @@ describe('a withheld entry', () => {
     expect((await shared.search()).entries).toEqual([]);
     await scene.own.stopWithholding(result);
     expect(await found(shared)).toEqual({ words: 'zqsodium', complete: true });
+  });
+
+  it('takes an HL7 report that gains a conclusion later, but not its other results', async () => {
+    using scene = await openScene();
+    const { own, doctors } = scene;
+    const results = [SODIUM, 'OBX|2|ST|H^zqhiv||Reactive||||||F'];
+    const { shared } = await scene.share();
+    await doctors.import(message(1, ...results), { zone: 'UTC' });
+    await own.withhold((await own.search({ type: 'Observation', text: 'zqhiv' })).entries[0]!);
+    await doctors.import(message(2, ...results), { zone: 'UTC' });
+    expect(await everyWord(shared)).toBe('zqsodium');
+    await doctors.import(message(3, 'NTE|1||zqconfirmed', ...results), { zone: 'UTC' });
+    expect((await found(own, { type: 'DiagnosticReport' })).words).toContain('zqconfirmed');
+    expect(await everyWord(shared)).toBe('zqsodium');
   });
 
   it('stays withheld in the copy of a duplicate record', async () => {
