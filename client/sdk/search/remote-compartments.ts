@@ -26,6 +26,7 @@ import type { SearchCompartment } from './search.ts';
 import { generationText, searchCompartmentsFor } from './search-compartments.ts';
 import { LISTING_KEYWORD, type SearchSeed } from './tag-match.ts';
 import { periodsOf, RECORD_CATEGORIES, yearsToTry } from './local-compartments.ts';
+import { readRoles } from './upheld.ts';
 
 /**
  * The maximum number of tags queried for one patient. With very many key generations, only the newest years
@@ -33,6 +34,8 @@ import { periodsOf, RECORD_CATEGORIES, yearsToTry } from './local-compartments.t
  */
 const TAGS_ASKED_MAX = 64 * TAG_QUERY_SIZES[3];
 const PROBES = 8;
+/** The records that a writer may add while the lanes are being counted. */
+const LATE_RECORDS_MAX = 4096;
 
 /** A compartment in which somebody has written. */
 export interface WrittenLane {
@@ -63,7 +66,7 @@ const laneCaches = new WeakMap<Connection, CachedLanes>();
 
 /**
  * Finds all compartments in which each writer has written, for a client that cannot hold the log. The node
- * reports which listing tags exist, newest years first. It is not trusted: the last position of each
+ * reports which listing tags exist, newest years first. It is not trusted: the length of each
  * compartment is proven from the state, and the total is compared with the ledger's own count.
  *
  * @throws ClientError `refused` if the node has no log, see `isLogUnavailable`; `proof-invalid`
@@ -98,6 +101,7 @@ async function discoverLanes(
 ): Promise<WrittenLanesResult> {
   const left = new Map(writers.map((writer, i) => [writer, lengths[i] ?? 0]));
   const found: ProbedLane[] = [];
+  const seen = new Set<string>();
   const years = [...yearsToTry([{ timeMs: connection.clock.now() }])];
   let asked = 0;
   while (years.length > 0 && asked < TAGS_ASKED_MAX) {
@@ -114,12 +118,20 @@ async function discoverLanes(
     );
     asked += periods.length * seeds.length * open.length;
     await count(connection, patient, listed, options);
+    // The ledger's count bounds the work that a lying node can cause.
+    if (listed.some(({ writer, low }) => low > (lengths[writers.indexOf(writer)] ?? 0) + LATE_RECORDS_MAX))
+      throw absentTag();
     found.push(...listed);
     // A labelled record is also in a category, and is counted there.
-    for (const { compartment, writer, low } of listed)
-      if (RECORD_CATEGORIES.has(compartment.name.category)) left.set(writer, (left.get(writer) ?? 0) - low);
+    const counted = listed.filter(({ compartment }) => RECORD_CATEGORIES.has(compartment.name.category));
+    for (const [{ writer }, added] of await countNewRecords(
+      connection,
+      patient,
+      { lanes: counted, seen },
+      options,
+    ))
+      left.set(writer, (left.get(writer) ?? 0) - added);
   }
-  await proveLaneLengths(connection, patient, found, options);
   return { lanes: found, isWhole: [...left.values()].every((count) => count <= 0) };
 }
 
@@ -173,21 +185,42 @@ async function count(
   }
 }
 
-/** A lane has no gaps, so proving its last position proves all the earlier ones. */
-async function proveLaneLengths(
-  { state }: Connection,
+/**
+ * Proves how many records each lane adds to those `seen`. A person's record can be in several compartments, so each of
+ * its positions is read. A device files its many readings once, and a lane has no gaps, so its last position is enough.
+ */
+async function countNewRecords(
+  connection: Connection,
   patient: Uint8Array,
-  lanes: readonly ProbedLane[],
+  { lanes, seen }: { readonly lanes: readonly ProbedLane[]; readonly seen: Set<string> },
   options: CallOptions,
-): Promise<void> {
-  const last = lanes.map(({ writer, key, low }) => ({ writer, tag: searchTag(key, low - 1) }));
-  const { get } = await state.read(
-    last.map(({ writer, tag }) => stateKeys.index(patient, writer, tag)),
+): Promise<[ProbedLane, number][]> {
+  if (lanes.length === 0) return [];
+  const roles = await readRoles(
+    connection,
+    lanes.map(({ writer }) => writer),
     options,
   );
-  if (last.some(({ writer, tag }) => readIndex(get, patient, writer, tag) === undefined))
-    throw new ClientError('proof-invalid', { what: 'a tag that is not there' });
+  const asked = lanes.map((lane) => {
+    const length = roles.get(toHex(lane.writer)) === 'device' ? 1 : lane.low;
+    return { lane, tags: Array.from({ length }, (_, i) => searchTag(lane.key, lane.low - 1 - i)) };
+  });
+  const { get } = await connection.state.read(
+    asked.flatMap(({ lane, tags }) => tags.map((tag) => stateKeys.index(patient, lane.writer, tag))),
+    options,
+  );
+  return asked.map(({ lane, tags }) => {
+    const before = seen.size;
+    for (const tag of tags) {
+      const record = readIndex(get, patient, lane.writer, tag);
+      if (record === undefined) throw absentTag();
+      seen.add(toHex(record));
+    }
+    return [lane, lane.low - tags.length + seen.size - before];
+  });
 }
+
+const absentTag = (): ClientError => new ClientError('proof-invalid', { what: 'a tag that is not there' });
 
 /**
  * Asks the node which tags exist. They are padded with random ones and sorted, so that it cannot tell what

@@ -63,6 +63,19 @@ it('matches words in the anchors of listed records, and detects an anchor that t
   network.tampering = {};
 });
 
+it('counts a record with several slots once, and so still reaches the oldest months', async () => {
+  const { network, maria } = clinic;
+  const result = {
+    resourceType: 'Observation',
+    status: 'final',
+    code: { text: 'Examination' },
+    effectiveDateTime: new Date(network.timeMs).toISOString(),
+  };
+  for (let i = 0; i < 4; i += 1) await maria.createResource({ ...result, valueInteger: i });
+  const { found } = await search();
+  expect([found.hits.length, found.complete]).toEqual([24, true]);
+});
+
 it('returns nothing for an erased patient, whose tags the node has deleted', async () => {
   const { network, maria } = clinic;
   const patient = maria.keys.id;
