@@ -86,6 +86,7 @@ export async function prepareShare(
     scope: [isOpenEnded ? { categories } : { categories, months }],
     isLimited: !isOpenEnded || !months.includes(monthAt(context.now())),
     includeCurrent,
+    lacksUndated: !months.includes(PERIOD_ALL),
     isForTreatment: init.purpose === TREATMENT,
     async settle(reading) {
       plan = await planScope(context, init, reading);

@@ -107,8 +107,8 @@ export async function bringInEntries(run: RepairRun, shares: readonly RepairedSh
     for (const one of misfiled) {
       const isAdded =
         one.isCurrent && share.includeCurrent === true && categoriesOf(share).includes(one.category);
-      if (!visible.has(idOf(one.record.hit)) && (isAdded || reaches(share, one.placement)))
-        wanted.set(idOf(one.record.hit), one);
+      const isLost = !visible.has(idOf(one.record.hit)) || (one.isMisdated && share.lacksUndated === true);
+      if (isLost && (isAdded || reaches(share, one.placement))) wanted.set(idOf(one.record.hit), one);
     }
   }
   for (const one of hasWarnings ? await findLostSuccessors(run, opened) : [])

@@ -32,6 +32,8 @@ export interface RepairedShare {
   /** Whether its issuer left months out, and whether she added current entries. The terms of a given share say neither. */
   readonly isLimited?: boolean;
   readonly includeCurrent?: boolean;
+  /** Whether it leaves out undated records, although its scope names no months. */
+  readonly lacksUndated?: boolean;
   /** The hex ids of the records that are withheld from this share alone. */
   readonly withheld: Set<string>;
 }

@@ -30,7 +30,10 @@ const RACES = ['previous-amended', 'record-exists', 'record-erased'];
 const ATTEMPTS_MAX = 3;
 
 /** A share that is about to be given. */
-export interface NextShare extends Pick<RepairedShare, 'scope' | 'isLimited' | 'includeCurrent'> {
+export interface NextShare extends Pick<
+  RepairedShare,
+  'scope' | 'isLimited' | 'includeCurrent' | 'lacksUndated'
+> {
   /** Only a share for treatment gets the extracts of documents. */
   readonly isForTreatment: boolean;
   /** Chooses the final compartments once the entries are refiled. `surplus` has the hex ids of what they open needlessly. */

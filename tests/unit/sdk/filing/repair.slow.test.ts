@@ -79,6 +79,19 @@ describe('bringing in what an earlier release stored', () => {
     },
   );
 
+  it('gives a dated entry that was stored as undated to a share of all months without undated entries', async () => {
+    using scene = await openFilingScene();
+    const operation = {
+      resourceType: 'Procedure',
+      id: 'p',
+      code: { text: 'zqhip' },
+      performedDateTime: '2014',
+    };
+    await (await scene.released('alice')).import(bundle(operation));
+    const shared = await scene.give({ categories: ['procedure'], from: FIRST_RECORD, withUndated: false });
+    expect((await shared.search()).entries).toMatchObject([{ resource: operation }]);
+  });
+
   it('raises no alert or task, and keeps acknowledgements', async () => {
     using scene = await openFilingScene();
     const { patient, alice, bob } = scene;
