@@ -290,12 +290,11 @@ export class Records {
   /** Searches by tags, and also matches the restricted entries, which have no tags for their content. */
   async #searchAll(init: SearchInit, options: CallOptions): Promise<SearchResult> {
     const [marks, found] = await Promise.all([
-      asksAboutContent(init)
-        ? this.marks({ patient: init.patient, withEvidence: false }, options)
-        : undefined,
+      // Every search reads the marks, so that the node cannot tell a search for words from a listing.
+      this.marks({ patient: init.patient, withEvidence: false }, options),
       search(this.#connection, init, options),
     ]);
-    if (!marks?.all.size) return found;
+    if (marks.all.size === 0 || !asksAboutContent(init)) return found;
     return await withUntagged(found, init, {
       search: (query) => search(this.#connection, query, options),
       open: async (hits) => (await this.openAvailable(hits, unlogged(options))).records,
