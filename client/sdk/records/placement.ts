@@ -1,13 +1,16 @@
 /** The compartments of a record, and how they share its slots and search tags. */
 import { RECORD_SLOTS_MAX, sha256, toHex, utf8 } from '#crypto';
 import {
+  documentWords,
   KEY_INFORMATION_KEYWORDS,
+  keywordsOf,
   KEYWORDS_MAX,
   MORE_WORDS_KEYWORD,
   partIdsOf,
   type Resource,
 } from '#client/clinical';
 import type { OpenedRecord } from './open-record.ts';
+import { tryParseResource } from './resource-record.ts';
 import type { QueuedRecord } from './seal-and-upload.ts';
 
 /** The compartments of a record: each of its categories and labels, in each of its months. */
@@ -51,6 +54,7 @@ export function placed<T extends QueuedRecord>(record: T, placement: Placement):
   const room = Math.max(1, Math.min(MONTHS_MAX, Math.floor(RECORD_SLOTS_MAX / names)));
   const all = distinct(placement.months);
   const kept = all.length > room ? all.toSpliced(Math.max(1, room - 1), all.length - room) : all;
+  const slots = names * kept.length;
   const [month = record.month, ...months] = kept;
   const keywords = record.keywords.filter((keyword) => !keyword.startsWith(MONTHS_KEYWORD));
   if (months.length > 0) keywords.unshift(MONTHS_KEYWORD + kept.join('.'));
@@ -60,8 +64,22 @@ export function placed<T extends QueuedRecord>(record: T, placement: Placement):
     month,
     labels,
     alsoIn: { categories, months },
-    keywords: fitKeywords(keywords, names * kept.length),
+    keywords: fitKeywords(
+      keywords.length * slots > KEYWORDS_MAX ? withWordsLast(record, keywords) : keywords,
+      slots,
+    ),
   };
+}
+
+/** A reader can still match a resource's words after opening it, but not a keyword that its writer added. */
+function withWordsLast({ resource: bytes, category, month }: QueuedRecord, keywords: string[]): string[] {
+  const resource = bytes instanceof Uint8Array ? tryParseResource({ resource: bytes }) : undefined;
+  const derived = new Set(
+    resource && [...keywordsOf(resource, { category, month }), ...documentWords(resource)],
+  );
+  const rankOf = (keyword: string): number =>
+    Number(derived.has(keyword) && /^[\p{L}\p{N}]+$/u.test(keyword));
+  return keywords.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 export const joined = (a: Placement, b: Placement): Placement => ({

@@ -7,6 +7,7 @@ import {
   isListEntry,
   KEYWORDS_MAX,
   keywordsOf,
+  MORE_WORDS_KEYWORD,
   parseResource,
   withDocumentWords,
   withOrigin,
@@ -50,8 +51,20 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
   const keywordsMax = Math.floor(KEYWORDS_MAX / (categories + new Set(labels).size));
   // A date search uses the clinical date, whichever month the record is filed under.
   const searchMonth = init.month === undefined && isListEntry(resource) ? clinicalMonthOf(resource) : month;
-  const derived = keywordsOf(resource, { ...init, category, month: searchMonth, keywordsMax });
-  const keywords = withDocumentWords(resource, [...derived, ...(init.keywords ?? [])], keywordsMax);
+  // The second category must not cost the writer's own keywords their room, or drop words unnoticed.
+  const reserved = categories === 1 ? 0 : 1 + Math.min(init.keywords?.length ?? 0, keywordsMax >> 1);
+  const derived = keywordsOf(resource, {
+    ...init,
+    category,
+    month: searchMonth,
+    keywordsMax: keywordsMax - reserved,
+  });
+  const marker = reserved > 0 && derived.length >= keywordsMax - reserved ? [MORE_WORDS_KEYWORD] : [];
+  const keywords = withDocumentWords(
+    resource,
+    [...derived, ...marker, ...(init.keywords ?? [])],
+    keywordsMax,
+  );
   const bytes = init.bytes ?? utf8(JSON.stringify(resource));
   return {
     resource: bytes,

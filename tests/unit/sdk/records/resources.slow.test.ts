@@ -125,6 +125,20 @@ it.each(['upload', 'uploadOnce'])('records.%s reports a missing or malformed pat
     );
 });
 
+it.each(['Flag', 'Observation'])(
+  'a wordy %s keeps its writer’s keywords in every slot that filing adds',
+  async (resourceType) => {
+    const { maria } = await openClinic();
+    const text = Array.from({ length: 35 }, (_, i) => `word${'abcdefg'[i % 7]}${'hijkl'[i % 5]}`).join(' ');
+    const keywords = ['myapp', 'case:17'];
+    const record = resourceRecord({ resourceType, status: 'active', code: { text } }, { keywords });
+    await maria.records.upload({ patient: maria.keys.id, records: [record] });
+    const { hits } = await maria.records.search({ patient: maria.keys.id, categories: ['other'], keywords });
+    expect(hits).toHaveLength(1);
+    expect((await maria.searchResources({ text: 'wordgl' })).resources).toHaveLength(1);
+  },
+);
+
 describe('a grant without months and purpose', () => {
   const init = () => ({
     patient,
