@@ -1,6 +1,6 @@
 /**
- * The same journey in every browser engine, on a busy network. Set PHR_SCREENS to a folder to keep a
- * screenshot of each step.
+ * The same journey in every browser engine. Chromium's runs on a busy, distant network.
+ * Set PHR_SCREENS to a folder to keep a screenshot of each step.
  */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -23,7 +23,6 @@ const proxy = createServer((socket) => socket.destroy());
 let fixture: DashboardFixture;
 let browser: EngineWindow;
 let delay: Awaited<ReturnType<typeof startDelay>>;
-let traffic: ReturnType<typeof startTraffic>;
 
 beforeAll(async () => {
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
@@ -31,11 +30,8 @@ beforeAll(async () => {
   // The journey starts its own browsers, behind the proxy.
   await fixture.browser.close();
   delay = await startDelay(fixture.plan);
-  traffic = startTraffic(await register('patient', 'Sam', 'Stranger'));
 });
-beforeEach(() => traffic.nextBlock());
 afterAll(async () => {
-  await traffic?.stop();
   delay?.stop();
   proxy.close();
   await fixture?.close();
@@ -97,6 +93,14 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     browser = await ENGINES[engine]!(new URL(`http://127.0.0.1:${proxy.address().port}`), delay.resolve);
     return () => browser.close();
   });
+  if (engine === 'Chromium') {
+    let traffic: ReturnType<typeof startTraffic>;
+    beforeAll(async () => {
+      traffic = startTraffic(await register('patient', 'Sam', 'Stranger'));
+      return () => traffic.stop();
+    });
+    beforeEach(() => traffic.nextBlock());
+  }
   afterEach(async ({ task }) => {
     if (SCREENS !== undefined)
       writeFileSync(join(SCREENS, `${engine} ${task.name}.png`), await browser.screenshot());

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
 import { connect } from '#client/sdk';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { phr } from '../../unit/cli/run-phr.ts';
@@ -49,7 +50,7 @@ it('the command line and the dashboard list outdated clients before a vote on ne
   const [proposal] = await proposer.consortium.openProposals();
   for (const name of ['east-admin-2', 'north-admin-1', 'north-admin-2', 'west-admin-1', 'west-admin-2'])
     await (await site.client(name)).consortium.vote(proposal!.id);
-  await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(5);
+  await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(RULES_KNOWN);
 });
 
 it('an administrator can vote only with the right fingerprint, and can stop a proposal about her own institution', async () => {

@@ -97,7 +97,9 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
     await page.locator('#panel-timeline .proof-line').waitFor();
   }
   note('marked', await faultsOf(page));
-  if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
+  // The previews are visited after they have ended, when they show no record.
+  if (/records\/:id$|series\/:code$/.test(pattern) && !pattern.includes('/preview/'))
+    note('printed', await faultsOnPaper(page));
   // Other colour schemes and widths are checked on each person's first page in the slow tier, and on every
   // page in the long tier.
   if (!isFirst && !IS_LONG) return;
