@@ -14,7 +14,7 @@ import type { AccessList } from './access/access-list.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
 import type { ChangeInit, ChangeRequest } from './actions.ts';
 import type { RemovedEntries } from './removed.ts';
-import type { ChartRecords } from './chart-records.ts';
+import { ChartRecords } from './chart-records.ts';
 import { checkShare, noteNewVersion, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
@@ -291,7 +291,9 @@ export class Chart {
   async export(scope: ExportScope = {}, options: ExportOptions = {}): Promise<ChartExport> {
     const { exportChart } = await import('./export/export.ts');
     const exported = await exportChart(this.#context, scope, options);
-    await this.repairShares(options);
+    // An export leaves nothing in the chart's cache, so its repair has a cache of its own.
+    const records = new ChartRecords(this.#context.client, this.records.source);
+    await this.#upkeep?.repair({ ...this.#context, records }, options);
     return exported;
   }
 
