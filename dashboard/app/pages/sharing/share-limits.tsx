@@ -44,8 +44,12 @@ export function ShareLimits({
   return (
     <div role="status" class="stack">
       <p class="small">
-        {t('sharing.new.documents')} {withheld && hasExtracts ? t('sharing.new.extracts') : null}{' '}
-        {withheld ? t('sharing.new.kept-out') : null}
+        {t('sharing.new.documents')}{' '}
+        {withheld === null ? null : (
+          <span class={withheld ? undefined : 'reserved-space'}>
+            {hasExtracts ? t('sharing.new.extracts') : null} {t('sharing.new.kept-out')}
+          </span>
+        )}
       </p>
       {withheld === null ? (
         <Notice tone="busy" title={t('sharing.new.more')} text={t('sharing.new.more.text')} />
