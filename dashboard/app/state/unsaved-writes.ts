@@ -22,6 +22,8 @@ export interface WriteDescription<Output> {
 interface TrackedWrite<Output> extends WriteDescription<Output> {
   patient?: string | undefined;
   submission?: string | undefined;
+  /** The form's address. Defaults to the current one. */
+  path?: string;
   /** Whether the form is still on the screen. It must read a signal. */
   isFormOpen: () => boolean;
   /** Aborted when the user cancels the write. */
@@ -132,12 +134,19 @@ function hide(matches: (write: UnsavedWrite) => boolean): void {
   for (const list of [stored, own]) list.value = list.peek().filter((write) => !matches(write));
 }
 
-function describe({ title, draft, submission = '' }: TrackedWrite<never>): UnsavedWrite {
+export const currentPath = (): string => location.pathname + location.search;
+
+function describe({
+  title,
+  draft,
+  submission = '',
+  path = currentPath(),
+}: TrackedWrite<never>): UnsavedWrite {
   const id = crypto.randomUUID().replaceAll('-', '');
   return {
     id,
     title: title || (document.querySelector('main h1')?.textContent ?? ''),
-    path: location.pathname + location.search,
+    path,
     atMs: Date.now(),
     name: '',
     draft: draft ?? '',

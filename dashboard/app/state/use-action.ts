@@ -6,7 +6,7 @@ import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { showIfQueued } from './outbox.ts';
 import { session } from './session.ts';
-import { trackWrite, type WriteDescription } from './unsaved-writes.ts';
+import { currentPath, trackWrite, type WriteDescription } from './unsaved-writes.ts';
 import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
@@ -71,12 +71,14 @@ export function useAction<N extends CallName>(
   useLayoutEffect(() => () => void (isMounted.value = false), []);
   // A second attempt in the same form replaces the first, even if its input was edited.
   const change = useRef('');
+  // A form stores its draft before it calls `run`, and the user may have left by then.
+  const path = currentPath();
   const send = (input: InputOf<N>, signal: AbortSignal): Promise<OutputOf<N>> => {
     const once = () => call(name, input, { signal, onProgress: setStep }).then(showIfQueued);
     const { patient, person, submission, dryRun } = (input ?? {}) as CommonInput;
     if (READS.test(name) || UNTRACKED.has(name) || dryRun) return once();
     if (error === undefined) change.current = JSON.stringify([name, input]);
-    const about = { change: change.current, patient: patient || person, submission };
+    const about = { change: change.current, patient: patient || person, submission, path };
     return trackWrite({ ...about, ...description, signal, isFormOpen: () => isMounted.value }, once);
   };
   const run = async (input: InputOf<N>): Promise<OutputOf<N> | undefined> => {
