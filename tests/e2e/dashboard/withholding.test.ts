@@ -79,6 +79,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   await click(page.getByRole('dialog'), 'sharing.allow');
   await his.locator('.patient-banner').getByText('Abacavir').waitFor();
   await navigateAndWait(page, '/patient/accesses');
+  await page.getByText(uiText('patient.accesses.all'), { exact: true }).click();
   for (const key of ['patient.act.record.withhold', 'patient.act.record.stop-withholding'] as const)
     await page.getByText(uiText(key, { name: uiText('clinical.you') })).waitFor();
 });
