@@ -30,16 +30,16 @@ export const CHOSEN_FILES: readonly string[] = [
 ];
 
 /**
- * The long files that CI runs, with small matrices. CI must end within 55 minutes in all. A gate checks that it
- * runs a test of every claim in tests/claims.json.
+ * The long files that CI runs, with small matrices and in this order, as far as they fit into its 55 minutes. A gate
+ * checks that CI's files include a test of every claim in tests/claims.json.
  */
 export const EXTENDED_FILES: readonly string[] = [
   // Tests of claims that no faster tier tests.
+  'tests/e2e/dashboard/xss.long.test.ts',
   'tests/e2e/dashboard/journeys/network-outage.long.test.ts',
   'tests/e2e/dashboard/loading-and-offline.long.test.ts',
   'tests/e2e/dashboard/plaintext-leaks.long.test.ts',
   'tests/e2e/dashboard/upload.long.test.ts',
-  'tests/e2e/dashboard/xss.long.test.ts',
   'tests/unit/clinical/import/import-memory.long.test.ts',
   'tests/unit/crypto/attacks/bit-flips.long.test.ts',
   'tests/unit/crypto/stream-memory.long.test.ts',

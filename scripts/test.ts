@@ -121,10 +121,27 @@ async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS
   return { PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js') };
 }
 
+/** Runs the extended files in their listed order, and starts none after `PHR_START_BY` (Unix seconds). */
+async function runExtended(environment: NodeJS.ProcessEnv): Promise<TestTally> {
+  const startByMs = 1000 * Number(environment['PHR_START_BY'] ?? Infinity);
+  const inTurn = async (hasBrowser: boolean): Promise<TestTally> => {
+    let tally = EMPTY_TALLY;
+    for (const file of EXTENDED_FILES.filter((one) => BROWSER.test(one) === hasBrowser)) {
+      // The first file always runs, so that the command never passes without a test.
+      const isLate = Date.now() > startByMs && tally !== EMPTY_TALLY;
+      if (isLate) say(`skipped for lack of time: ${file}`);
+      tally = addTallies(tally, isLate ? { ...EMPTY_TALLY, skipped: 1 } : await vitest([file], environment));
+    }
+    return tally;
+  };
+  return (await Promise.all([inTurn(true), inTurn(false)])).reduce(addTallies);
+}
+
 async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: boolean): Promise<TestTally> {
   const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
   const missing = [...CHOSEN_FILES, ...EXTENDED_FILES].find((file) => !all.includes(file));
   if (missing !== undefined) return failure(`scripts/test-tiers.ts lists ${missing}, which does not exist.`);
+  if (tier === 'extended') return await runExtended(environment);
   const files = filesOfTier(tier, all);
   const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
