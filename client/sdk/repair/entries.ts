@@ -82,9 +82,8 @@ export async function bringInEntries(run: RepairRun, shares: readonly RepairedSh
         reaches(share, { categories: CLINICAL_CATEGORIES, months: [hit.compartment.period] }),
       ),
   );
-  const key = hasWarnings
-    ? (await findKeyRecords(run.context.records, { part: 'key' }, run.options)).hits
-    : [];
+  // The key records are opened for every share, so that the downloads do not show which lists it has.
+  const { hits: key } = await findKeyRecords(run.context.records, { part: 'key' }, run.options);
   // The extracts need all of these, and one batch costs less than two.
   await run.open(key.filter((hit) => !isReplaced(hit)));
   const warnings = new Set((await run.find({ anyOf: WARNING_KEYWORDS })).map(idOf));

@@ -77,9 +77,8 @@ export async function repairChart(
     const gaining = [...shares, ...(planned ? [planned] : [])].filter(({ isFrozen }) => !isFrozen);
     const incomplete = [...(await bringInEntries(run, gaining)), ...(hasLog ? [] : LIST_CATEGORIES)];
     const extract = async (): Promise<void> => {
-      const wanted =
-        next?.isForTreatment &&
-        next.scope.find(({ categories }) => categories.some((name) => LIST_CATEGORIES.includes(name)));
+      // This ignores the share's categories, or the requests would tell the node whether it has the lists.
+      const wanted = next?.isForTreatment && next.scope[0];
       if (!run.hasMarks || (!wanted && run.live.length === 0)) return;
       await updateExtracts(context, run.options, wanted || undefined);
     };
