@@ -27,6 +27,7 @@ interface Served {
   readonly chainId: Uint8Array;
   readonly genesis: Genesis;
   readonly blocks: ReadonlyMap<string, Uint8Array>;
+  everStored(cid: string): Uint8Array | undefined;
   readonly state: LedgerState;
   readonly height: number;
   readonly timeMs: number;
@@ -54,7 +55,10 @@ export class FakeProxies {
       clock: { now: () => served.timeMs, setTimeout: () => () => undefined },
       accessWindowHeights: served.genesis.parameters.accessWindowHeights,
       fetchBlock: (cid) => {
-        const bytes = served.blocks.get(cid.toString());
+        // A node that is behind has not yet deleted what later blocks release.
+        const bytes = served.tampering.behind
+          ? served.everStored(cid.toString())
+          : served.blocks.get(cid.toString());
         return bytes ? Promise.resolve(bytes) : Promise.reject(new Error('block unavailable'));
       },
     });
