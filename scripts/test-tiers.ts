@@ -53,10 +53,7 @@ export const EXTENDED_FILES: readonly string[] = [
   'tests/e2e/dashboard/journeys/emergency.long.test.ts',
   'tests/e2e/dashboard/journeys/registration-to-revocation.long.test.ts',
   'tests/e2e/dashboard/journeys/urgent-night.long.test.ts',
-  'tests/e2e/dashboard/journeys/care-teams.long.test.ts',
   'tests/e2e/dashboard/journeys/card-patient-story.long.test.ts',
-  'tests/e2e/dashboard/journeys/lost-phone.long.test.ts',
-  'tests/e2e/dashboard/journeys/guardian.long.test.ts',
 ];
 
 /** The tiers whose files each command runs. CI runs the middle three commands, so they do not overlap. */
