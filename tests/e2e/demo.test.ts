@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { DEMO_STEPS, outcomeText, playSteps, type StepOutcome } from '../../scripts/devnet/demo/run.ts';
 import { prepareRecorder } from '../../scripts/devnet/canary/traffic.ts';
-import { canariesStep } from '../../scripts/devnet/demo/step-11-canaries.ts';
+import { canariesStep } from '../../scripts/devnet/demo/step-13-canaries.ts';
 import { DemoContext } from '../../scripts/devnet/demo/context.ts';
 import { stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -32,7 +32,7 @@ beforeAll(async () => {
     recordTraffic: true,
     io: { out: () => undefined, signal },
   });
-  demo = new DemoContext({ dataDir, plan, signal, progress: () => undefined });
+  demo = new DemoContext({ dataDir, plan, signal });
 });
 
 afterAll(async () => {

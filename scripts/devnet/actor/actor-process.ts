@@ -5,10 +5,16 @@ import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
 import { childEnvironment } from '../processes/spawn.ts';
 import type { OnProgress } from './handlers.ts';
-import type { ActorArgs, ActorCommandName, ActorFailure, ActorResponse, ActorResult } from './protocol.ts';
+import type {
+  ActorArgs,
+  ActorCommandName,
+  ActorFailure,
+  ActorRequest,
+  ActorResponse,
+  ActorResult,
+} from './protocol.ts';
 
-const COMMAND_TIMEOUT_MS = 60_000;
-const END_TIMEOUT_MS = 15_000;
+const COMMAND_TIMEOUT_MS = 120_000;
 
 /** Thrown when a command is refused by the actor's process, its node or the network. */
 export class ActorCommandError extends Error {
@@ -20,8 +26,7 @@ export class ActorCommandError extends Error {
   }
 }
 
-export interface CallOptions {
-  timeoutMs?: number;
+interface CallOptions {
   onProgress?: OnProgress;
 }
 
@@ -31,27 +36,57 @@ type CallArguments<A> = undefined extends A
   : [args: A, options?: CallOptions];
 
 interface Waiting {
+  actor: string;
   command: string;
   resolve: (result: unknown) => void;
   reject: (error: unknown) => void;
   onProgress: OnProgress | undefined;
 }
 
-/** The parent's handle on a person's process. */
+/** The parent's handle on a person or a device. Its first command must be `begin`. */
+export class Actor {
+  readonly name: string;
+  readonly process: ActorProcess;
+  /** The person's id in hex, which `begin` returns. */
+  person = '';
+
+  constructor(name: string, process: ActorProcess) {
+    this.name = name;
+    this.process = process;
+  }
+
+  /**
+   * @throws ActorCommandError if the command was refused; DevnetError `actor-failed` if the process exited or
+   * did not respond
+   */
+  async call<K extends ActorCommandName>(
+    command: K,
+    ...[args, options = {}]: CallArguments<ActorArgs<K>>
+  ): Promise<ActorResult<K>> {
+    return (await this.process.send({ actor: this.name, command, args }, options)) as ActorResult<K>;
+  }
+
+  /** Saves the vault and ends the process, so that the person's keys are no longer in any memory. */
+  async leave(): Promise<{ vaultBytes: number }> {
+    const vaultBytes = await this.call('end');
+    await this.process.exited;
+    return { vaultBytes };
+  }
+}
+
+/** A child process in which actors run. */
 export class ActorProcess {
   readonly name: string;
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #exited: Promise<void>;
+  readonly exited: Promise<void>;
   #next = 1;
-  /** The person's id in hex, set by `begin`. */
-  person = '';
 
   private constructor(name: string, child: ChildProcess) {
     this.name = name;
     this.#child = child;
     child.on('message', (answer: ActorResponse) => this.#settle(answer));
-    this.#exited = new Promise((done) => {
+    this.exited = new Promise((done) => {
       child.once('exit', (code, signal) => {
         const error = new DevnetError('actor-failed', [`the process for ${name} ended (${signal ?? code})`]);
         for (const waiting of this.#waiting.values()) waiting.reject(error);
@@ -61,7 +96,6 @@ export class ActorProcess {
     });
   }
 
-  /** Starts the process of a person. Its first command must be `begin`. */
   static start(dataDir: string, name: string, logFile: string): ActorProcess {
     const log = openSync(logFile, 'a', 0o600);
     try {
@@ -85,47 +119,36 @@ export class ActorProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /**
-   * @throws ActorCommandError if the command was refused; DevnetError `actor-failed` if the process exited or
-   * did not respond
-   */
-  async call<K extends ActorCommandName>(
-    command: K,
-    ...[args, options = {}]: CallArguments<ActorArgs<K>>
-  ): Promise<ActorResult<K>> {
+  /** See `Actor.call`. */
+  async send(
+    { actor, command, args }: Omit<ActorRequest, 'id'>,
+    { onProgress }: CallOptions,
+  ): Promise<unknown> {
     if (!this.running) throw new DevnetError('actor-failed', [`the process for ${this.name} is not running`]);
     const id = this.#next;
     this.#next += 1;
-    const { timeoutMs = COMMAND_TIMEOUT_MS, onProgress } = options;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    this.#waiting.set(id, { command, resolve, reject, onProgress });
+    this.#waiting.set(id, { actor, command, resolve, reject, onProgress });
     const timer = setTimeout(() => {
       reject(
         new DevnetError('actor-failed', [
-          `${this.name} did not answer ${command} within ${timeoutMs / 1000} s`,
+          `${actor} did not answer ${command} within ${COMMAND_TIMEOUT_MS / 1000} s`,
         ]),
       );
-    }, timeoutMs);
-    this.#child.send({ id, command, args });
+    }, COMMAND_TIMEOUT_MS);
+    this.#child.send({ id, actor, command, args });
     try {
-      return (await promise) as ActorResult<K>;
+      return await promise;
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(id);
     }
   }
 
-  /** Saves the vault and ends the process, so that the person's keys are no longer in any memory. */
-  async leave(): Promise<{ vaultBytes: number }> {
-    const vaultBytes = await this.call('end', undefined, { timeoutMs: END_TIMEOUT_MS });
-    await this.#exited;
-    return { vaultBytes };
-  }
-
   /** Kills the process. */
   async kill(): Promise<void> {
     if (this.running) this.#child.kill('SIGKILL');
-    await this.#exited;
+    await this.exited;
   }
 
   #settle(answer: ActorResponse): void {
@@ -139,7 +162,7 @@ export class ActorProcess {
         waiting.resolve(answer.result);
         return;
       case 'refused':
-        waiting.reject(new ActorCommandError(this.name, waiting.command, answer.refusal));
+        waiting.reject(new ActorCommandError(waiting.actor, waiting.command, answer.refusal));
     }
   }
 }

@@ -1,18 +1,21 @@
 /**
- * The commands of a person's process. Ids are hex. Secret keys, passphrases and plaintext are never returned;
- * for opened records the caller gets hashes.
+ * The commands of an actor. Ids are hex. Secret keys and passphrases are never returned. The caller gets hashes of
+ * opened records, and the text of what a person would see in a list or an export.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { HOUR_MS } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
-import { encodeObservation, parseBundle, simulateWearable } from '#client/clinical';
+import { parseBundle, type Resource } from '#client/clinical';
 import {
   deviceAnswer,
+  emptyProfile,
   resourceRecord,
   type OpenedRecord,
   type PhrClient,
+  type Profile,
   type Progress,
   type SearchResult,
+  type StudyTerms,
   type UploadRecord,
 } from '#client/sdk';
 import { retryingFetch } from './instrumented-fetch.ts';
@@ -33,17 +36,23 @@ interface Selection {
   months: string[];
 }
 
-type Query = Chart & Selection & { keywords: string };
+type Query = Chart & { categories: string[]; months?: string[]; keywords: string };
 
-interface GrantTerms extends Selection {
+interface Application {
+  role: 'patient' | 'doctor' | 'researcher';
+  home: string;
+  profile?: Partial<Profile> | undefined;
+}
+
+interface ShareTerms {
   patient: string;
   delegate: string;
-  purpose: string;
+  categories: string[];
   expiresAtMs: number;
-  includeNew: boolean;
+  mayTreat: boolean;
   threshold: number;
-  /** The access request that the grant answers. */
-  request?: string;
+  /** The access request that the share answers. */
+  request: string;
 }
 
 export interface RecordDigest {
@@ -55,8 +64,9 @@ export interface RecordDigest {
 export type UploadedDigest = RecordDigest & { category: string; month: string };
 
 const people = {
-  async register(session, { role, home }: { role: 'patient' | 'doctor'; home: string }) {
-    return (await session.client().people.register({ role, home: fromHex(home) })).person.status;
+  async register(session, { role, home, profile }: Application) {
+    const init = { role, home: fromHex(home), ...(profile && { profile: { ...emptyProfile, ...profile } }) };
+    return (await session.client().people.register(init)).person.status;
   },
   async ownStatus(session) {
     return (await session.client().people.myself())?.status ?? 'unknown';
@@ -79,7 +89,7 @@ const people = {
     return { height };
   },
   async acceptAssignment(session, doctor: string) {
-    const { height } = await session.client().care.acceptAssignment(fromHex(doctor));
+    const { height } = await session.client().care.acceptAssignment(fromHex(doctor), { writeName: true });
     return { height };
   },
   /** @returns the number of categories whose seeds the person can open */
@@ -102,15 +112,13 @@ const records = {
     const resources = entries.map(({ bytes, resource }) => resourceRecord(resource, { bytes }));
     return upload(session, chart, resources, onProgress);
   },
-  uploadWearable(
-    session,
-    { patient, via, ...init }: Chart & Parameters<typeof simulateWearable>[0],
-    onProgress,
-  ) {
-    const readings = [...simulateWearable(init)].map((observation) =>
-      resourceRecord(observation, { bytes: encodeObservation(observation) }),
+  uploadResources(session, { resources, ...chart }: Chart & { resources: readonly object[] }, onProgress) {
+    return upload(
+      session,
+      chart,
+      resources.map((resource) => resourceRecord(resource)),
+      onProgress,
     );
-    return upload(session, { patient, via }, readings, onProgress);
   },
   uploadNote(
     session,
@@ -148,28 +156,24 @@ const sharing = {
     const init = { patient: fromHex(patient), to: fromHex(to), message };
     return toHex((await session.client().sharing.requestAccess(init)).request);
   },
-  async grant(session, { patient, delegate, request, ...rest }: GrantTerms) {
-    const init = { ...rest, patient: fromHex(patient), delegate: fromHex(delegate) };
-    const answering = request === undefined ? {} : { request: fromHex(request) };
-    const { grant, height } = await session.client().sharing.grant({ ...init, ...answering });
+  async share(session, { patient, delegate, request, ...rest }: ShareTerms) {
+    const chart = session.client().chart({ patient: fromHex(patient) });
+    const { grant, height } = await chart.share({
+      ...rest,
+      delegate: fromHex(delegate),
+      request: fromHex(request),
+    });
     return { grant: toHex(grant), height };
   },
+  /** Ends a share of the person's own record, or withdraws her from a study. */
   async revoke(session, grant: string) {
-    const { height } = await session.client().sharing.revoke(fromHex(grant));
+    const { height } = await session.client().chart().revoke(fromHex(grant));
     return { height };
   },
-  async readGrant(session, grant: string) {
-    const { terms } = await session.client().sharing.open(fromHex(grant));
-    const names = terms.compartments.map(({ compartment: { name } }) => name);
-    return {
-      categories: [...new Set(names.map(({ category }) => category))],
-      months: [...new Set(names.map(({ period }) => period))],
-      purpose: terms.purpose,
-    };
-  },
-  /** Lists everything that a grant covers. */
-  async searchShared(session, grant: string) {
-    return remember(session, await session.client().sharing.search({ grant: fromHex(grant), keywords: '*' }));
+  /** Lists everything that a grant covers in these categories. */
+  async searchShared(session, { grant, categories }: { grant: string; categories: string[] }) {
+    const query = { grant: fromHex(grant), categories, keywords: '*' };
+    return remember(session, await session.client().sharing.search(query));
   },
   async openShared(session, args: { grant: string; records: string[] }, onProgress) {
     const begun = performance.now();
@@ -181,6 +185,86 @@ const sharing = {
     bankAccess(session.client(), fromHex(args.grant), session.recall(args.records)),
   convert,
   forceOpen,
+} satisfies Handlers;
+
+const treatment = {
+  /** What a colleague is told about his share: whose record it is, and what he may write. */
+  async readShare(session, grant: string) {
+    const chart = session.client().chart({ grant: fromHex(grant) });
+    const share = await chart.receivedShare();
+    return { patientName: share?.letter.patient ?? '', treatment: await chart.treatment() };
+  },
+  async urgentValues(session) {
+    const { items, complete } = await session.client().worklist.list();
+    const urgent = items.flatMap((item) =>
+      item.kind === 'urgent-value' ? { id: item.id, record: toHex(item.record), text: item.text } : [],
+    );
+    return { urgent, complete };
+  },
+  async acknowledge(session, id: string) {
+    const { worklist } = session.client();
+    for (const item of (await worklist.list()).items) if (item.id === id) await worklist.acknowledge(item);
+  },
+  /** Searches a share for words. */
+  async findEntries(session, { grant, text }: { grant: string; text: string }) {
+    const { entries } = await session
+      .client()
+      .chart({ grant: fromHex(grant) })
+      .search({ text });
+    return entries.map(({ id }) => ({ record: toHex(id) }));
+  },
+  async changeDose(
+    session,
+    { grant, record, ...change }: { grant: string; record: string; dose: string; reason: string },
+  ) {
+    await session
+      .client()
+      .chart({ grant: fromHex(grant) })
+      .changeDose(fromHex(record), change);
+  },
+  async writeShared(session, { grant, resource }: { grant: string; resource: Resource }) {
+    await session
+      .client()
+      .chart({ grant: fromHex(grant) })
+      .create(resource);
+  },
+} satisfies Handlers;
+
+const studies = {
+  async invite(session, { patient, study }: { patient: string; study: StudyTerms }) {
+    return toHex((await session.client().studies.invite({ patient: fromHex(patient), study })).request);
+  },
+  async joinStudy(session, request: string) {
+    await session.client().studies.accept(fromHex(request));
+  },
+  async declineStudy(session, request: string) {
+    await session.client().studies.decline(fromHex(request));
+  },
+  async participants(session) {
+    return (await session.client().studies.list()).studies.flatMap(({ participants }) =>
+      participants.map(({ patient, status, grants }) => ({
+        patient: toHex(patient),
+        status,
+        grants: grants.map((grant) => toHex(grant)),
+      })),
+    );
+  },
+  /** @returns the table of values as CSV, and the resources as NDJSON */
+  async exportStudy(session, protocol: string) {
+    const csv: Uint8Array[] = [];
+    const ndjson: Uint8Array[] = [];
+    const { complete, patients, withdrawn } = await session.client().studies.export(protocol, {
+      csv: (bytes) => csv.push(bytes),
+      ndjson: (bytes) => ndjson.push(bytes),
+    });
+    return {
+      complete,
+      patients,
+      withdrawn,
+      csv: String(Buffer.concat(csv)),
+      ndjson: String(Buffer.concat(ndjson)),
+    };
+  },
 } satisfies Handlers;
 
 const emergencies = {
@@ -214,6 +298,18 @@ const emergencies = {
 } satisfies Handlers;
 
 const audit = {
+  /** What other people changed in the person's own record. */
+  async news(session) {
+    const { charts } = await session.client().news.list();
+    return charts.flatMap(({ items }) =>
+      items.map(({ kind, action, author, text }) => ({
+        kind,
+        action,
+        author: author && toHex(author.id),
+        text,
+      })),
+    );
+  },
   /** The list is proven to be complete up to block `height`. */
   async whoHasSeen(session, patient: string) {
     const { lines, height } = await session.client().audit.whoHasSeen(fromHex(patient));
@@ -221,6 +317,7 @@ const audit = {
       lines: lines.map((line) => ({
         kind: line.kind,
         transaction: toHex(line.transaction),
+        height: line.height,
         actor: toHex(line.actor),
         grant: line.grant === null ? null : toHex(line.grant),
         records: line.records.map(toHex),
@@ -243,7 +340,16 @@ const controls = {
   },
 } satisfies Handlers;
 
-export const HANDLERS = { ...people, ...records, ...sharing, ...emergencies, ...audit, ...controls };
+export const HANDLERS = {
+  ...people,
+  ...records,
+  ...sharing,
+  ...treatment,
+  ...studies,
+  ...emergencies,
+  ...audit,
+  ...controls,
+};
 
 async function upload(
   session: PersonSession,
@@ -252,24 +358,21 @@ async function upload(
   onProgress: OnProgress,
 ) {
   const client = session.client(via);
-  const begun = performance.now();
   const uploaded = await client.records.upload({ patient: fromHex(patient), records: sent }, { onProgress });
   return {
     records: uploaded.map(({ recordId }, index): UploadedDigest => {
       const { resource = new Uint8Array(), category = '', month = '' } = sent[index] ?? {};
       return { record: toHex(recordId), digest: toHex(sha256(resource)), category, month };
     }),
-    heights: [...new Set(uploaded.map(({ height }) => height))],
     /** The smallest number of institutions that signed for any record of this upload. */
     holdersMin: Math.min(...uploaded.map(({ holders }) => holders)),
-    ms: performance.now() - begun,
   };
 }
 
 async function search(session: PersonSession, client: PhrClient, query: Query) {
   const begun = performance.now();
-  const { patient, categories, months, keywords } = query;
-  const result = await client.records.search({ patient: fromHex(patient), categories, months, keywords });
+  const { patient, via: _via, ...selection } = query;
+  const result = await client.records.search({ ...selection, patient: fromHex(patient) });
   return { ...remember(session, result), ms: performance.now() - begun };
 }
 

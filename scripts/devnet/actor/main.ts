@@ -1,3 +1,4 @@
+import { flushCompileCache } from 'node:module';
 import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { HANDLERS, type OnProgress } from './handlers.ts';
@@ -5,24 +6,26 @@ import type { ActorFailure, ActorRequest, ActorResponse } from './protocol.ts';
 import { PersonSession, type SessionInit } from './session.ts';
 
 /**
- * The process of one person or device, and the only holder of its keys. It takes commands from its parent and
- * talks to nodes over HTTP. It listens on no port.
+ * The process of one or more people or devices, and the only holder of their keys. It takes commands from its
+ * parent and talks to nodes over HTTP. It listens on no port.
  */
-let session: PersonSession | undefined;
+const sessions = new Map<string, PersonSession>();
 
 function send(answer: ActorResponse, then: () => void = () => undefined): void {
   process.send?.(answer, undefined, undefined, then);
 }
 
-async function answer({ id, command, args }: ActorRequest): Promise<unknown> {
+async function answer({ id, actor, command, args }: ActorRequest): Promise<unknown> {
   if (command === 'begin') {
-    session = await PersonSession.begin(args as SessionInit);
-    return toHex(session.keys.id);
+    const begun = await PersonSession.begin(args as SessionInit);
+    sessions.set(actor, begun);
+    return toHex(begun.keys.id);
   }
+  const session = sessions.get(actor);
   if (session === undefined) throw new Error('not begun');
   if (command === 'end') return await session.save();
   const onProgress: OnProgress = (progress) => send({ kind: 'progress', id, progress });
-  // `ActorProcess.call` has checked the arguments against the handler's type.
+  // `Actor.call` has checked the arguments against the handler's type.
   return await HANDLERS[command](session, args as never, onProgress);
 }
 
@@ -45,15 +48,17 @@ process.on('message', (request: ActorRequest) => {
         () => request.command === 'end' && process.disconnect(),
       ),
     (error: unknown) => {
-      // The stack trace goes to this person's own log; the parent gets only codes.
+      // The stack trace goes to this process's own log; the parent gets only codes.
       const facts =
         error instanceof ClientError ? JSON.stringify({ ...error.facts, ...error.api?.facts }) : '';
       process.stderr.write(
-        `${request.command}: ${facts} ${error instanceof Error ? (error.stack ?? error.message) : 'unknown'}\n`,
+        `${request.actor} ${request.command}: ${facts} ${error instanceof Error ? (error.stack ?? error.message) : 'unknown'}\n`,
       );
       send({ kind: 'refused', id: request.id, refusal: refusalOf(error) });
     },
   );
 });
+// Save the compiled SDK now instead of at exit, so that the next actor starts faster.
+flushCompileCache();
 // Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));

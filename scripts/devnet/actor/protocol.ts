@@ -1,4 +1,4 @@
-/** The messages between a person's process and its parent. The commands' types are those of their handlers. */
+/** The messages between an actor's process and its parent. The commands' types are those of their handlers. */
 import type { Progress } from '#client/sdk';
 import type { HANDLERS } from './handlers.ts';
 import type { PersonSession, SessionInit } from './session.ts';
@@ -16,6 +16,8 @@ export type ActorResult<K extends ActorCommandName> = Awaited<ReturnType<Command
 
 export interface ActorRequest {
   id: number;
+  /** The name of the person or device that acts. */
+  actor: string;
   command: ActorCommandName;
   args: unknown;
 }

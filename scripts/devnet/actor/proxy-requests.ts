@@ -72,19 +72,34 @@ export async function convert(
   };
 }
 
-/** Converts a record outside the grant, and tries to open it with every key from the grant. */
+/** Converts a record with every part of a grant, whether or not it is covered, and tries every key from the grant. */
 export async function forceOpen(
   session: PersonSession,
-  { grant: grantText, record }: { grant: string; record: string },
-): Promise<{ access: string; conversions: number; opened: boolean }> {
+  { grant, record }: { grant: string; record: string },
+): Promise<{ accesses: string[]; conversions: number; opened: boolean }> {
   const client = session.client();
-  const grantId = fromHex(grantText);
-  const { grant, terms } = await client.sharing.open(grantId);
+  const { parts } = await client.sharing.open(fromHex(grant));
   const proven = await client.read([stateKeys.record(fromHex(record))]);
   const entry = readRecord(proven.get, fromHex(record));
   if (entry === undefined) throw new ClientError('not-found', { what: 'record' });
   const header = decodeRecordHeader(await client.get(entry.header));
-  const items = terms.compartments.map(({ rekey }) => ({ record: entry.id, slot: 0, rekey }));
+  const attempts = await Promise.all(parts.map((part) => forceWithPart(session, part, entry.id, header)));
+  return {
+    accesses: attempts.map(({ access }) => access),
+    conversions: Math.min(...attempts.map(({ conversions }) => conversions)),
+    opened: attempts.some(({ opened }) => opened),
+  };
+}
+
+async function forceWithPart(
+  session: PersonSession,
+  { grant, terms }: GrantPart,
+  record: Uint8Array,
+  header: RecordHeader,
+): Promise<{ access: string; conversions: number; opened: boolean }> {
+  const client = session.client();
+  const grantId = grant.id;
+  const items = terms.compartments.map(({ rekey }) => ({ record, slot: 0, rekey }));
   const { access } = await submitAccess(client, grantId, items);
   const { answers } = await askProxies(session, access);
   const opened = terms.compartments.some(({ rekey: rekeyIndex, compartment }, item) => {

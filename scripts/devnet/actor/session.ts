@@ -41,11 +41,7 @@ export class PersonSession {
   }
 
   static async begin(args: SessionInit): Promise<PersonSession> {
-    const session = new PersonSession(await createNativeBackend(), args);
-    // Save a generated key before using it, so that the registered account can be reopened with the
-    // passphrase alone.
-    if (args.root === undefined) await session.save();
-    return session;
+    return new PersonSession(await createNativeBackend(), args);
   }
 
   /** The client for one node; the person's home node by default. */

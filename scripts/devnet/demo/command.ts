@@ -15,11 +15,11 @@ const NODES = 4;
 
 const INTRODUCTION = `Four hospitals each run a node on this machine. These people use them:
 
-  Maria, Tom       patients at North Hospital; Maria wears a heart monitor
-  Dr Alice         a doctor at North Hospital
-  Dr Bob, Dr Carl  doctors at East Hospital
-  Mallory          a stranger who claims to be a doctor
-  Erna             a patient with a printed card and no account
+  Maria, Tom  patients at North Hospital; Maria wears a heart monitor
+  Dr Alice    Maria's doctor at North Hospital, who is about to go away
+  Dr Bob      a doctor at East Hospital
+  Rita        a researcher at East Hospital
+  Mallory     a stranger who claims to be a doctor
 
 Each step appears once it has been checked. This takes a minute or two.
 
@@ -33,17 +33,20 @@ To try it in your browser, start the sample clinic:
 
 export const demoCommand: Command = {
   name: 'demo',
-  summary: 'run an end-to-end demo on four nodes and check every step',
+  summary: "play a patient's story on four nodes, and check every step",
   description: `
-Starts four nodes with fresh data on free ports, runs twelve steps, and prints one line for each. The last step
-sets the nodes' clocks a year ahead. To look for leaks, the demo records the traffic of its own processes in the data
-directory and reads their memory. Where the system forbids reading memory, that step is reported as inconclusive.
+Starts four nodes with fresh data on free ports, and prints one line for each step of a story. Maria's heart monitor
+sends readings. Her doctor shares part of her record and goes offline, a colleague treats her, and a study gets its
+data. Maria sees all of this, and ends their access. Then nodes crash, and the demo searches them for leaks.
+
+For that search, the demo records the traffic of its own processes in the data directory and reads their memory.
+Where the system forbids reading memory, that step is reported as inconclusive.
 The exit code is 0 only if no step fails.`,
   options: {
     '--data <directory>': `where the data goes; deleted unless a step fails (default: ${join(DATA_DEFAULT, 'demo')})`,
     '--port <port>': 'first port to try',
     '--keep': 'keep the data even if no step fails',
-    '--verbose': 'show progress, and the evidence for each step',
+    '--verbose': 'show the evidence for each step',
   },
   async run({ options, io }) {
     const dataDir = resolve(io.cwd, options.text('data') ?? join(DATA_DEFAULT, 'demo'));
@@ -88,7 +91,6 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
     dataDir,
     plan,
     signal: io.signal,
-    progress: (text) => detail(`    ... ${text}\n`),
   });
   let hasFailed = true;
   try {

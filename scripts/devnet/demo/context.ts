@@ -1,71 +1,61 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { monthAt } from '#client/clinical';
 import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
-import { ActorCommandError, ActorProcess } from '../actor/actor-process.ts';
+import { Actor, ActorCommandError, ActorProcess } from '../actor/actor-process.ts';
 import type { UploadedDigest } from '../actor/handlers.ts';
 import type { ActorFailure } from '../actor/protocol.ts';
 import type { SessionInit } from '../actor/session.ts';
 import { generateCanaries, type Canaries } from '../canary/needles.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { genesisFile } from '../prepare.ts';
-import { FHIR_FIXTURES } from '../entry-points.ts';
 import { seededPassphrase, seededPersonRoot } from '../seeded-keys.ts';
 import { assertThat, DemoAssertionError } from './step.ts';
 
-/** Synthea R4 bundles: 223 entries for Maria, 237 for Tom. */
-export const MARIA_BUNDLE = join(
-  FHIR_FIXTURES,
-  'Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',
-);
-export const TOM_BUNDLE = join(
-  FHIR_FIXTURES,
-  'Johnnie679_Hermiston71_2cd30bd6-3a87-4191-af90-6daa70f58f55.json',
-);
-
 /** Results of earlier steps that later ones use. */
 export interface DemoResults {
-  /** All of Maria's anchored records, as uploaded by Maria and by the gateway. */
+  /** The records that Maria, her monitor and Alice uploaded. */
   marias: UploadedDigest[];
   toms: UploadedDigest[];
+  /** The heart rates that her monitor sent. */
+  heartRates: (UploadedDigest & { value: number })[];
+  /** The record whose note contains a canary word. */
+  note?: UploadedDigest;
+  /** A heart rate from two years ago, which is older than the study asks for. */
+  oldReading?: UploadedDigest;
+  /** Alice's share with Bob. */
   grant?: string;
-  /** Maria's records that the grant covers. */
-  granted: UploadedDigest[];
-  /** Bob's committed access requests, by transaction. */
+  /** Maria's share with the study. */
+  studyGrant?: string;
+  /** Committed access requests of Bob and Rita, by transaction. */
   accesses: string[];
   /** Records that Bob opened. */
   opened: string[];
   /** Next month's reading, which can be opened only through an extension of the grant. */
   newReading?: string;
-  /** The granted record whose note contains a canary word. */
-  noteRecord?: string;
 }
 
-const startOfNextMonth = (now: Date): number => Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + 1);
-
-/** The state that the steps share: a running network, a process for each person, and the results so far. */
+/** The state that the steps share: a running network, its people, and the results so far. */
 export class DemoContext {
   readonly dataDir: string;
   readonly plan: DevnetPlan;
   readonly genesis: Genesis;
   readonly chainId: string;
   readonly canaries: Canaries = generateCanaries('kq');
-  readonly results: DemoResults = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
+  readonly results: DemoResults = { marias: [], toms: [], heartRates: [], accesses: [], opened: [] };
+  /** The time from which the records are dated. */
+  readonly begunMs = Date.now();
+  readonly month = monthAt(this.begunMs);
   /** When the next calendar month begins. */
-  readonly nextMonthMs = startOfNextMonth(new Date());
-  readonly progress: (text: string) => void;
+  readonly nextMonthMs = new Date(this.month).setUTCMonth(new Date(this.begunMs).getUTCMonth() + 1);
   readonly signal: AbortSignal;
-  readonly #actors = new Map<string, ActorProcess>();
+  readonly #actors = new Map<string, Actor>();
+  readonly #processes: ActorProcess[] = [];
 
-  constructor(init: {
-    dataDir: string;
-    plan: DevnetPlan;
-    progress: (text: string) => void;
-    signal: AbortSignal;
-  }) {
+  constructor(init: { dataDir: string; plan: DevnetPlan; signal: AbortSignal }) {
     this.dataDir = init.dataDir;
     this.plan = init.plan;
-    this.progress = init.progress;
     this.signal = init.signal;
     this.genesis = decodeGenesis(new Uint8Array(readFileSync(genesisFile(init.dataDir))));
     this.chainId = toHex(chainIdOf(this.genesis));
@@ -88,14 +78,25 @@ export class DemoContext {
     return toHex(institution.id);
   }
 
-  /** Starts a person's process. */
-  async begin(name: string, home: string): Promise<void> {
+  /** Starts a process, and signs these people in to it. */
+  async begin(name: string, people: readonly { name: string; home: string }[]): Promise<void> {
+    const process = ActorProcess.start(this.dataDir, name, join(this.peopleDir, `${name}.log`));
+    // Register the process first, so that `endActors` also stops one that fails to start.
+    this.#processes.push(process);
+    for (const person of people) {
+      const actor = new Actor(person.name, process);
+      actor.person = await actor.call('begin', this.#sessionOf(person.name, person.home));
+      this.#actors.set(person.name, actor);
+    }
+  }
+
+  #sessionOf(name: string, home: string): SessionInit {
     const isAdministrator = this.plan.nodes.some((node) => node.administrators.includes(name));
     // Every passphrase contains the canary, because none may ever leave its owner's process.
     const passphrase = isAdministrator
       ? seededPassphrase(this.plan.seed, name)
       : `${this.canaries.word('passphrase')} of ${name}`;
-    const args: SessionInit = {
+    return {
       root: isAdministrator ? seededPersonRoot(this.plan.seed, name) : undefined,
       genesisFile: genesisFile(this.dataDir),
       vault: { file: join(this.peopleDir, `${name}.vault.json`), passphrase },
@@ -106,21 +107,17 @@ export class DemoContext {
         url: node.apiUrl,
       })),
     };
-    const actor = ActorProcess.start(this.dataDir, name, join(this.peopleDir, `${name}.log`));
-    // Register the actor first, so that `endActors` also stops a process that fails to start.
-    this.#actors.set(name, actor);
-    actor.person = await actor.call('begin', args);
   }
 
-  /** A person whose process was started in an earlier step. */
-  actor(name: string): ActorProcess {
+  /** A person who signed in during an earlier step. */
+  actor(name: string): Actor {
     const actor = this.#actors.get(name);
     assertThat(actor !== undefined, `a process of ${name}`, 'none');
     return actor;
   }
 
   async endActors(): Promise<void> {
-    await Promise.all([...this.#actors.values()].map((actor) => actor.kill()));
+    await Promise.all(this.#processes.map((process) => process.kill()));
   }
 }
 

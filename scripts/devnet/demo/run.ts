@@ -2,14 +2,15 @@ import { peopleStep } from './step-01-people.ts';
 import { assignmentStep } from './step-02-assignment.ts';
 import { uploadStep } from './step-03-upload.ts';
 import { searchStep } from './step-04-search.ts';
-import { grantStep } from './step-05-grant.ts';
-import { delegateStep } from './step-06-delegate.ts';
-import { newRecordsStep } from './step-07-new-records.ts';
-import { faultsStep } from './step-08-faults.ts';
-import { revokeStep } from './step-09-revoke.ts';
-import { auditStep } from './step-10-audit.ts';
-import { canariesStep } from './step-11-canaries.ts';
-import { teamsStep } from './step-12-teams.ts';
+import { shareStep } from './step-05-share.ts';
+import { treatmentStep } from './step-06-treatment.ts';
+import { scopeStep } from './step-07-scope.ts';
+import { studyStep } from './step-08-study.ts';
+import { auditStep } from './step-09-audit.ts';
+import { newKeysStep } from './step-10-new-keys.ts';
+import { revokeStep } from './step-11-revoke.ts';
+import { faultsStep } from './step-12-faults.ts';
+import { canariesStep } from './step-13-canaries.ts';
 import { DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
@@ -18,14 +19,15 @@ export const DEMO_STEPS: readonly DemoStep[] = [
   assignmentStep,
   uploadStep,
   searchStep,
-  grantStep,
-  delegateStep,
-  newRecordsStep,
-  faultsStep,
-  revokeStep,
+  shareStep,
+  treatmentStep,
+  scopeStep,
+  studyStep,
   auditStep,
+  newKeysStep,
+  revokeStep,
+  faultsStep,
   canariesStep,
-  teamsStep,
 ];
 
 export type StepOutcome = { number: number; title: string; ms: number } & (

@@ -1,8 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { fetchNodeStatus } from '#cli';
 import { mapConcurrently } from '#client/sdk';
-import type { ActorProcess } from '../actor/actor-process.ts';
+import type { Actor } from '../actor/actor-process.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { MARIA, VITAL_SIGNS } from './records.ts';
 import { assertRefused, type DemoContext } from './context.ts';
 
 const APPLICANTS = [
@@ -10,35 +11,38 @@ const APPLICANTS = [
   { name: 'tom', home: 'north', role: 'patient' },
   { name: 'alice', home: 'north', role: 'doctor' },
   { name: 'bob', home: 'east', role: 'doctor' },
-  { name: 'carl', home: 'east', role: 'doctor' },
+  { name: 'rita', home: 'east', role: 'researcher' },
   { name: 'mallory', home: 'north', role: 'doctor' },
 ] as const;
 const OTHERS = [
-  { name: 'gateway', home: 'south' },
+  { name: 'monitor', home: 'south' },
   { name: 'north-admin-1', home: 'north' },
   { name: 'north-admin-2', home: 'north' },
   { name: 'east-admin-1', home: 'east' },
   { name: 'east-admin-2', home: 'east' },
 ] as const;
+/** Whoever holds keys to Maria's record has a separate process. The others share one, which saves time. */
+const KEY_HOLDERS = new Set(['maria', 'monitor', 'alice', 'bob', 'rita']);
 const NOT_ACTIVE = ['sender-not-active', 'forbidden'];
 
 /** Checks genesis, registration and approval, and that nobody can act before approval or after a refusal. */
 export const peopleStep: DemoStep = {
   number: 1,
-  title: 'The hospitals approve their patients and doctors, and turn Mallory away.',
+  title: 'The hospitals approve two patients, two doctors and a researcher, and turn Mallory away.',
   needs: [],
   async run(demo) {
     await assertGenesis(demo);
     // Limit concurrency: if all processes started at once on a busy machine, none would be ready before its
     // timeout.
     await mapConcurrently(
-      [...APPLICANTS, ...OTHERS],
-      ({ name, home }) => demo.begin(name, home),
+      [...Map.groupBy([...APPLICANTS, ...OTHERS], ({ name }) => (KEY_HOLDERS.has(name) ? name : 'others'))],
+      ([name, people]) => demo.begin(name, people),
       availableParallelism(),
     );
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
-        const status = await demo.actor(name).call('register', { role, home: demo.nodeId(home) });
+        const profile = name === 'maria' ? MARIA : undefined;
+        const status = await demo.actor(name).call('register', { role, home: demo.nodeId(home), profile });
         assertEqual(status, 'pending', `${name} after registering`);
       }),
     );
@@ -48,9 +52,9 @@ export const peopleStep: DemoStep = {
       approveDoctor(demo, 'bob', 'east'),
       approveDoctor(demo, 'alice', 'north'),
     ]);
-    await approveDoctor(demo, 'carl', 'east');
+    await approve(demo.actor('east-admin-1'), demo.actor('rita'), 0);
     await assertRejectedHasNoAccess(demo);
-    for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
+    for (const name of ['maria', 'tom', 'alice', 'bob', 'rita']) {
       assertEqual(await demo.actor(name).call('ownStatus'), 'active', name);
     }
     return {
@@ -76,8 +80,8 @@ async function assertGenesis(demo: DemoContext): Promise<void> {
 
 async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
   const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
-  const answer = await demo.actor('gateway').call('answerPatient', maria.person);
-  const device = { ...answer, categories: ['vital-signs'], months: ['2026-11'] };
+  const answer = await demo.actor('monitor').call('answerPatient', maria.person);
+  const device = { ...answer, categories: [VITAL_SIGNS], months: [demo.month] };
   await assertRefused(maria.call('enrolDevice', device), NOT_ACTIVE, 'a device enrolled before approval');
   const request = { patient: maria.person, to: alice.person, message: 'now' };
   await assertRefused(bob.call('requestAccess', request), NOT_ACTIVE, 'a request before approval');
@@ -116,7 +120,7 @@ async function approveDoctor(demo: DemoContext, name: string, home: string): Pro
   await approve(second, doctor, 0);
 }
 
-async function approve(administrator: ActorProcess, person: ActorProcess, remaining: number): Promise<void> {
+async function approve(administrator: Actor, person: Actor, remaining: number): Promise<void> {
   const needed = await administrator.call('approve', person.person);
   assertEqual(needed, remaining, `approvals that ${person.name} still needs`);
 }

@@ -1,4 +1,5 @@
 import { assertEqual, assertThat, type DemoStep } from './step.ts';
+import { VITAL_SIGNS } from './records.ts';
 import { assertRefused } from './context.ts';
 
 /** An assignment takes effect once the patient has encrypted the seeds for the doctor. */
@@ -17,7 +18,7 @@ export const assignmentStep: DemoStep = {
       0,
       'categories whose seeds Alice holds before acceptance',
     );
-    const early = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
+    const early = { patient, categories: [VITAL_SIGNS], months: [demo.month], keywords: '*' };
     await assertRefused(alice.call('search', early), ['no-access'], 'a search by Alice before acceptance');
     await assertRefused(bob.call('acceptAssignment', bob.person), ['not-found'], 'Bob appointing himself');
     const { height: accepted } = await maria.call('acceptAssignment', alice.person);

@@ -1,96 +1,77 @@
-import { MINUTE_MS } from '#base';
-import { assertEqual, assertSameItems, assertThat, digestsOf, type DemoStep } from './step.ts';
-import type { CallOptions } from '../actor/actor-process.ts';
+import { DAY_MS } from '#base';
+import { monthAt, monthsBetween } from '#client/clinical';
+import { assertEqual, assertSameItems, assertThat, digestsOf, idsOf, type DemoStep } from './step.ts';
 import { waitForAgreement } from './network-state.ts';
-import { digestsOfBundle } from './expected-digests.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from './context.ts';
+import { digestsOfBundle, digestsOfLoinc } from './expected-digests.ts';
+import { HEART_RATE, restingReadings, TOM_BUNDLE, VITAL_SIGNS } from './records.ts';
+import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
-/** One day across the end of a month: half the readings are in October and half in November. */
-export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);
-export const WEARABLE_END_MS = Date.UTC(2026, 10, 1, 12);
-const WEARABLE_INTERVAL_MS = 20 * MINUTE_MS;
-export const WEARABLE_MONTHS = ['2026-10', '2026-11'];
+/** Sixteen hours of readings. */
+const READINGS = 48;
+/** The LOINC code of body weight, which Tom's bundle has once per visit. */
+const BODY_WEIGHT = '29463-7';
 
-/**
- * Records are encrypted by the gateway and the clients, stored through different nodes, acknowledged by
- * holders and anchored.
- */
+/** Records are encrypted by their writers, stored through different nodes, acknowledged by holders and anchored. */
 export const uploadStep: DemoStep = {
   number: 3,
-  title: 'Maria, her heart monitor and Tom encrypt their records and upload them.',
+  title: "Maria's heart monitor sends encrypted readings, and Tom uploads his medical history.",
   needs: [1, 2],
   async run(demo) {
-    const [maria, tom] = [demo.actor('maria'), demo.actor('tom')];
-    const gateway = demo.actor('gateway');
-    const answer = await gateway.call('answerPatient', maria.person);
-    const nextMonth = new Date(demo.nextMonthMs).toISOString().slice(0, 7);
-    const months = [...new Set([...WEARABLE_MONTHS, '2026-12', nextMonth])];
-    const device = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
-    assertEqual(device, gateway.person, 'the enrolled device');
+    const [maria, tom, monitor] = [demo.actor('maria'), demo.actor('tom'), demo.actor('monitor')];
+    const patient = maria.person;
+    const answer = await monitor.call('answerPatient', patient);
+    const months = monthsBetween(monthAt(demo.begunMs - DAY_MS), monthAt(demo.nextMonthMs));
+    const device = await maria.call('enrolDevice', { ...answer, categories: [VITAL_SIGNS], months });
+    assertEqual(device, monitor.person, 'the enrolled device');
+    await waitForAgreement(demo);
 
-    const wearable = {
-      patient: maria.person,
-      subject: 'urn:uuid:maria',
-      seed: 7,
-      startMs: WEARABLE_START_MS,
-      endMs: WEARABLE_END_MS,
-      intervalMs: WEARABLE_INTERVAL_MS,
-      via: 'south',
-    };
-    // Upload two bundles and a wearable's readings concurrently, through three nodes.
-    const [fromMaria, fromTom, fromGateway] = await Promise.all([
-      maria.call(
-        'uploadBundle',
-        { patient: maria.person, file: MARIA_BUNDLE, via: 'north' },
-        progressReporter(demo, 'Maria'),
-      ),
-      tom.call(
-        'uploadBundle',
-        { patient: tom.person, file: TOM_BUNDLE, via: 'east' },
-        progressReporter(demo, 'Tom'),
-      ),
-      gateway.call('uploadWearable', wearable, progressReporter(demo, 'the gateway')),
+    const readings = restingReadings(patient, READINGS, demo.begunMs);
+    const [sent, history] = await Promise.all([
+      monitor.call('uploadResources', { patient, resources: readings }),
+      tom.call('uploadBundle', { patient: tom.person, file: TOM_BUNDLE, via: 'east' }),
     ]);
-    const planted = await gateway.call('uploadNote', {
-      patient: maria.person,
-      category: 'vital-signs',
-      month: '2026-11',
+    const planted = await monitor.call('uploadNote', {
+      patient,
+      category: VITAL_SIGNS,
+      month: demo.month,
       text: `seen ${demo.canaries.word('record')} at night`,
       keywords: ['*', demo.canaries.word('keyword')],
-      via: 'south',
     });
-    demo.results.marias.push(...fromMaria.records, ...fromGateway.records, ...planted.records);
-    demo.results.toms.push(...fromTom.records);
-    demo.results.noteRecord = planted.records[0]?.record ?? '';
+    assertEqual(sent.records.length, READINGS, 'stored readings');
+    demo.results.marias.push(...sent.records, ...planted.records);
+    demo.results.toms.push(...history.records);
+    demo.results.note = requireResult(planted.records[0], 'the note');
+    for (const [i, record] of sent.records.entries()) {
+      const reading = readings[i];
+      if (reading?.code.coding.some(({ code }) => code === HEART_RATE) && 'valueQuantity' in reading)
+        demo.results.heartRates.push({ ...record, value: reading.valueQuantity.value });
+    }
 
-    assertSameItems(digestsOf(fromMaria.records), digestsOfBundle(MARIA_BUNDLE), "Maria's entries");
-    assertSameItems(digestsOf(fromTom.records), digestsOfBundle(TOM_BUNDLE), "Tom's entries");
-    assertEqual(
-      fromGateway.records.length,
-      (WEARABLE_END_MS - WEARABLE_START_MS) / WEARABLE_INTERVAL_MS,
-      'wearable readings',
-    );
-    const uploads = [fromMaria, fromTom, fromGateway, planted];
-    const holders = Math.min(...uploads.map(({ holdersMin }) => holdersMin));
+    const holders = Math.min(...[sent, history, planted].map(({ holdersMin }) => holdersMin));
     assertThat(holders >= 2, 'at least f+1 = 2 institutions that signed for every record', holders);
     const { height } = await waitForAgreement(demo);
-    const records = uploads.reduce((sum, upload) => sum + upload.records.length, 0);
-    const anchors = uploads.reduce((sum, upload) => sum + upload.heights.length, 0);
-    const seconds = Math.max(fromMaria.ms, fromTom.ms, fromGateway.ms) / 1000;
+    await assertRefused(
+      monitor.call('search', { patient, categories: [VITAL_SIGNS], months, keywords: '*' }),
+      ['no-access'],
+      'a search by the monitor',
+    );
+    const weights = await assertTomsHistory(demo);
     return {
       evidence: [
-        `They uploaded ${records} records through three nodes in ${seconds.toFixed(1)} s.`,
-        `Maria sent ${fromMaria.records.length}, Tom ${fromTom.records.length}, and the monitor ${fromGateway.records.length} readings and a note.`,
-        `The ledger lists them in ${anchors} transactions, up to block ${height}.`,
-        `At least ${holders} hospitals store each record.`,
+        `The monitor sent ${READINGS} readings and a note. It was refused when it tried to search them.`,
+        `Tom uploaded ${history.records.length} records, and found his ${weights} body weights among them, byte for byte.`,
+        `The ledger lists the records up to block ${height}, and at least ${holders} hospitals store each one.`,
       ],
     };
   },
 };
 
-export function progressReporter(demo: DemoContext, who: string): Required<CallOptions> {
-  return {
-    timeoutMs: 120_000,
-    onProgress: ({ what, done, total }) => demo.progress(`${who}: ${what} ${done} of ${total}`),
-  };
+/** @returns the number of body weights that Tom found */
+async function assertTomsHistory(demo: DemoContext): Promise<number> {
+  const tom = demo.actor('tom');
+  assertSameItems(digestsOf(demo.results.toms), digestsOfBundle(TOM_BUNDLE), "Tom's entries");
+  const query = { patient: tom.person, categories: [VITAL_SIGNS], keywords: `loinc:${BODY_WEIGHT}` };
+  const opened = await tom.call('open', { records: idsOf((await tom.call('search', query)).hits) });
+  assertSameItems(digestsOf(opened), digestsOfLoinc(TOM_BUNDLE, BODY_WEIGHT), "Tom's body weights");
+  return opened.length;
 }

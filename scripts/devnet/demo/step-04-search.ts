@@ -1,6 +1,5 @@
-import { monthsBetween } from '#client/clinical';
+import { DAY_MS } from '#base';
 import {
-  assertAsUploaded,
   assertEqual,
   assertSameItems,
   assertSameRecords,
@@ -9,12 +8,9 @@ import {
   idsOf,
   type DemoStep,
 } from './step.ts';
-import { digestsOfLoinc } from './expected-digests.ts';
-import { assertRefused, MARIA_BUNDLE, requireResult, type DemoContext } from './context.ts';
+import { consultation, HEART_RATE, heartRate, MEDICINE, VITAL_SIGNS } from './records.ts';
+import { assertRefused, requireResult } from './context.ts';
 
-/** The LOINC code of body weight, which Maria's bundle has once per visit. */
-const BODY_WEIGHT = '29463-7';
-const ALL_MONTHS = monthsBetween('2009-01', '2018-12');
 /** A node at an institution other than Alice's. */
 const FOREIGN_NODE = 'west';
 
@@ -24,73 +20,46 @@ const FOREIGN_NODE = 'west';
  */
 export const searchStep: DemoStep = {
   number: 4,
-  title: "Alice searches the encrypted records and finds Maria's weight history.",
+  title: "Alice searches the encrypted record for Maria's heart rates, and prescribes a medicine.",
   needs: [2, 3],
   async run(demo) {
     const alice = demo.actor('alice');
     const patient = demo.actor('maria').person;
-    const weight = {
-      patient,
-      categories: ['vital-signs'],
-      months: ALL_MONTHS,
-      keywords: `loinc:${BODY_WEIGHT}`,
-      via: FOREIGN_NODE,
-    };
-    const found = await alice.call('search', weight);
+    const { heartRates, note } = demo.results;
+    const query = { patient, categories: [VITAL_SIGNS], keywords: `loinc:${HEART_RATE}`, via: FOREIGN_NODE };
+    const found = await alice.call('search', query);
     assertThat(found.complete, 'an answer proven to be complete', 'an answer with open lanes');
-    const records = idsOf(found.hits);
-    const opened = await alice.call('open', { records, via: FOREIGN_NODE }, { timeoutMs: 90_000 });
-    assertSameItems(
-      digestsOf(opened),
-      digestsOfLoinc(MARIA_BUNDLE, BODY_WEIGHT),
-      'body weights, byte for byte',
-    );
+    assertThat(found.hits.length > 0, 'some heart rates', 'none');
+    const opened = await alice.call('open', { records: idsOf(found.hits), via: FOREIGN_NODE });
+    assertSameItems(digestsOf(opened), digestsOf(heartRates), 'heart rates, byte for byte');
 
-    await assertWearableSearch(demo);
-    const byCanary = await alice.call('search', {
-      ...weight,
-      months: ['2026-11'],
-      keywords: demo.canaries.word('keyword'),
-    });
-    assertSameItems(
-      idsOf(byCanary.hits),
-      [requireResult(demo.results.noteRecord, 'the note')],
+    const byCanary = await alice.call('search', { ...query, keywords: demo.canaries.word('keyword') });
+    assertSameRecords(
+      byCanary.hits,
+      [requireResult(note, 'the note')],
       'search results for the marker keyword',
     );
-    const nothing = await alice.call('search', { ...weight, months: ['2026-11'], keywords: 'no-such-word' });
+    const nothing = await alice.call('search', { ...query, keywords: 'no-such-word' });
     assertEqual(nothing.hits.length, 0, 'search results for a word that is in no record');
     assertThat(nothing.complete, 'a proven absence', 'an unproven answer');
     await assertRefused(
-      alice.call('searchTampered', weight),
+      alice.call('searchTampered', query),
       ['proof-invalid'],
       'an answer with one flipped bit',
     );
+
+    const oldReading = heartRate(patient, 64, demo.begunMs - 730 * DAY_MS);
+    const resources = [oldReading, ...Object.values(consultation(patient, demo.begunMs))];
+    const { records } = await alice.call('uploadResources', { patient, resources });
+    demo.results.marias.push(...records);
+    demo.results.oldReading = requireResult(records[0], 'the old reading');
     return {
       evidence: [
-        `The search through the ${FOREIGN_NODE} node found ${found.hits.length} records in ${found.ms.toFixed(0)} ms.`,
+        `The search through the ${FOREIGN_NODE} node found ${found.hits.length} heart rates in ${found.ms.toFixed(0)} ms, and all match the uploaded bytes.`,
         `The result is proven complete up to block ${found.height} (lanes: ${found.lanes}, proofs: ${found.proofs}).`,
-        `All ${opened.length} records match the uploaded bytes.`,
         'An answer with one altered bit was rejected.',
+        `Alice prescribed ${MEDICINE}, and recorded an allergy, a diagnosis and a heart rate from two years ago.`,
       ],
     };
   },
 };
-
-/** Checks that the search finds exactly the November readings. */
-async function assertWearableSearch(demo: DemoContext): Promise<void> {
-  const alice = demo.actor('alice');
-  const patient = demo.actor('maria').person;
-  const expected = demo.results.marias.filter(
-    ({ category, month }) => category === 'vital-signs' && month === '2026-11',
-  );
-  const listing = await alice.call('search', {
-    patient,
-    categories: ['vital-signs'],
-    months: ['2026-11'],
-    keywords: '*',
-    via: FOREIGN_NODE,
-  });
-  assertSameRecords(listing.hits, expected, 'vital signs of November');
-  const opened = await alice.call('open', { records: idsOf(listing.hits.slice(0, 8)), via: FOREIGN_NODE });
-  assertAsUploaded(opened, expected);
-}

@@ -30,18 +30,13 @@ export function requireNode(dataDir: string, name: string): NodePlan {
 }
 
 /** Starts a node that is not running. @throws DevnetError `already-running` */
-export function startDevnetNode(
-  dataDir: string,
-  name: string,
-  entry: string = NODE_ENTRY,
-  clockAheadMs = 0,
-): ProcessId {
+export function startDevnetNode(dataDir: string, name: string, entry: string = NODE_ENTRY): ProcessId {
   const node = requireNode(dataDir, name);
   const known = requireDevnetState(dataDir).processes.get(name);
   if (known !== undefined && processState(known) !== 'gone') {
     throw new DevnetError('already-running', [`${name} is already running as pid ${known.pid}`]);
   }
-  const id = spawnNode(dataDir, node, entry, clockAheadMs);
+  const id = spawnNode(dataDir, node, entry);
   recordProcess(dataDir, name, id);
   return id;
 }

@@ -37,14 +37,9 @@ export function nodeFiles(dataDir: string, name: string): NodeFiles {
  * Starts a node in its own process group, so that Ctrl-C reaches only the devnet, which then stops its nodes
  * cleanly. The node keeps running if the devnet's process exits (`--detach`).
  */
-export function spawnNode(
-  dataDir: string,
-  node: NodePlan,
-  entry: string = NODE_ENTRY,
-  clockAheadMs = 0,
-): ProcessId {
+export function spawnNode(dataDir: string, node: NodePlan, entry: string = NODE_ENTRY): ProcessId {
   const { config } = nodeFiles(dataDir, node.name);
-  return spawnPhr(dataDir, node.name, ['start', '--config', config], entry, clockAheadMs);
+  return spawnPhr(dataDir, node.name, ['start', '--config', config], entry);
 }
 
 /** Starts `phr` as one of the devnet's processes, with a folder for its output. */
@@ -53,24 +48,17 @@ export function spawnPhr(
   name: string,
   words: readonly string[],
   entry: string = NODE_ENTRY,
-  clockAheadMs = 0,
 ): ProcessId {
   const files = nodeFiles(dataDir, name);
   mkdirSync(files.directory, { recursive: true });
   const out = openSync(files.log, 'a', 0o600);
   const err = openSync(files.stderr, 'a', 0o600);
-  // Preload a clock offset, because the node has no setting for a fake time.
-  const clock =
-    clockAheadMs === 0
-      ? []
-      : ['--import', `data:text/javascript,const {now}=Date;Date.now=()=>now()+${clockAheadMs}`];
   try {
     const child = spawn(
       process.execPath,
       [
         '--disable-warning=ExperimentalWarning',
         ...HEAP_FLAGS,
-        ...clock,
         ...prepareRecorder(dataDir, name),
         entry,
         ...words,

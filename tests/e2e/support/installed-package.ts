@@ -68,8 +68,8 @@ export class UserShell {
 
 export function expectDemoPassed(output: string): void {
   const passed = [...output.matchAll(/^ ?(\d+)\. (?![A-Z]+:)/gm)].map(([, step]) => Number(step));
-  expect(passed, output).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
-  expect(output).toMatch(/^12 of 12 steps passed/m);
+  expect(passed, output).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+  expect(output).toMatch(/^13 of 13 steps passed/m);
   expect(output).toMatch(/ up --scenario clinic$/m);
 }
 

@@ -14,7 +14,8 @@ import {
   DemoAssertionError,
   type DemoStep,
 } from '../../../scripts/devnet/demo/step.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE, type DemoContext } from '../../../scripts/devnet/demo/context.ts';
+import type { DemoContext } from '../../../scripts/devnet/demo/context.ts';
+import { TOM_BUNDLE } from '../../../scripts/devnet/demo/records.ts';
 
 const demo = { signal: new AbortController().signal } as DemoContext;
 const step = (number: number, needs: number[], run: () => Promise<string>): DemoStep => ({
@@ -62,8 +63,8 @@ describe('the demo', () => {
     expect(outcomeText(inconclusive)).toMatch(/INCONCLUSIVE.*Memory is unreadable/s);
   });
 
-  it('has twelve steps that depend only on earlier ones', () => {
-    expect(DEMO_STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+  it('has numbered steps that depend only on earlier ones', () => {
+    expect(DEMO_STEPS.map(({ number }) => number)).toEqual(DEMO_STEPS.map((_, i) => i + 1));
     for (const { number, needs } of DEMO_STEPS) expect(needs.every((need) => need < number)).toBe(true);
   });
 
@@ -84,19 +85,14 @@ describe('the demo', () => {
 });
 
 describe('the oracle', () => {
-  it('finds the entries of both bundles independently of our parser, and agrees with it byte for byte', () => {
-    for (const [file, count] of [
-      [MARIA_BUNDLE, 223],
-      [TOM_BUNDLE, 237],
-    ] as const) {
-      const parsed = parseBundle(new Uint8Array(readFileSync(file))).entries.map(({ bytes }) =>
-        createHash('sha256').update(bytes).digest('hex'),
-      );
-      expect(digestsOfBundle(file)).toHaveLength(count);
-      expect(digestsOfBundle(file)).toEqual(parsed);
-    }
-    expect(digestsOfLoinc(MARIA_BUNDLE, '29463-7')).toHaveLength(15);
-    expect(digestsOfLoinc(MARIA_BUNDLE, 'no-such-code')).toEqual([]);
+  it('finds the entries of a bundle independently of our parser, and agrees with it byte for byte', () => {
+    const parsed = parseBundle(new Uint8Array(readFileSync(TOM_BUNDLE))).entries.map(({ bytes }) =>
+      createHash('sha256').update(bytes).digest('hex'),
+    );
+    expect(digestsOfBundle(TOM_BUNDLE)).toHaveLength(237);
+    expect(digestsOfBundle(TOM_BUNDLE)).toEqual(parsed);
+    expect(digestsOfLoinc(TOM_BUNDLE, '29463-7')).toHaveLength(17);
+    expect(digestsOfLoinc(TOM_BUNDLE, 'no-such-code')).toEqual([]);
   });
 });
 

@@ -1,5 +1,7 @@
 import { assertEqual, assertSameItems, assertSameRecords, assertThat, type DemoStep } from './step.ts';
-import { GRANT_THRESHOLD, GRANTED_CATEGORY, GRANTED_MONTH } from './step-05-grant.ts';
+import { waitForAgreement } from './network-state.ts';
+import { VITAL_SIGNS } from './records.ts';
+import { GRANT_THRESHOLD } from './step-05-share.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
 /**
@@ -7,16 +9,17 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
  * committed earlier.
  */
 export const revokeStep: DemoStep = {
-  number: 9,
-  title: 'Maria stops the share, and every hospital refuses Bob from then on.',
-  needs: [7],
+  number: 11,
+  title: 'Maria stops the share with Bob, and every hospital refuses him from then on.',
+  needs: [10],
   async run(demo) {
-    const [maria, bob, gateway] = [demo.actor('maria'), demo.actor('bob'), demo.actor('gateway')];
+    const [maria, bob, monitor] = [demo.actor('maria'), demo.actor('bob'), demo.actor('monitor')];
     const grant = requireResult(demo.results.grant, 'the grant');
     const old = await bankRequest(demo, requireResult(demo.results.opened[0], 'a record that Bob opened'));
     const recent = await bankRequest(demo, requireResult(demo.results.newReading, 'the new reading'));
 
     const { height } = await maria.call('revoke', grant);
+    await waitForAgreement(demo);
     for (const { access, records } of [old, recent]) {
       const after = await bob.call('convert', access);
       assertEqual(after.answers.length, 0, 'proxies that convert an earlier request after the revocation');
@@ -34,27 +37,35 @@ export const revokeStep: DemoStep = {
       );
     }
 
-    const kept = await bob.call('searchShared', grant);
-    const newer = await gateway.call('uploadNote', {
+    const kept = await bob.call('searchShared', { grant, categories: [VITAL_SIGNS] });
+    const newer = await monitor.call('uploadNote', {
       patient: maria.person,
-      category: GRANTED_CATEGORY,
-      month: GRANTED_MONTH,
+      category: VITAL_SIGNS,
+      month: demo.month,
       text: 'after the revocation',
       keywords: ['*', 'later'],
     });
     demo.results.marias.push(...newer.records);
-    const seen = await bob.call('searchShared', grant);
+    await waitForAgreement(demo);
+    const seen = await bob.call('searchShared', { grant, categories: [VITAL_SIGNS] });
     assertSameRecords(seen.hits, kept.hits, 'records that Bob can list');
     const own = await maria.call('search', {
       patient: maria.person,
-      categories: [GRANTED_CATEGORY],
-      months: [GRANTED_MONTH],
+      categories: [VITAL_SIGNS],
+      months: [demo.month],
       keywords: 'later',
     });
     assertSameRecords(own.hits, newer.records, 'records that Maria finds');
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);
+    const { lines } = await maria.call('whoHasSeen', maria.person);
+    const revocations = lines.filter((line) => line.kind === 'grant.revoke' && line.grant === grant);
+    assertSameItems(
+      revocations.map(({ actor }) => actor),
+      [maria.person],
+      'revocations in the audit log',
+    );
     return {
       evidence: [
         `Maria revoked the share in block ${height}.`,
@@ -75,7 +86,6 @@ async function bankRequest(
   const request = { grant: requireResult(demo.results.grant, 'the grant'), records: [record] };
   const used = await bob.call('bankAccess', request);
   const banked = await bob.call('bankAccess', request);
-  demo.results.accesses.push(used.access, banked.access);
   const { answers } = await bob.call('convert', used.access);
   assertThat(answers.length >= GRANT_THRESHOLD, 'proxies that convert before the revocation', answers.length);
   return { access: banked.access, records: request.records };

@@ -8,14 +8,15 @@ import { scanMemory } from '../canary/scan-memory.ts';
 import { scanTraffic, type Direction } from '../canary/traffic.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
+import { MARIA, TOM_FAMILY_NAME } from './records.ts';
 import { assertEqual, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
 /**
  * The family names in the two patients' records. They are not planted canaries, but no node may see them
- * either.
+ * either. The letter to Bob has Maria's in capitals.
  */
-const FAMILY_NAMES = ['McCullough561', 'Hermiston71'];
+const FAMILY_NAMES = [MARIA.family, MARIA.family.toUpperCase(), TOM_FAMILY_NAME];
 const MEGABYTE = 1024 * 1024;
 const SCAN_ATTEMPTS_MAX = 5;
 
@@ -24,7 +25,7 @@ const SCAN_ATTEMPTS_MAX = 5;
  * detect it if one did.
  */
 export const canariesStep: DemoStep = {
-  number: 11,
+  number: 13,
   title: "A search of the nodes' disks, memory and traffic finds no patient's secrets.",
   needs: [3],
   async run(demo) {
@@ -42,7 +43,7 @@ export const canariesStep: DemoStep = {
     const [unread] = memory.skipped;
     return {
       evidence: [
-        'The search is for two family names, and for a marker placed in a record, a keyword and passphrases.',
+        'The search is for two family names, and for a marker placed in a record, a keyword and a passphrase.',
         `It covered ${files.parts} files (${megabytes(files)}), ${megabytes(memory)} of memory and ${megabytes(traffic)} of traffic.`,
         'The traffic is what nodes and clients have sent so far, and the HTTP requests that nodes received.',
         'Traffic between nodes was searched as it travels, with its transport encryption.',
@@ -76,7 +77,7 @@ async function scanNodeFiles(
 
 /** Positive control: the same words must be found in their owner's memory, if it can be read. */
 function assertOwnersHoldCanaries(demo: DemoContext, needles: readonly Needle[]): void {
-  const own = scanMemory(demo.actor('gateway').pid ?? 0, needles);
+  const own = scanMemory(demo.actor('monitor').process.pid ?? 0, needles);
   if (own.bytes > 0) assertThat(own.hits.length > 0, "the canary in its owner's process", 'not found');
 }
 
@@ -112,8 +113,8 @@ async function assertTrafficControls(demo: DemoContext): Promise<void> {
   };
   for (const { name, apiUrl } of demo.plan.nodes) {
     const word = generateCanaries('ct').stem;
-    await demo.actor('gateway').call('sendUnencrypted', { nodeUrl: apiUrl, word });
-    assertRecorded('gateway', 'sent', word);
+    await demo.actor('monitor').call('sendUnencrypted', { nodeUrl: apiUrl, word });
+    assertRecorded('monitor', 'sent', word);
     assertRecorded(name, 'received', word);
     // A node sends the chain id to clients, and the name of the encryption protocol to peers.
     assertRecorded(name, 'sent', demo.chainId);

@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '#base';
+import { DAY_MS } from '#base';
 import { signalNode, startDevnetNode } from '../processes/lifecycle.ts';
 import { playEmergencyAccess, prepareEmergencyCard } from './emergency-access.ts';
 import { fetchStatuses, waitForAgreement, waitForStatus } from './network-state.ts';
@@ -11,16 +11,16 @@ import {
   idsOf,
   type DemoStep,
 } from './step.ts';
-import { progressReporter } from './step-03-upload.ts';
+import { restingReadings, VITAL_SIGNS } from './records.ts';
 import { assertRefused, type DemoContext } from './context.ts';
 
-const BURST_START_MS = Date.UTC(2026, 11, 1);
-const BURST_RECORDS = 160;
+/** Enough for three transactions. */
+const BURST_RECORDS = 140;
 const CATCH_UP_TIMEOUT_MS = 45_000;
 
 /** With one node down, work continues. With two down, nothing commits and nothing is lost. */
 export const faultsStep: DemoStep = {
-  number: 8,
+  number: 12,
   title: 'One node crashes and work continues. With two down, writes stop but nothing is lost.',
   needs: [1, 3],
   async run(demo) {
@@ -35,21 +35,14 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
   await prepareEmergencyCard(demo);
   const before = await waitForAgreement(demo);
   let killed: Promise<unknown> | undefined;
-  const progress = progressReporter(demo, 'Maria');
   const uploaded = await maria.call(
-    'uploadWearable',
+    'uploadResources',
     {
       patient: maria.person,
-      subject: 'urn:uuid:maria',
-      seed: 11,
-      startMs: BURST_START_MS,
-      endMs: BURST_START_MS + BURST_RECORDS * MINUTE_MS,
-      intervalMs: 60_000,
+      resources: restingReadings(maria.person, BURST_RECORDS, demo.begunMs - 60 * DAY_MS),
     },
     {
-      ...progress,
       onProgress({ what, done, total }) {
-        progress.onProgress({ what, done, total });
         // Kill the node midway, when only some of the records are anchored.
         if (what === 'anchored' && done < total) killed ??= signalNode(demo.dataDir, 'south', 'SIGKILL');
       },
@@ -108,12 +101,12 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
   for (const { name, height } of still)
     assertEqual(height, stopped.height, `height of ${name} while two nodes are down`);
   // Maria can still read her own records, because each has a holder among the running nodes.
-  const select = { patient, categories: ['vital-signs'], months: ['2026-11'], keywords: '*' };
+  const select = { patient, categories: [VITAL_SIGNS], months: [demo.month], keywords: '*' };
   const found = await maria.call('search', select);
-  const opened = await maria.call('open', { records: idsOf(found.hits) }, { timeoutMs: 90_000 });
+  const opened = await maria.call('open', { records: idsOf(found.hits) });
   assertSameItems(
     digestsOf(opened),
-    digestsOf(vitalSigns(demo).filter(({ month }) => month === '2026-11')),
+    digestsOf(vitalSigns(demo).filter(({ month }) => month === demo.month)),
     'records that Maria reads while two nodes are down',
   );
 
@@ -127,7 +120,7 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
   const months = [...new Set(vitalSigns(demo).map(({ month }) => month))];
   const all = await maria.call('search', { ...select, months });
   assertThat(all.complete, 'a complete answer', 'an open lane');
-  const everything = await maria.call('open', { records: idsOf(all.hits) }, { timeoutMs: 120_000 });
+  const everything = await maria.call('open', { records: idsOf(all.hits) });
   assertSameItems(digestsOf(everything), digestsOf(vitalSigns(demo)), 'vital signs after all faults');
   return [
     `With south and west down, a write was refused (${refused.code}) and the ledger stayed at block ${stopped.height}.`,
@@ -137,5 +130,5 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
 }
 
 function vitalSigns(demo: DemoContext) {
-  return demo.results.marias.filter(({ category }) => category === 'vital-signs');
+  return demo.results.marias.filter(({ category }) => category === VITAL_SIGNS);
 }

@@ -1,0 +1,63 @@
+import { DAY_MS } from '#base';
+import { identifyProcess, processState } from '../processes/process-table.ts';
+import { waitForAgreement } from './network-state.ts';
+import { MARIA, VITAL_SIGNS } from './records.ts';
+import { assertSameItems, assertThat, type DemoStep } from './step.ts';
+import { assertRefused } from './context.ts';
+
+/** Long enough to reach the next month from any date. */
+const DAYS = 32;
+export const SHARED_CATEGORIES = [VITAL_SIGNS, 'allergy', 'medication'];
+export const GRANT_THRESHOLD = 3;
+
+/** Alice shares three categories and their new records through three of four proxies, and her process ends. */
+export const shareStep: DemoStep = {
+  number: 5,
+  title: "Alice shares part of Maria's record with Bob, allows him to treat her, and goes offline.",
+  needs: [4],
+  async run(demo) {
+    const [alice, bob] = [demo.actor('alice'), demo.actor('bob')];
+    const patient = demo.actor('maria').person;
+    const message = 'I will look after Maria while you are away.';
+    const request = await bob.call('requestAccess', { patient, to: alice.person, message });
+    await waitForAgreement(demo);
+    const terms = {
+      patient,
+      delegate: bob.person,
+      categories: SHARED_CATEGORIES,
+      expiresAtMs: Date.now() + DAYS * DAY_MS,
+      mayTreat: true,
+      threshold: GRANT_THRESHOLD,
+      request,
+    };
+    await assertRefused(bob.call('share', terms), ['no-access', 'not-permitted'], 'Bob sharing with himself');
+    await assertRefused(
+      alice.call('share', { ...terms, threshold: GRANT_THRESHOLD - 1 }),
+      ['threshold-wrong'],
+      'a share with fewer proxies than the quorum',
+    );
+    const { grant, height } = await alice.call('share', terms);
+    demo.results.grant = grant;
+    const pid = alice.process.pid ?? 0;
+    const id = identifyProcess(pid);
+    const { vaultBytes } = await alice.leave();
+    assertThat(processState(id) === 'gone', `Alice's process (pid ${pid}) to have exited`, processState(id));
+
+    await waitForAgreement(demo);
+    const { patientName, treatment } = await bob.call('readShare', grant);
+    assertThat(
+      patientName.toLowerCase().includes(MARIA.family.toLowerCase()),
+      "Maria's name in the letter to Bob",
+      patientName,
+    );
+    assertSameItems(treatment?.categories ?? [], SHARED_CATEGORIES, 'categories in which Bob may write');
+    assertSameItems(treatment?.withheld ?? [], [], 'lists that Bob cannot see in full');
+    return {
+      evidence: [
+        `Bob asked for access. In block ${height}, Alice shared the vital signs, allergies and medicines for ${DAYS} days.`,
+        `Opening a record takes ${GRANT_THRESHOLD} of the ${demo.plan.nodes.length} nodes. A share that needed fewer was refused.`,
+        `Alice's process (pid ${pid}) has ended, leaving an encrypted vault of ${vaultBytes} bytes.`,
+      ],
+    };
+  },
+};
