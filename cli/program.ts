@@ -61,6 +61,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
     description: 'Runs a PHR Mesh node and works with encrypted patient records.',
     version: nodeVersion,
     commands: [
+      ...inGroup('Try it on this machine:', devnetCommand),
       ...inGroup('Set up a node:', setupCommand, initCommand, genesisCommand),
       ...inGroup(
         'Run a node:',
@@ -105,8 +106,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         codesCommand,
       ),
       ...inGroup(
-        'Learn and get help:',
-        devnetCommand,
+        'Get help:',
         explainCommand,
         completionCommand(() => buildProgram(line)),
       ),

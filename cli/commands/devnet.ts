@@ -7,7 +7,7 @@ const isExitCode = (code: number | null): code is ExitCode => code !== null && E
 
 export const devnetCommand: Command = {
   name: 'devnet',
-  summary: 'run a development network or a demo on this machine',
+  summary: 'run a development network; start with "phr devnet demo"',
   arguments: { '[arguments...]': 'a devnet command and its options; "phr devnet --help" lists them' },
   passThrough: true,
   run: ({ positionals, io }) =>

@@ -37,7 +37,7 @@ afterEach(() => {
 
 describe('arguments', () => {
   it('exits with 0 for help, and with 2 for a missing, unknown or misspelt argument', async () => {
-    expect((await phr(['--help'])).out).toMatch(/Run a node:.*check.*Learn and get help:.*explain/s);
+    expect((await phr(['--help'])).out).toMatch(/phr devnet demo.*Run a node:.*check.*Get help:.*explain/s);
     expect((await phr(['help', 'start'])).out).toMatch(/Usage: phr start.*--config.*PHR_CONFIG/s);
     expect((await phr(['start', '--help'])).code).toBe(0);
     for (const words of [
