@@ -90,6 +90,9 @@ export class Account {
     init: { readonly prf: Uint8Array; readonly label: string },
     options: CallOptions = {},
   ): Promise<void> {
+    // Anybody could unlock an account whose passkey was wiped before this call.
+    if (init.prf.every((byte) => byte === 0))
+      throw new ClientError('input-invalid', { what: 'prf must not be all zeros' });
     await this.#add({ kind: 'passkey', prf: init.prf }, init.label.slice(0, LABEL_LENGTH_MAX), options);
     wipe(init.prf);
   }

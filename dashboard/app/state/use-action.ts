@@ -10,7 +10,10 @@ import { currentPath, trackWrite, type WriteDescription } from './unsaved-writes
 import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
-  /** Resolves to undefined on failure, with the cause in `error`. */
+  /**
+   * Resolves to undefined on failure, with the cause in `error`. Do not change or wipe `input` before then,
+   * because a write is sent only after its reminder is stored.
+   */
   run(input: I): Promise<O | undefined>;
   stop(): void;
   isRunning: boolean;
@@ -78,7 +81,7 @@ export function useAction<N extends CallName>(
     const once = () => call(name, input, { signal, onProgress: setStep }).then(showIfQueued);
     const { patient, person, submission, dryRun } = (input ?? {}) as CommonInput;
     if (READS.test(name) || UNTRACKED.has(name) || dryRun) return once();
-    if (error === undefined) change.current = JSON.stringify([name, input]);
+    if (error === undefined) change.current = description.change ?? JSON.stringify([name, input]);
     const about = { change: change.current, patient: patient || person, submission, path };
     return trackWrite({ ...about, ...description, signal, isFormOpen: () => isMounted.value }, once);
   };

@@ -21,6 +21,7 @@ import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { LinkedNotice } from '../openid/linked-notice.tsx';
+import { useAddPasskey } from './use-add-passkey.ts';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { createPasskey, supportsPasskeys } from './webauthn.ts';
@@ -136,7 +137,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
   const [trouble, setTrouble] = useState<'cancelled' | 'unsupported'>();
   const [isAdded, setAdded] = useState(false);
   const [isMissing, setMissing] = useState(false);
-  const add = useAction('account.addPasskey');
+  const add = useAddPasskey();
   const now = session.value;
   const submit = async (): Promise<void> => {
     setMissing(label.trim() === '');
@@ -147,9 +148,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
     const shown = accountName === '' && now.kind === 'signed-in' ? now.person.name : accountName;
     const outcome = await createPasskey(salt, shown);
     if (outcome.kind !== 'done') return setTrouble(outcome.kind);
-    const kept = add.run({ prf: outcome.prf, label: label.trim() });
-    outcome.prf.fill(0);
-    if ((await kept) !== true) return;
+    if ((await add.run({ prf: outcome.prf, label: label.trim() })) !== true) return;
     setAdded(true);
     setLabel('');
     onAdded();

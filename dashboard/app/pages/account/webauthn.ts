@@ -16,7 +16,7 @@ const PASSKEY_TIMEOUT_MS = 120_000;
 const ALGORITHMS = [-8, -7, -257];
 
 interface PasskeyPrompt {
-  /** Prompts the device and passes its output to `use`. The bytes are wiped as soon as `use` returns. */
+  /** Prompts the device and passes its output to `use`. The bytes are wiped when `use` has finished. */
   ask: (use: (prf: Uint8Array) => Promise<void>) => Promise<void>;
   trouble: 'cancelled' | 'unsupported' | undefined;
   forget: () => void;
@@ -66,9 +66,7 @@ export function usePasskey(): PasskeyPrompt {
     const outcome = await requestPasskey(saltBytes);
     setTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
     if (outcome.kind !== 'done') return;
-    const used = use(outcome.prf);
-    outcome.prf.fill(0);
-    await used;
+    await use(outcome.prf).finally(() => outcome.prf.fill(0));
   };
   return { ask, trouble, forget: () => setTrouble(undefined), error: salt.error };
 }

@@ -1,6 +1,7 @@
 import { act } from 'preact/test-utils';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
+import { useAddPasskey } from '../../../../dashboard/app/pages/account/use-add-passkey.ts';
 import { session } from '../../../../dashboard/app/state/session.ts';
 import { refreshUnsavedWrites, unsavedWrites } from '../../../../dashboard/app/state/unsaved-writes.ts';
 import { useAction } from '../../../../dashboard/app/state/use-action.ts';
@@ -50,7 +51,7 @@ async function states(): Promise<string[]> {
 }
 
 beforeEach(async () => {
-  vi.stubGlobal('document', {});
+  vi.stubGlobal('document', { querySelector: () => null });
   vi.stubGlobal('navigator', {});
   vi.stubGlobal('location', { pathname: '/patient/sharing', search: '' });
   vi.mocked(call).mockImplementation(async (name, input) => {
@@ -64,6 +65,16 @@ beforeEach(async () => {
   lock();
   await signIn(1);
   return () => storage[Symbol.dispose]();
+});
+
+it('a new passkey reaches the worker intact, and is wiped afterwards', async () => {
+  const prf = new Uint8Array(32).fill(7);
+  const answer = await submit(await mountHook(useAddPasskey), { prf, label: 'Badge' });
+  const inputs = new Map<string, unknown>(vi.mocked(call).mock.calls.map(([name, input]) => [name, input]));
+  expect(inputs.get('account.addPasskey')).toEqual({ prf: new Uint8Array(32).fill(7), label: 'Badge' });
+  expect(inputs.get('outbox.beginWrite')).toMatchObject({ change: 'account.addPasskey' });
+  await answer();
+  expect(prf).toEqual(new Uint8Array(32));
 });
 
 describe('a submitted write', () => {

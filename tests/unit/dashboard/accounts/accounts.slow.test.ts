@@ -187,6 +187,16 @@ describe('an account at its node', () => {
     expect((await account.wraps()).filter(({ kind }) => kind === 'passphrase')).toHaveLength(1);
   });
 
+  it('refuses a passkey whose output was wiped, which anybody could sign in with', async () => {
+    const prf = new Uint8Array(32);
+    await expect(clientOf(bob).account.addPasskey({ prf, label: 'Wiped' })).rejects.toMatchObject({
+      code: 'input-invalid',
+    });
+    await expect(unlockAccount(place(), { kind: 'passkey', prf })).rejects.toMatchObject({
+      code: 'open-failed',
+    });
+  });
+
   it("cannot list or remove another person's credentials", async () => {
     await clientOf(maria).account.addPasskey({ prf: sha256(utf8('tablet')), label: 'Tablet' });
     const mine = (await clientOf(maria).account.wraps()).find(({ label }) => label === 'Tablet')!;
