@@ -43,7 +43,7 @@ import { patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 import { Filing } from './filing.ts';
-import { MarkReader, type MarkQuery, type Marks } from '../withholding/marks.ts';
+import { MarkReader, markStateKeys, type MarkQuery, type Marks } from '../withholding/marks.ts';
 import { isRefiled } from './refiled.ts';
 import { placed } from './placement.ts';
 import type { LimitsStore } from '../alerts/limits-store.ts';
@@ -52,7 +52,7 @@ import { keyringSource } from './filing-source.ts';
 import { isBehind, searchAll } from '../search/key-holder-search.ts';
 import { DelegatedVersions } from '../treating/delegated-versions.ts';
 import { checkWriter } from './check-writer.ts';
-import { hasEntriesElsewhere } from '../merge/gap.ts';
+import { hasEntriesElsewhere, mergeStateKeys } from '../merge/gap.ts';
 
 /** The number of attempts at a batch that another import by the same writer is storing concurrently. */
 const IMPORT_ATTEMPTS_MAX = 4;
@@ -325,6 +325,8 @@ export class Records {
     const prefetchKeys = async (): Promise<void> => {
       const about = patients.flatMap((patient) => [
         ...keyringKeys(patient, keys.id),
+        ...markStateKeys(patient),
+        ...mergeStateKeys(patient),
         stateKeys.person(patient),
         stateKeys.keyHistory(patient),
       ]);
