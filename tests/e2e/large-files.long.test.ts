@@ -22,10 +22,11 @@ import { packFiles } from '../support/packs.ts';
 /** A file of PHR_FILE_MB megabytes; 500 takes some minutes on two cores. */
 const SIZE = Number(process.env['PHR_FILE_MB'] ?? 128) * 1_000_000;
 /** The memory limit of the process that uploads or opens, whatever the file's size. */
-const CLIENT_RSS_MAX = 350 * 1024 * 1024;
+const CLIENT_RSS_MAX = 280 * 1024 * 1024;
 const TIMEOUT_MS = 300_000 + SIZE / 500;
 
-const main = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
+/** The built program. Loading the sources takes about 100 MB more, which varies with the compile cache. */
+const main = fileURLToPath(new URL('../../lib/node/main.js', import.meta.url));
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-files-'));
 const dataDir = join(scratch, 'data');
 const file = join(scratch, 'scan.dcm');
