@@ -75,6 +75,7 @@ export function Page({ parameters }: PageProps) {
         chart={chart}
         actions={actions}
         isSummary={isSummary}
+        isClosedDuplicate={care.kind === 'ready' && care.value.closure?.reason === 'duplicate'}
         notices={
           <>
             {isSummary ? <Notice tone="wait" {...titleAndText('team.summary')} /> : null}

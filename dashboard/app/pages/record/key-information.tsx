@@ -83,8 +83,10 @@ export function ChartKeyInformation(props: {
   chart: ChartLocation;
   view: KeyInformationView;
   sections?: readonly KeyInformationSectionView[];
+  /** Whether the page has a notice for the gap in `view.proof`. */
+  hasGapNotice?: boolean;
 }) {
-  const { chart, view, sections = view.sections } = props;
+  const { chart, view, sections = view.sections, hasGapNotice = false } = props;
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
   const unnamed = ['patient', 'device', ...(chart.reader === 'colleague' ? ['guardian'] : [])];
   const named = authors.filter(({ kind }) => !unnamed.includes(kind));
@@ -95,7 +97,7 @@ export function ChartKeyInformation(props: {
       {view.hasErasures ? <RemovedEntries chart={chart} /> : null}
       <KeyInformationSections
         sections={sections}
-        gap={view.proof?.gap === 'withheld' ? null : view.banner.gap}
+        gap={hasGapNotice && view.proof?.gap !== undefined ? null : view.banner.gap}
         base={chart.base}
         withheld={view.withheld}
         scope={view.rights && { ...view.rights, chart }}

@@ -39,6 +39,8 @@ interface PatientChartProps {
   isSummary?: boolean;
   /** Shown below the header. */
   notices?: ComponentChildren;
+  /** `notices` says that the record is a closed duplicate, which explains the gap `duplicate`. */
+  isClosedDuplicate?: boolean;
   /** Buttons in the header. */
   actions?: ComponentChildren;
 }
@@ -71,6 +73,8 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const timeline = () => <RecordList chart={chart} categories={categories} />;
   const banner = state.kind === 'ready' ? state.value.banner : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
+  const isExplained = ({ proof }: KeyInformationView): boolean =>
+    props.isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined;
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
@@ -82,7 +86,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
             {isSummary ? null : (
               <>
                 <GapNotice
-                  proof={keyInformation.proof}
+                  proof={isExplained(keyInformation) ? null : keyInformation.proof}
                   keyHelp={chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />}
                 />
                 <MissingLimitsNotice chartRef={chart.chartRef} />
@@ -178,7 +182,7 @@ function Overview({ chart, keyInformation, latest, appointments, openMeasurement
   const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
   return (
     <div class="chart-columns">
-      <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} />
+      <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} hasGapNotice />
       <div class="stack">
         <RecordAccessGuard state={latest} chart={chart}>
           {({ vitals, observations, results, proof, unopened }) => {

@@ -1,3 +1,4 @@
+import { toHex } from '#crypto';
 import { isInCharge, savedCareIndex, usableGrants, type CareIndex } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
@@ -11,7 +12,7 @@ export interface DoctorHome {
   sealedOut: number;
   /** The patients are counted from the saved index. */
   isLooking: boolean;
-  /** The number of active grants that the doctor has received. */
+  /** The number of patients of whom the doctor has a running share. */
   shared: number;
   /** The number of the doctor's open or pending emergency accesses. */
   emergencies: number;
@@ -45,8 +46,9 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, keyo
     findEmergencies(client, { isOwn: true, limit: EMERGENCY_SCAN_LIMIT }, options),
     client.head(options),
   ]);
+  const usable = await usableGrants(client, received, options);
   return {
-    shared: (await usableGrants(client, received, { signal: context.signal })).length,
+    shared: new Set(usable.map(({ patient }) => toHex(patient))).size,
     emergencies: emergencies.concerns.filter(
       ({ emergency: { phase } }) => phase === 'open' || phase === 'waiting',
     ).length,

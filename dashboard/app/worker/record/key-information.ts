@@ -124,10 +124,9 @@ export async function keyInformationRecords(
   if (scope.isWhole && reading.isCheckpointDue && equalBytes(chart.patient, client.keys.id))
     saveCachedView(client, RECORD_VIEW_NAMES.keyInformation, undefined);
   if (reading.isCheckpointDue) refreshSummaryInBackground(chart, true);
-  return {
-    ...reading,
-    proof: withGaps(await proofAtHeight(client, reading.height, options), reading.missing),
-  };
+  // A document outside the share is no fault of the reading. Each list that it concerns has its own mark.
+  const gaps = reading.missing.filter(({ reason }) => reason !== 'not-shared');
+  return { ...reading, proof: withGaps(await proofAtHeight(client, reading.height, options), gaps) };
 }
 
 /** Opens the key information, which every list of records needs as its context. */
@@ -164,7 +163,7 @@ export async function loadKeyInformation(
     const { banner, sections } = buildKeyInformationView(
       displayContext,
       records,
-      missing.every(({ reason }) => reason === 'withheld') ? gap : 'incomplete',
+      missing.every(({ reason }) => reason === 'withheld' || reason === 'not-shared') ? gap : 'incomplete',
     );
     const treatment = share?.incomplete.length
       ? await chartOf(chart).records.share?.treatment(chart.options)
@@ -293,7 +292,14 @@ export function buildKeyInformationView(
       );
       // A gap replaces the "none" and "no information" statements. Counts are shown in either case.
       const isBlank = group.absence !== null && !lines.some(({ isItem }) => isItem);
-      return { section: group.section, lines, gap: isBlank ? gap : null, ...(isList && { records: listed }) };
+      // The page folds a share's empty sections into one notice, which would hide that a document has such entries.
+      const isElsewhere = gap === 'unshared' && group.omitted.some(({ reason }) => reason === 'not-shared');
+      return {
+        section: group.section,
+        lines,
+        gap: !isBlank ? null : isElsewhere ? 'partial' : gap,
+        ...(isList && { records: listed }),
+      };
     }),
   };
 }

@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { getDoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
 import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import type { ChartRef } from '../../../../dashboard/app/worker/record/resolve-access.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { shareWithBob, writeUnderLostKey } from '../../sdk/support/search-gaps.ts';
+import { letter, RESTRICTED_CODE } from '../../sdk/withholding/letters.ts';
+import { allergy, openScene } from '../../sdk/withholding/scene.ts';
 import { allergyFixture, fakeWorkerContext, uploadRecordFixture } from './helpers.ts';
 
 const NOW = new Date().toISOString();
@@ -95,5 +98,30 @@ describe('the pages of a record', () => {
     );
     expect(banner).toMatchObject({ allergies: [], gap: 'unshared' });
     expect(new Set(sections.map(({ gap }) => gap))).toEqual(new Set(['unshared']));
+  });
+
+  it('marks the lists that an unshared document concerns, and does not call the whole search partial', async () => {
+    using scene = await openScene();
+    await scene.own.create(allergy('Latex'));
+    await scene.own.import(
+      letter(2020, { Allergies: 'zqabacavir', Medicines: 'zqlithium' }, { header: RESTRICTED_CODE }),
+    );
+    const { grant } = await scene.share('allergy', 'medication');
+    const { proof, banner, sections } = await recordCalls['record.getKeyInformation'](
+      fakeWorkerContext(scene.bob, 'doctor'),
+      { patient: '', grant: toHex(grant) },
+    );
+    expect(proof?.gap).toBeUndefined();
+    expect(JSON.stringify(banner.omittedAllergies)).toContain('omitted.not-shared');
+    const marked = sections.filter(({ lines }) => JSON.stringify(lines).includes('omitted.not-shared'));
+    expect(marked.map(({ section }) => section)).toEqual(['allergies', 'drugs']);
+    // A section with the gap `unshared` is not displayed.
+    expect(marked.map(({ gap }) => gap)).not.toContain('unshared');
+  });
+
+  it("counts a patient once on a colleague's home page, however many shares he has", async () => {
+    const { clinic } = await withPulse();
+    for (const category of ['vital-signs', 'allergy']) await shareWithBob(clinic, [category], MONTH);
+    expect(await getDoctorHome(fakeWorkerContext(clinic.bob, 'doctor'))).toMatchObject({ shared: 1 });
   });
 });
