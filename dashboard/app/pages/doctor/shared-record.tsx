@@ -1,9 +1,11 @@
 import '../record/record.css';
-import { Disclosure, Literal, Panel, Tag, Time } from '../../design/index.ts';
+import { Disclosure, Literal } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedChartView, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { minuteText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConsultPanel, useUnreadConsults } from '../messaging/consult.tsx';
 import { patientNameText } from '../common/name-text.ts';
@@ -41,60 +43,60 @@ function Share({ share }: { share: SharedChartView }) {
   const count = useUnreadConsults()[grant] ?? 0;
   const consultPanel = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
-  return (
-    <>
+  const terms = (
+    <div class="share-terms">
       {[share, ...others].map((one) => (
         <Terms key={one.id} share={one} />
       ))}
-      {isRunning ? (
-        <>
-          <PatientChart
-            chart={chart}
-            categories={categories}
-            actions={
-              <>
-                <PrintButton />
-                {treatment && <AddMenu chart={chart} />}
-              </>
-            }
-            tabs={[{ id: 'advice', label, content: consultPanel }]}
-          />
-          <ShareReceipts grant={grant} />
-        </>
-      ) : (
-        <>
-          <ShareEndedNotice />
-          {consultPanel()}
-        </>
-      )}
+    </div>
+  );
+  return isRunning ? (
+    <>
+      <PatientChart
+        chart={chart}
+        categories={categories}
+        notices={terms}
+        actions={
+          <>
+            <PrintButton />
+            {treatment && <AddMenu chart={chart} />}
+          </>
+        }
+        tabs={[{ id: 'advice', label, content: consultPanel }]}
+      />
+      <ShareReceipts grant={grant} />
+    </>
+  ) : (
+    <>
+      {terms}
+      <ShareEndedNotice />
+      {consultPanel()}
     </>
   );
 }
 
-/** The share's issuer, purpose, expiry and scope. */
+/** One line with the share's issuer and end, which opens its purpose and scope. The issuer's message stays in view. */
 function Terms({ share }: { share: SharedGrant }) {
   const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
   const scope = share.mayTreat
     ? [categoryNames(share.categories)]
     : periods.map(({ categories, months }) => `${categoryNames(categories)}: ${exactMonthsText(months)}`);
+  const label = [
+    t('doctor.granted.from', { name: issuerText(share), home }),
+    t(share.mayTreat ? 'sharing.access.treat' : 'sharing.access.read'),
+    t('doctor.granted.ends', { time: minuteText(expiresAtMs) }),
+  ];
   return (
-    <Panel title={t('doctor.granted.from', { name: issuerText(share), home })} icon="share">
+    <>
+      <Disclosure
+        label={listText(label, ' · ')}
+        lines={[purposeName(purpose), ...scope, issuerContact, t('doctor.granted.lead')]}
+      />
       {message === '' ? null : (
         <p class="said">
           <Literal>{message}</Literal>
         </p>
       )}
-      <p class="line-facts">
-        <Tag>{t(share.mayTreat ? 'sharing.access.treat' : 'sharing.access.read')}</Tag>
-        <span>
-          {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
-        </span>
-        {issuerContact === '' ? null : <Literal>{issuerContact}</Literal>}
-      </p>
-      <Disclosure
-        label={t('doctor.granted.scope')}
-        lines={[purposeName(purpose), ...scope, t('doctor.granted.lead')]}
-      />
-    </Panel>
+    </>
   );
 }
