@@ -106,6 +106,11 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 5: { from: 1, kinds: 55 } },
     refusals: 73,
   },
+  'rules-5-clinic.chain': {
+    root: '9f5265ce19181ca665547170d5d638bfcbbddc9c28135df0c5ea40ac6cb94aa5',
+    versions: { 5: { from: 1, kinds: 47 } },
+    refusals: 0,
+  },
   'rules-6.chain': {
     root: '1de4d2486fafc5d8df6da40b9f801c4dc899b4e4259885c330f191336c975451',
     versions: { 5: { from: 1, kinds: 33 }, 6: { from: 148, kinds: 101 } },
@@ -125,6 +130,21 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     root: '3d28e64b7c17a657e826db6c90f7efc539ecb933a6868006d1c0ffe383510071',
     versions: { 6: { from: 1, kinds: 63 } },
     refusals: 119,
+  },
+  'rules-6-merges.chain': {
+    root: 'd7e8cd26d173d8ac85d2b33db6a3b4474b6bbc3390bbc32fe2bac87190c8446f',
+    versions: { 5: { from: 1, kinds: 11 }, 6: { from: 63, kinds: 6 } },
+    refusals: 4,
+  },
+  'rules-6-pilot.chain': {
+    root: 'cf5d5f3447a81cc5734d1f894b9a616f6827297290a7bb94917e8389e4b5fc8e',
+    versions: { 5: { from: 1, kinds: 7 }, 6: { from: 61, kinds: 2 } },
+    refusals: 6,
+  },
+  'rules-6-clinic.chain': {
+    root: 'c8f229a7598ba424d89fa83ef4a824d25ec8e911960f4e07510ca8977fc99d21',
+    versions: { 6: { from: 1, kinds: 49 } },
+    refusals: 0,
   },
 };
 

@@ -2,28 +2,30 @@
  * Records the chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
  * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
  * `rules-<version>-genesis.chain`, `-disclosures.chain` and `-care.chain` begin at the new version.
+ * `-merges.chain` and `-pilot.chain` begin at version 5, and vote the new one in.
  *
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
-import { APPOINTMENT_WINDOW_MS, epochAt, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
+import { APPOINTMENT_WINDOW_MS, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { addRegion, CARE_STORIES, Story } from '../../../unit/ledger/care-stories.ts';
 import { WITHHOLDING_STORIES } from '../../../unit/ledger/withholding-stories.ts';
 import { useCare } from './care.ts';
 import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
+import { useMerges } from './merges.ts';
+import { growPilot } from './pilot.ts';
 import { Recorder } from './recorder.ts';
+import { VOTE_BLOCKS, voteForRules } from './votes.ts';
 import { TREATING_STORIES } from '../../../unit/ledger/treating-stories.ts';
 
 const NOT_IN_FORCE = 'rules-not-in-force';
-/** Blocks between a proposal and its effect: enough for all votes. */
-const VOTE_BLOCKS = 14;
 const nina = person('nina').id;
 
 /** For each version, a transaction that the version before it refuses as `rules-not-in-force`. */
 const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
-  2: (chain) => finishResharing(chain, 'north'),
+  2: (chain) => chain.finishResharing('north'),
   3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
   4: (chain) => chain.sign('nina', 'keyring.give', chain.gift('nina', 'nina')),
   5: (chain) => chain.sign('nina', 'device.enrol-for', { patient: nina, ...chain.device('nina', 'first') }),
@@ -36,8 +38,7 @@ if (firstUse === undefined) throw new Error(`usage: generate.ts <${Object.keys(F
 
 const upgraded = new Recorder(genesisOf('upgraded', version - 1));
 useVersionedRules(upgraded);
-const fromHeight = upgraded.height + VOTE_BLOCKS;
-upgraded.agree(upgraded.must('north-admin-1', 'rules.propose', { version, fromHeight }), ...INSTITUTIONS);
+const fromHeight = voteForRules(upgraded, version);
 upgraded.advance(fromHeight - 2);
 upgraded.expect(NOT_IN_FORCE, firstUse(upgraded));
 upgraded.advance(fromHeight - 1);
@@ -79,6 +80,14 @@ if (version >= 5) {
   for (const [name, play] of Object.entries(stories)) play(new Story(caring, teams, name));
   caring.save(`rules-${version}-care`);
 }
+if (version >= 6) {
+  const merging = new Recorder(genesisOf('merging', 5));
+  useMerges(merging, version);
+  merging.save(`rules-${version}-merges`);
+  const pilot = new Recorder(genesisOf('pilot', 5, ['north', 'east']));
+  growPilot(pilot, version);
+  pilot.save(`rules-${version}-pilot`);
+}
 upgraded.save(`rules-${version}`);
 founded.save(`rules-${version}-genesis`);
 
@@ -108,12 +117,8 @@ function updateMember(chain: Recorder): void {
   chain.expect('ok', appointment!.finish());
   chain.must('successor', 'membership.vote', { proposal: key!.proposal });
   chain.expect('shares-waiting', key!.finish());
-  chain.expect('ok', ...chain.members.map((name) => finishResharing(chain, name)));
+  chain.expect('ok', ...chain.members.map((name) => chain.finishResharing(name)));
   chain.expect('ok', key!.finish());
-}
-
-function finishResharing(chain: Recorder, name: string): Uint8Array {
-  return chain.signAsNode(name, 'reshare.finish', { epoch: epochAt(chain.get, chain.height + 1).number });
 }
 
 /** From version 2, the deciding vote on a removal is refused until a quorum has finished resharing. */
@@ -129,12 +134,12 @@ function admitAndRemove(chain: Recorder, name: string): void {
   chain.agree(proposal, 'north', 'east', 'south');
   chain.must('west-admin-1', 'membership.vote', { proposal });
   const decidingVote = chain.sign('west-admin-2', 'membership.vote', { proposal });
-  if (chain.rules < 2) chain.expect(NOT_IN_FORCE, finishResharing(chain, 'north'));
+  if (chain.rules < 2) chain.expect(NOT_IN_FORCE, chain.finishResharing('north'));
   else {
     for (const member of chain.members.slice(0, quorum(chain.members.length))) {
       chain.expect('shares-waiting', decidingVote);
-      chain.expect('ok', finishResharing(chain, member));
-      chain.expect('already-decided-by-sender', finishResharing(chain, member));
+      chain.expect('ok', chain.finishResharing(member));
+      chain.expect('already-decided-by-sender', chain.finishResharing(member));
     }
     chain.expect('reshare-not-due', chain.signAsNode('west', 'reshare.finish', { epoch: 99 }));
   }

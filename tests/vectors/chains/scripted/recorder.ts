@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { decodeCertificate, decodeHeader, encodeBlock, lastCommitHashOf, txRootOf, type CommitCertificate } from '#consensus';
-import { encodeGenesis, headerVersionAt, isMemberAt, readInstitution, readNonce, rulesAt, signTransaction, validatorsAt, validatorsHashAt, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
+import { encodeGenesis, epochAt, headerVersionAt, isMemberAt, readInstitution, readNonce, rulesAt, signTransaction, validatorsAt, validatorsHashAt, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
 import { CertifiedChain } from '../../../unit/ledger/certified-chain.ts';
 import { backend, Consortium, node } from '../../../unit/ledger/consortium.ts';
 import { encodeChain, type RecordedRefusal } from '../recorded-chain.ts';
@@ -83,6 +83,11 @@ export class Recorder extends Consortium {
       expiresAtHeight: this.height + 100,
     };
     return signTransaction(backend, { ...envelope, kind, body } as Transaction, validator.secretKey);
+  }
+
+  /** Signs a node's report that it has no shares left to move. */
+  finishResharing(name: string): Uint8Array {
+    return this.signAsNode(name, 'reshare.finish', { epoch: epochAt(this.get, this.height + 1).number });
   }
 
   /** Writes `<name>.chain` beside the other chains. Never replaces a recorded chain. */
