@@ -1,38 +1,36 @@
-/** A network of release 0.1.0 keeps working while its nodes are updated one at a time. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+/** Networks of the first and the latest release keep working while their nodes are updated one at a time. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RULES_KNOWN } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { startDevnetNode, STOP_GRACE_MS } from '../../scripts/devnet/processes/lifecycle.ts';
 import { terminateProcesses } from '../../scripts/devnet/processes/process-table.ts';
 import { inspectNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
 import { seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState } from '../../scripts/devnet/state-file.ts';
+import { unpackReleasedPhr } from '../support/released-programs.ts';
 import { until } from '../until.ts';
 import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
+  expectProgramOutput,
   ReleasedNetwork,
   releasedStatusOutput,
   unpackFirstPhr,
 } from './support/released-network.ts';
-
-const network = new ReleasedNetwork('0.1.0');
-const { dataDir } = network;
-const firstPhr = unpackFirstPhr(network);
-
-beforeAll(() => network.start(firstPhr));
-afterAll(() => network.stop());
 
 /**
  * Updates one node. A doctor sends one request while the node is down and another when it is back; all four nodes must
  * then agree on the latest block.
  */
 async function update(
+  { dataDir, plan }: ReleasedNetwork,
   name: string,
   doctor: PhrClient,
   [first, second]: readonly [string, string],
 ): Promise<void> {
   const ask = async (account: string): Promise<void> => {
-    const { id } = seededPersonKeys(doctor.backend, network.plan.seed, account);
+    const { id } = seededPersonKeys(doctor.backend, plan.seed, account);
     await doctor.sharing.requestAccess({ patient: id, to: id });
   };
   const running = readDevnetState(dataDir)!.processes.get(name)!;
@@ -50,45 +48,82 @@ async function update(
   });
 }
 
-/** Returns the names of the nodes that run the current version. Nodes of 0.1.0 report no rules version. */
-const updated = async (): Promise<string[]> =>
-  (await inspectNodes(dataDir)).flatMap((view) =>
-    view.answers && view.status.rules !== undefined ? [view.node.name] : [],
-  );
+describe('a network of release 0.1.0', () => {
+  const network = new ReleasedNetwork('0.1.0');
+  const { dataDir } = network;
+  const firstPhr = unpackFirstPhr(network);
 
-it('two institutions update in turn, and the network commits blocks that need votes from both releases', async () => {
-  expect(await updated()).toEqual([]);
-  // The current client refuses to sign in by passphrase at a 0.1.0 node, because that node could then run an
-  // offline guessing attack.
-  await expect(network.signIn('elena-petrova', 3)).rejects.toMatchObject({ code: 'unreachable' });
-  const doctor = await network.signIn('elena-petrova', 3, 'keys');
-  await update('north', doctor, ['mei-tanaka', 'tomasz-nowak']);
-  await update('south', doctor, ['grace-okafor', 'johnnie-hermiston']);
-  expect(await updated()).toEqual(['north', 'south']);
+  beforeAll(() => network.start(firstPhr));
+  afterAll(() => network.stop());
+
+  /** Returns the names of the nodes that run the current version. Nodes of 0.1.0 report no rules version. */
+  const updated = async (): Promise<string[]> =>
+    (await inspectNodes(dataDir)).flatMap((view) =>
+      view.answers && view.status.rules !== undefined ? [view.node.name] : [],
+    );
+
+  it('two institutions update in turn, and the network commits blocks that need votes from both releases', async () => {
+    expect(await updated()).toEqual([]);
+    // The current client refuses to sign in by passphrase at a 0.1.0 node, because that node could then run an
+    // offline guessing attack.
+    await expect(network.signIn('elena-petrova', 3)).rejects.toMatchObject({ code: 'unreachable' });
+    const doctor = await network.signIn('elena-petrova', 3, 'keys');
+    await update(network, 'north', doctor, ['mei-tanaka', 'tomasz-nowak']);
+    await update(network, 'south', doctor, ['grace-okafor', 'johnnie-hermiston']);
+    expect(await updated()).toEqual(['north', 'south']);
+  });
+
+  it("the old release's CLI reads every record byte for byte", async () => {
+    await expectFirstProgramOutput(network);
+  });
+
+  it('a patient signs in with her old passphrase, finds her records and adds one', async () => {
+    await expectPatientCanWrite(network);
+  });
+
+  it('an updated node is ready, and does not report older members as refusing records', async () => {
+    const north = async () => {
+      const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === 'north');
+      return view?.answers ? view.status : undefined;
+    };
+    // After 15 seconds, north has probed the older members twice.
+    await until(async () => expect(Date.now() - (await north())!.startedAtMs).toBeGreaterThan(15_000));
+    const { isReady, validators } = (await north())!;
+    expect([isReady, validators.filter(({ refusal }) => refusal !== undefined)]).toEqual([true, []]);
+  });
+
+  it.each([
+    ['west', 'has not been updated (control)'],
+    ['north', 'has been updated'],
+  ])("the old release's phr status reports a working network at node %s, which %s", async (node) => {
+    expect(await releasedStatusOutput(firstPhr, network, node)).toContain('working');
+  });
 });
 
-it("the old release's CLI reads every record byte for byte", async () => {
-  await expectFirstProgramOutput(network);
-});
+describe('a network of release 0.4.0', () => {
+  const network = new ReleasedNetwork('0.4.0');
+  const oldPhr = unpackReleasedPhr('0.4.0', join(network.scratch, 'installed'));
+  const knownRules = async () =>
+    (await inspectNodes(network.dataDir)).map((view) => view.answers && view.status.rules?.known);
 
-it('a patient signs in with her old passphrase, finds her records and adds one', async () => {
-  await expectPatientCanWrite(network);
-});
+  beforeAll(() => network.start(oldPhr));
+  afterAll(() => network.stop());
 
-it('an updated node is ready, and does not report older members as refusing records', async () => {
-  const north = async () => {
-    const view = (await inspectNodes(dataDir)).find(({ node }) => node.name === 'north');
-    return view?.answers ? view.status : undefined;
-  };
-  // After 15 seconds, north has probed the older members twice.
-  await until(async () => expect(Date.now() - (await north())!.startedAtMs).toBeGreaterThan(15_000));
-  const { isReady, validators } = (await north())!;
-  expect([isReady, validators.filter(({ refusal }) => refusal !== undefined)]).toEqual([true, []]);
-});
+  it('commits blocks that need votes from both releases, and the old program reads everything', async () => {
+    expect(await knownRules()).toEqual([5, 5, 5, 5]);
+    const doctor = await network.signIn('elena-petrova', 3, 'keys');
+    await update(network, 'east', doctor, ['mei-tanaka', 'tomasz-nowak']);
+    await update(network, 'south', doctor, ['grace-okafor', 'johnnie-hermiston']);
+    expect(await knownRules()).toEqual([5, RULES_KNOWN, RULES_KNOWN, 5]);
+    await expectProgramOutput(network);
+  });
 
-it.each([
-  ['west', 'has not been updated (control)'],
-  ['north', 'has been updated'],
-])("the old release's phr status reports a working network at node %s, which %s", async (node) => {
-  expect(await releasedStatusOutput(firstPhr, network, node)).toContain('working');
+  it('votes for the newest rules once every node is updated, and keeps working', async () => {
+    const other = await network.signIn('noor-jansen', 2, 'keys');
+    await update(network, 'north', other, ['amal-haddad', 'luna-mccullough']);
+    await update(network, 'west', other, ['grace-okafor', 'johnnie-hermiston']);
+    await network.adoptRules(RULES_KNOWN);
+    await expectPatientCanWrite(network);
+    expect(await releasedStatusOutput(oldPhr, network, 'north')).toContain('working');
+  });
 });
