@@ -17,8 +17,6 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/unit/sdk/journey.slow.test.ts',
   'tests/unit/sdk/planted-words/new-records.slow.test.ts',
   'tests/unit/ledger/permissions/role-matrix.slow.test.ts',
-  'tests/unit/ledger/permissions/sender-matrix.slow.test.ts',
-  'tests/unit/ledger/permissions/state-matrix.slow.test.ts',
   // Condition-hiding.
   'tests/unit/crypto/attacks/distinguishers.slow.test.ts',
   // Proxy invisibility.

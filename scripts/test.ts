@@ -119,8 +119,11 @@ async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS
   if (tier === 'quick') return {};
   if ((await run(process.execPath, ['scripts/package/build.ts'], environment)) !== 0)
     throw new Error('The package could not be built.');
-  // A node starts four times faster from the bundle than from the sources.
-  return { PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js') };
+  // A process starts four times faster from the bundle than from the sources.
+  return {
+    PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js'),
+    PHR_DEVNET_ACTOR: join(ROOT, 'lib/scripts/devnet/actor/main.js'),
+  };
 }
 
 /** Runs the extended files in their listed order, and starts none after `PHR_START_BY` (Unix seconds). */

@@ -12,7 +12,8 @@ export const ROOT = place('../..');
 /** The entry point of a node process. Tests override it with the bundled program, which starts faster. */
 export const NODE_ENTRY =
   process.env['PHR_DEVNET_ENTRY'] ?? place(ENDING === '.ts' ? '../../cli/main.ts' : '../../node/main.js');
-export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
+/** The entry point of a person's process, which tests override likewise. */
+export const ACTOR_ENTRY = process.env['PHR_DEVNET_ACTOR'] ?? place(`actor/main${ENDING}`);
 export const STAND_INS_ENTRY = place(`hospital/main${ENDING}`);
 export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
 export const RECORDER_ENTRY = place(`canary/traffic-recorder${ENDING}`);

@@ -16,7 +16,7 @@ import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 
 /**
- * Runs each step of `npm run demo` from the sources as one test. package.test.ts runs the same steps from the
+ * Runs each step of `npm run demo` as one test. package.test.ts runs the same steps from the
  * installed package.
  */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));

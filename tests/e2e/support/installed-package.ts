@@ -32,7 +32,8 @@ export class UserShell {
       .split(delimiter)
       .filter((folder) => !folder.includes('node_modules'));
     const inherited = Object.entries(process.env).filter(
-      ([name]) => !/^(?:npm_config_prefix|NODE_ENV|PHR_RUNTIME_TRIED|PHR_DEVNET_ENTRY)$/i.test(name),
+      ([name]) =>
+        !/^(?:npm_config_(?:prefix|loglevel)|NODE_ENV|PHR_RUNTIME_TRIED|PHR_DEVNET_\w+)$/i.test(name),
     );
     this.#env = {
       ...Object.fromEntries(inherited),
