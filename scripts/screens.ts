@@ -6,9 +6,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, normalize, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { chromium, type Browser, type Page } from 'playwright-core';
+import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
 import { ensureBuilt } from '#dashboard/build';
 import { findChromium } from './browser.ts';
+import { startAppGateway } from './devnet/hospital/services.ts';
 import { stopNodes } from './devnet/processes/lifecycle.ts';
 import { planDevnet } from './devnet/plan.ts';
 import { findFreeBasePort } from './devnet/ports.ts';
@@ -27,7 +28,8 @@ const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** Longer pages are cropped, since the rest of a list shows nothing new. */
 const HEIGHT_MAX = 1700;
-const TUTORIAL_HEIGHT_MAX = 1100;
+const TUTORIAL_HEIGHT_MAX = 1000;
+const MARGIN_PX = 24;
 
 const { values } = parseArgs({
   options: { data: { type: 'string' }, only: { type: 'string' }, out: { type: 'string' } },
@@ -120,7 +122,13 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
 }
 
 /** Returns the name and size of the file, for the progress report. */
-async function savePicture(page: Page, name: string, size: typeof DESK, heightMax: number): Promise<string> {
+async function savePicture(
+  page: Page,
+  name: string,
+  size: typeof DESK,
+  heightMax: number,
+  from?: Locator,
+): Promise<string> {
   await page.setViewportSize(size);
   // Wait for the graphics to be redrawn at the new width.
   await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
@@ -128,6 +136,7 @@ async function savePicture(page: Page, name: string, size: typeof DESK, heightMa
   // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.
   const height = Math.min(heightMax, await page.evaluate(() => document.documentElement.scrollHeight));
   await page.setViewportSize({ ...size, height });
+  await from?.evaluate((first, margin) => scrollBy(0, first.getBoundingClientRect().top - margin), MARGIN_PX);
   const picture = compressPng(await page.screenshot({ animations: 'disabled' }));
   if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
   mkdirSync(dirname(join(OUT, name)), { recursive: true });
@@ -154,11 +163,13 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   if (!wanted.test('tutorial')) return;
   await followTutorial({
     signIn: (name) => openWindow(browser, accountOf(name), true),
-    async capture(page, name) {
+    async capture(page, name, from) {
       if (!isWanted(`tutorial/${name}.png`)) return;
       await waitUntilLoaded(page);
       await page.mouse.move(0, 0);
-      process.stdout.write(`${await savePicture(page, `tutorial/${name}.png`, DESK, TUTORIAL_HEIGHT_MAX)}\n`);
+      process.stdout.write(
+        `${await savePicture(page, `tutorial/${name}.png`, DESK, TUTORIAL_HEIGHT_MAX, from)}\n`,
+      );
     },
   });
 }
@@ -179,9 +190,10 @@ try {
   if (scratch !== undefined) {
     await ensureBuilt();
     const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 15_000) });
-    await startDevnet(dataDir, plan, { fresh: true, io });
+    await startDevnet(dataDir, plan, { fresh: true, io, hasHospital: true });
     const signingIn = [...SCREENSHOTS.flatMap(({ who }) => who ?? []), ...TUTORIAL_ACCOUNTS];
     await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });
+    await startAppGateway({ dataDir, plan, io });
   }
   const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');
   await takeAll(browser, accounts, new RegExp(values.only ?? '.'));
