@@ -28,6 +28,7 @@ let atEast: PhrClient;
 const see = (page: Page, text: string | RegExp) =>
   page.getByText(text).filter({ visible: true }).first().waitFor();
 const click = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
+const seeFailure = (code: string) => ward.locator('.failure').filter({ hasText: code }).waitFor();
 const arriveAt = (path: string) => ward.waitForURL((url) => url.pathname === path);
 
 async function signInAtProvider(username = 'aberg'): Promise<void> {
@@ -125,12 +126,12 @@ it('links the account on first use, and prompts for a passkey', async () => {
 
 it('refuses a doctor who has not signed in at the identity provider, at her own node and at another member’s', async () => {
   await click(ward, uiText('public.sign-in.passkey'));
-  await see(ward, 'provider-required');
+  await seeFailure('provider-required');
   await signInAtProvider('blind');
   await click(ward, uiText('openid.passkey'));
-  await see(ward, 'provider-required');
+  await seeFailure('provider-required');
   await signInWithForm(ward, 'alice', JOURNEY_PASSPHRASE);
-  await see(ward, 'provider-required');
+  await seeFailure('provider-required');
   await expect(atEast.account.sessions()).rejects.toMatchObject({ api: { code: 'provider-elsewhere' } });
 });
 
@@ -157,7 +158,7 @@ it(
     }
     await second.close();
     await click(ward, uiText('public.sign-in.passkey'));
-    await see(ward, 'provider-refused');
+    await seeFailure('provider-refused');
     await inspect(ward, 'locked-out');
     await signInAtProvider();
     await see(ward, 'This account is disabled');
