@@ -20,7 +20,7 @@ const FOREIGN_NODE = 'west';
  */
 export const searchStep: DemoStep = {
   number: 4,
-  title: "Alice searches the encrypted record for Maria's heart rates, and prescribes a medicine.",
+  title: "Alice searches the encrypted record for Maria's heart rates, and records a medicine.",
   needs: [2, 3],
   async run(demo) {
     const alice = demo.actor('alice');
@@ -58,7 +58,7 @@ export const searchStep: DemoStep = {
         `The search through the ${FOREIGN_NODE} node found ${found.hits.length} heart rates in ${found.ms.toFixed(0)} ms, and all match the uploaded bytes.`,
         `The result is proven complete up to block ${found.height} (lanes: ${found.lanes}, proofs: ${found.proofs}).`,
         'An answer with one altered bit was rejected.',
-        `Alice prescribed ${MEDICINE}, and recorded an allergy, a diagnosis and a heart rate from two years ago.`,
+        `Alice recorded ${MEDICINE}, an allergy, a diagnosis and a heart rate from two years ago.`,
       ],
     };
   },
