@@ -6,7 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -199,6 +199,8 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
 const startMs = performance.now();
 // All temporary files go into this folder. Its name is short because Unix socket paths have a length limit.
 const scratch = await mkdtemp(join(tmpdir(), 'phr-'));
+// Tests that give up root's rights must still reach their own folders in it.
+await chmod(scratch, 0o711);
 const tally = await main(process.argv.slice(2), scratch).catch((error: unknown) => failure(String(error)));
 if (tally.failed > 0 && tally.files.length > 0) say(`temporary files are kept in ${scratch}`);
 else await rm(scratch, { recursive: true, force: true, maxRetries: 3 });
