@@ -321,7 +321,7 @@ describe('a doctor in charge', () => {
     const receipt = await (await saving).path();
 
     // The printout has the opened records, the proof line, the issuer and the reader, and nothing unopened.
-    const sheet = bob.locator('.print-only').getByText(uiText('doctor.granted.sheet'));
+    const sheet = bob.locator('.print-only').getByText(uiText('doctor.granted.sheet.reader'));
     expect(await sheet.isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'print' });
     expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*viewed by.*Okoye/s);
