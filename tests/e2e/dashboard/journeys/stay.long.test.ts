@@ -126,7 +126,10 @@ it('notifies the practice of admissions and emergencies, and alerts another memb
   await confirm(surgery, uiText('desk.end-emergency'));
   await confirm(surgery, uiText('desk.bar'));
   await see(surgery, uiText('desk.watch.barred'));
-  await click(surgery, uiText('team.card-use.seen'));
+  await surgery
+    .getByRole('region', { name: uiText('desk.watch.title') })
+    .getByRole('button', { name: uiText('team.card-use.seen') })
+    .click();
   await see(surgery, uiText('desk.watch.none'));
   expect(await gp.carePeriods.of(patient)).toMatchObject({ periods: [{ team: practice }], barred: [ward] });
 
