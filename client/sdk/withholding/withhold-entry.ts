@@ -15,6 +15,7 @@ import { markSummaries, withholdQuotes } from './quotes.ts';
 import { idOf, isEvidence, RelatedRecords, type Related } from './related-records.ts';
 import { markEvidence } from './repair.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { ProvenView } from '../ledger/proven-view.ts';
 
 /** The options of `chart.withhold` and `chart.stopWithholding`. */
 export interface WithholdOptions extends Omit<CallOptions, 'known'> {
@@ -38,8 +39,10 @@ export async function markEntry(
   context: ChartContext,
   id: Uint8Array,
   mark: 'chosen' | 'lifted',
-  { dryRun = false, ...options }: WithholdOptions,
+  { dryRun = false, ...given }: WithholdOptions,
 ): Promise<WithholdResult> {
+  // Each mark empties this view, so the searches that follow it see every earlier write.
+  const options: CallOptions = { ...given, known: new ProvenView() };
   const { client, records: chart } = context;
   const patient = await patientToChange(context, options);
   const [marks, { acts, grounds }] = await Promise.all([

@@ -13,8 +13,9 @@ import {
   describeProfessional,
   institutionDisplayName,
   isPresentPatient,
-  lookUpPerson,
+  lookUpPeople,
   parseHexId,
+  type DirectoryPerson,
   type Professional,
 } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -85,16 +86,22 @@ interface DirectedRequest {
   direction: DoctorRequest['direction'];
 }
 
+const otherPartyOf = ({ request, direction }: DirectedRequest): Uint8Array =>
+  direction === 'to-me' ? request.from : request.to;
+
 async function requestRows(
   context: WorkerContext,
   all: readonly DirectedRequest[],
 ): Promise<DoctorRequest[]> {
-  const patients = await namesOfPatients(
-    context,
-    all.map(({ request }) => toHex(request.patient)),
-  );
+  const [patients, who] = await Promise.all([
+    namesOfPatients(
+      context,
+      all.map(({ request }) => toHex(request.patient)),
+    ),
+    lookUpPeople(context.signedIn().client, all.map(otherPartyOf), { signal: context.signal }),
+  ]);
   const rows = await mapConcurrently(all, async (each) => ({
-    ...(await requestRow(context, each)),
+    ...(await requestRow(context, each, who(otherPartyOf(each)))),
     patientName: patients.get(toHex(each.request.patient))?.name ?? '',
   }));
   return rows.toSorted((a, b) => b.timeMs - a.timeMs);
@@ -103,10 +110,10 @@ async function requestRows(
 async function requestRow(
   context: WorkerContext,
   { request, direction }: DirectedRequest,
+  other: DirectoryPerson,
 ): Promise<Omit<DoctorRequest, 'patientName'>> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const other = await lookUpPerson(client, direction === 'to-me' ? request.from : request.to, options);
   const message = direction === 'to-me' ? await readRequestMessage(client, request, options) : '';
   return {
     id: toHex(request.id),

@@ -6,14 +6,14 @@ import { toHex } from '#crypto';
 import { mapConcurrently, type AccessList, type PersonAccess } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { guardianshipRow } from '../guardianships.ts';
-import { chartOf, type ChartAccess } from '../record/chart-access.ts';
+import { chartOf, readingContext, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { areTeamsAvailable, byName, lookUpTeams } from '../team/teams.ts';
 import { grantRows } from './sharing.ts';
 
 export async function getAccessList(context: WorkerContext, whose?: WriteTarget) {
-  const chart = await requireWriteAccess(context, whose?.patient);
+  const chart = await requireWriteAccess(readingContext(context), whose?.patient);
   const { client, patient, options } = chart;
   const list = await chartOf(chart).accessList(options);
   const { doctors, covers, guardians, teams, emergencies, dormantTeam, barredTeams } = list;
