@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
 import { readAuditCount, readNextSequence } from '#consensus/ledger';
 import { CHAIN_BLOCKS_MAX } from '#node/api';
@@ -73,6 +73,13 @@ const ROLES: Readonly<Record<string, string>> = {
   nina: 'staff',
 };
 
+/** No page scans the blocks, but this SDK call does at a node that has no lists. */
+const LISTING: (typeof HOME_PAGE_CALLS)[number] = [
+  'listing',
+  'administrator 0 0',
+  (context) => context.signedIn().client.people.listed([network.nodes[0]!.id], ['doctor']),
+];
+
 const cwd = mkdtempSync(join(tmpdir(), 'phr-age-'));
 let clinic: AgedClinic;
 let network: FakeNetwork;
@@ -104,7 +111,7 @@ beforeAll(async () => {
   ({ network } = clinic);
   ids['$record'] = toHex(await writeLifetimeRecords(clinic));
   network.tampering = HONEST;
-  for (const page of HOME_PAGE_CALLS) young.set(page[0], await spentOn(page));
+  for (const page of [...HOME_PAGE_CALLS, LISTING]) young.set(page[0], await spentOn(page));
   idleUntil(network, network.height + SOME_BLOCKS);
   meter = await openCostMeter(network);
   node = writeNodeFiles(network, cwd, meter.ports[0]);
@@ -114,11 +121,11 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true });
 });
 
-test('control: a page that has to scan the blocks costs more than one that does not', async () => {
+test('control: a call that has to scan the blocks costs more than one that does not', async () => {
+  expect(await excessOf(LISTING)).toEqual([]);
   network.tampering = { ...HONEST, isWithoutDirectory: true };
-  const excess = await excessOf(HOME_PAGE_CALLS[1]!);
-  network.tampering = HONEST;
-  expect(excess).toHaveLength(2);
+  onTestFinished(() => void (network.tampering = HONEST));
+  expect(await excessOf(LISTING)).toHaveLength(2);
 });
 
 describe('with many blocks and keys', () => {

@@ -1,4 +1,5 @@
 import {
+  compareBytes,
   deriveCompartment,
   keywordKey,
   linkOf,
@@ -14,6 +15,7 @@ import { ANCHOR_RECORDS_MAX, readNextSequence, stateKeys, storedHashOf } from '#
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
 import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
+import { CHECKED_KEYWORD } from '../../../../client/sdk/withholding/marks.ts';
 import { readBundleEntries, SYNTHEA_BUNDLES } from '../../clinical/synthea.ts';
 import { openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
@@ -100,12 +102,17 @@ async function anchorOnly(
   const category = 'vital-signs';
   const { seed, generation } = writer.vault.keyrings[0]!.seeds.find((one) => one.category === category)!;
   const compartment = deriveCompartment(backend, seed, { category, generation, period });
-  const listed = keywordKey(writerKit(backend, compartment, patient, generation).ixLane, '*');
+  const { ixLane } = writerKit(backend, compartment, patient, generation);
+  const [listed, checked] = [keywordKey(ixLane, '*'), keywordKey(ixLane, CHECKED_KEYWORD)];
   for (let first = 0; first < count; first += ANCHOR_RECORDS_MAX) {
     const next = readNextSequence((key) => network.state.get(key), patient, patient);
     const records = Array.from({ length: Math.min(ANCHOR_RECORDS_MAX, count - first) }, (_, i) => {
       const nonce = sha256(uint32(next + i));
-      const tags = [...NO_WORDS, searchTag(listed, first + i)];
+      // Without this tag in each anchor, the first share would try to open all of its records.
+      const own = i === 0 ? [searchTag(checked, first / ANCHOR_RECORDS_MAX)] : [];
+      const tags = [...NO_WORDS.slice(own.length), ...own, searchTag(listed, first + i)].toSorted(
+        compareBytes,
+      );
       return { nonce, header: linkOf('dag-cbor', nonce), sequence: next + i, previous: null, tags };
     });
     const stored = records.map(({ nonce, header }) => ({

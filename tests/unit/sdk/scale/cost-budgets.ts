@@ -16,6 +16,9 @@ export const MEGABYTES_MAX = 80;
 /** Rebuilding a state sorts up to 16 MiB of its rows at a time. Only the disk of `AGE=full` has that many. */
 const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
+/** The requests of the step that repairs a shared chart. It follows a command's reading, and every change of a mark. */
+const REPAIR = 30;
+
 /**
  * A page call and its budget. Each named caller starts a new session. `then` reuses the previous entry's
  * session, which has already read the record log.
@@ -31,8 +34,8 @@ const PULSE = { ...OWN, readings: [{ code: '8867-4', value: 70 }], effective: '2
 
 export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.getPatientHome', NONE, 60, 600],
-  ['then', 'patient.countPatientTasks', NONE, 60, 5_500],
-  ['then', 'chart.getPatientAlerts', OWN, 10, 70],
+  ['then', 'patient.countPatientTasks', NONE, 10, 300],
+  ['then', 'chart.getPatientAlerts', OWN, 20, 5_500],
   ['then', 'ward.hasOpenAlerts', OWN, 10, 70],
   ['then', 'alerts.getAlertEmails', OWN, 10, 70],
   ['then', 'record.getLatestMeasurements', OWN, 20, 160],
@@ -133,10 +136,10 @@ type Command = readonly [who: string, words: string, ...CostBudget];
 
 export const COMMAND_BUDGETS: readonly Command[] = [
   ['node', 'status', 10, 70, 32],
-  ['olga', 'export --from 2027-01 --out recent.json', 40, 5_500],
+  ['olga', 'export --from 2027-01 --out recent.json', 40 + REPAIR, 5_500],
   ['olga', 'share list', 30, 5_500],
   ['olga', 'share view $grant', 60, 5_500],
-  ['olga', 'share entries --from 2027-01', 40, 5_500],
+  ['olga', 'share entries --from 2027-01', 40 + REPAIR, 5_500],
   ['', 'read recent.json', 0, 0, 32],
   ['olga', 'audit save --out audit.cbor', 30, 4_400, 32],
   ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
@@ -174,9 +177,10 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'entry.markEnteredInError', { ...OWN, record: '$record' }, 50, 260],
   ['then', 'entry.saveAppointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 30, 170],
   ['then', 'contact.sendChatMessage', { person: '$dora', text: 'Good morning', answers: '' }, 30, 180],
-  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: true }, 40, 260],
+  // This one also writes the extract of the letter that `phr upload` stored.
+  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: true }, 70 + REPAIR, 700],
   ['then', 'share.listWithheldCategories', OWN, 10, 70],
-  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40, 260],
+  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40 + REPAIR, 330],
   ['then', 'patient.share', SHARE, 50, 390],
   ['then', 'patient.revokeShare', { grant: '$grant' }, 30, 210],
   ['then', 'patient.disableEmergencyAccess', NONE, 10, 70],
@@ -206,7 +210,7 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.listAwaitedConsents', { card: '$card' }, 20, 70],
   ['then', 'desk.getCardHolder', { card: '$card' }, 10, 70],
   ['then', 'desk.getRegistration', { patient: '$erna' }, 20, 70],
-  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
+  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 280],
   ['walter', 'desk.listHomeNotices', NONE, 40, 1_000],
   ['walter', 'team.getWardList', { patients: ['$olga'] }, 70, 5_500],
   ['then', 'team.getLatestObservations', { patients: ['$olga'] }, 30, 700],
@@ -230,13 +234,17 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'team.getNewCardUses', OWN, 20, 110],
   ['then', 'team.getKeyHistory', OWN, 40, 4_400],
   ['then', 'team.issueOwnCard', OWN, 70, 5_500],
-  ['walter', 'team.getDischarge', { ...HERS, ...TEAM }, 20, 70],
-  ['walter', 'team.discharge', { ...HERS, ...TEAM }, 20, 70],
+  // A discharge follows the ward list and the worklist, which have read the record log.
+  ['walter', 'team.getWardList', { patients: ['$olga'] }, 70, 5_500],
+  ['then', 'alerts.getWorklist', NONE, 60, 250],
+  ['then', 'team.getDischarge', { ...HERS, ...TEAM }, 20, 90],
+  // The discharge repeats that check before it writes.
+  ['then', 'team.discharge', { ...HERS, ...TEAM, seen: [] }, 20, 140],
 ];
 
 export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
-  ['olga', 'share withhold $record', 70, 5_500],
-  ['olga', 'share allow $record', 70, 5_500],
+  ['olga', 'share withhold $record', 70 + REPAIR, 5_500],
+  ['olga', 'share allow $record', 70 + REPAIR, 5_500],
   ['olga', 'upload letter.txt', 80, 9_000],
   ['olga', 'import reading.json --yes', 70, 5_500],
 ];

@@ -34,6 +34,9 @@ const QUIET_MS = 30;
 const backend = await createNativeBackend();
 let session: { client: PhrClient; role: string } | undefined;
 
+/** The open work that the previous call listed. A page sends it back to confirm a departure. */
+let seen: unknown;
+
 let [asked, answered] = [0, 0];
 const { fetch: send } = globalThis;
 /**
@@ -49,8 +52,8 @@ globalThis.fetch = (input, init) => {
 
 /** Waits until requests pause, because background work that a page starts counts towards its cost. */
 async function quiet(): Promise<void> {
-  for (let seen = -1; seen !== asked || answered !== asked;) {
-    seen = asked;
+  for (let before = -1; before !== asked || answered !== asked;) {
+    before = asked;
     await setTimeout(QUIET_MS);
   }
 }
@@ -71,7 +74,13 @@ async function open({ call, input, session: begun }: PageTask): Promise<unknown>
     session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
     await session.client.signIn();
   }
-  return await handlers.get(call)!(benchWorkerContext(session!.client, session!.role), input as never);
+  const given = input instanceof Object && 'seen' in input ? { ...input, seen } : input;
+  const answer = await handlers.get(call)!(
+    benchWorkerContext(session!.client, session!.role),
+    given as never,
+  );
+  seen = answer instanceof Object && 'seen' in answer ? answer.seen : undefined;
+  return answer;
 }
 
 async function run(words: string[], cwd: string): Promise<void> {
