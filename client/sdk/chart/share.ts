@@ -35,7 +35,7 @@ export interface ShareInit extends Pick<
   /** Adds every month before `months` that has records. */
   readonly includeEarlier?: boolean;
   /**
-   * Adds the current allergies, medicines, conditions, directives, alerts and vaccinations, whatever their dates. Before
+   * Adds what the key information lists, including stopped medicines, and all vaccinations, whatever their dates. Before
    * rules version 6, this shares their categories' other entries of the same months too.
    */
   readonly includeCurrent?: boolean;

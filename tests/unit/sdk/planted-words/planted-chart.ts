@@ -74,6 +74,17 @@ export class PlantedChart {
     return this.preset('opinion', withTreatment(this.preset('opinion', { categories: [] }), this.#world.now));
   }
 
+  /** One month of medicines from long ago, with the current ones. */
+  longAgo(): ShareValues {
+    const month = LONG_AGO.slice(0, 7);
+    return this.preset('opinion', {
+      categories: ['medication'],
+      from: month,
+      to: month,
+      includeCurrent: true,
+    });
+  }
+
   randomForms(numRuns: number): ShareValues[] {
     const form = fc.record({
       categories: fc.subarray([...SHAREABLE_CATEGORIES], { minLength: 1 }),
@@ -109,8 +120,8 @@ export class PlantedChart {
     const shown = new Set(wordsIn(await readChart(delegate.chart({ grant }))));
     const opened = new Set(wordsIn(await openEverything(this.#world, delegate, grant)));
     const outcome = {
-      leaked: [...opened.difference(new Set(this.#words.allowed(form)))],
-      lost: this.#words.promised(form).filter((word) => !shown.has(word)),
+      leaked: [...opened.difference(new Set(this.#words.allowed(form, this.#world.now)))],
+      lost: this.#words.promised(form, this.#world.now).filter((word) => !shown.has(word)),
       overlookedByThisTest: [...shown.difference(opened)],
     };
     expect.soft(outcome, JSON.stringify(form)).toEqual({ leaked: [], lost: [], overlookedByThisTest: [] });

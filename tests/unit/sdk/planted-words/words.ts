@@ -1,4 +1,5 @@
 /** Planted words, and what the share form promises about each. This model shares no code with the product's filing. */
+import { DAY_MS } from '#base';
 import type { ShareValues } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 
 /** Where a person would expect a fact to be. */
@@ -8,11 +9,16 @@ export interface Place {
   readonly day?: string;
   /** A current allergy, medicine, condition, alert or directive. */
   readonly isCurrent?: boolean;
+  /** A medicine that ended on `day`. The form's current entries are "what Key information lists, including stopped medicines". */
+  readonly isEnded?: boolean;
   /** Stated only by a document, so that just a share for treatment with current entries must have it. */
   readonly isQuoted?: boolean;
   /** The form allows a share to open the fact from here, but does not promise it. */
   readonly isOptional?: boolean;
 }
+
+/** How long Key information lists a finished course. */
+const ENDED_LISTED_MS = 92 * DAY_MS;
 
 /** Words have only letters, so that a search keyword keeps them whole. */
 export const wordsIn = (text: string): string[] => text.toLowerCase().match(/zq[a-z]+qz/g) ?? [];
@@ -29,15 +35,15 @@ export class Words {
   }
 
   /** The words that the colleague must be able to read. */
-  promised(form: ShareValues): string[] {
+  promised(form: ShareValues, nowMs: number): string[] {
     return this.#where(
-      (place) => covers(form, place) && !place.isOptional && (!place.isQuoted || form.includeCurrent),
+      (place) => covers(form, place, nowMs) && !place.isOptional && (!place.isQuoted || form.includeCurrent),
     );
   }
 
   /** The words that the colleague may be able to read. */
-  allowed(form: ShareValues): string[] {
-    return this.#where((place) => covers(form, place));
+  allowed(form: ShareValues, nowMs: number): string[] {
+    return this.#where((place) => covers(form, place, nowMs));
   }
 
   #where(isChosen: (place: Place) => boolean): string[] {
@@ -45,9 +51,14 @@ export class Words {
   }
 }
 
-function covers(form: ShareValues, { category, day, isCurrent, isQuoted }: Place): boolean {
+function covers(
+  form: ShareValues,
+  { category, day, isCurrent, isEnded, isQuoted }: Place,
+  nowMs: number,
+): boolean {
   if (!form.categories.includes(category) || (isQuoted && form.purpose !== 'TREAT')) return false;
-  if (isQuoted || (isCurrent && form.includeCurrent)) return true;
+  const isListed = isCurrent || (isEnded && nowMs - Date.parse(day!) < ENDED_LISTED_MS);
+  if (isQuoted || (isListed && form.includeCurrent)) return true;
   if (day === undefined) return form.withUndated;
   return form.from <= day.slice(0, 7) && day.slice(0, 7) <= form.to;
 }

@@ -147,7 +147,11 @@ function resourcesOf(writing: Writing, prefix: string) {
       effectiveDateTime: time,
       presentedForm: [attached('scan')],
     },
-    ...prescription('ended', 'completed', dated('ended drug', 'medication')),
+    ...prescription(
+      'ended',
+      'completed',
+      plant('ended drug', { category: 'medication', day, isEnded: true }),
+    ),
     ...prescription('current', 'active', current('current drug', 'medication')),
     ...prescription('hidden', 'active', plant('restricted drug'), { meta: RESTRICTED }),
     {
