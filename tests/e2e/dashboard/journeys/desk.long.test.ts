@@ -106,6 +106,8 @@ it('warns about a duplicate record, and copies its entries after two people have
   await openRegistration(duplicate);
   // Her client merges the records by itself.
   await see(doctor, uiText('desk.merge.finished'));
+  await see(doctor, uiText('team.closed.duplicate'));
+  expect(await doctor.getByText(uiText('design.gap.duplicate')).count()).toBe(0);
   await inspect(doctor, 'copied');
   await doctor.getByRole('link', { name: uiText('team.closed.survivor') }).click();
   await see(doctor, 'VOGEL, Erna');

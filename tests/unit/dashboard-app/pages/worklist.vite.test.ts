@@ -9,10 +9,14 @@ import {
   ReviewPanel,
   UrgentPanel,
 } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { currentPath } from '../../../../dashboard/app/router/location.ts';
+import { UrgentBanner } from '../../../../dashboard/app/shell/urgent-banner.tsx';
+import { WORKLIST_PATH } from '../../../../dashboard/app/state/tasks.ts';
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
 import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 
-// The real module reads the browser's address when it loads.
+// The real modules read the browser's address when they load.
+vi.mock('../../../../dashboard/app/router/location.ts', () => ({ currentPath: { value: '' } }));
 vi.mock('../../../../dashboard/app/state/profile.ts', () => ({ actingFor: { value: '' } }));
 
 beforeAll(loadStaffTexts);
@@ -60,4 +64,28 @@ it('shows a single button, which names every value, for values from the same rec
     { records: ['01', '02'], text: 'Acknowledge all', about: expect.stringMatching(/191.*25.*192/) },
     { records: ['03'], text: 'Acknowledge' },
   ]);
+});
+
+it("the banner counts urgent values, and names a patient's newest two on her chart", () => {
+  const alerts = [191, 192, 193].map((value, i) => ({ ...pulseAlert(value, i + 1), lastMs: i }));
+  const person = { name: 'Erna', born: '' };
+  const charts = [
+    { patient: '0a', grant: null, person, alerts },
+    { patient: '0b', grant: null, person, alerts: [pulseAlert(25, 4)] },
+  ];
+  worklist.value = { charts, isWhole: true };
+  const bannerAt = (path) => {
+    currentPath.value = path;
+    return UrgentBanner()?.props;
+  };
+  expect(bannerAt('/doctor/patients').text).toBe(t('urgent.banner', { count: 4 }));
+  expect(bannerAt(WORKLIST_PATH)).toBeUndefined();
+
+  const onChart = bannerAt('/doctor/patients/0a');
+  expect(onChart.text.match(/\b(?:19\d|25)\b/g)).toEqual(['193', '192']);
+  expect(onChart.children[1].props.children).toBe(t('urgent.banner.others', { number: 2 }));
+
+  const onValue = bannerAt(`/doctor/patients/0a/records/${alerts[0].id}`);
+  expect(onValue.text.match(/\b19\d\b/g)).toEqual(['191']);
+  expect(onValue.children[0].props.records).toEqual(['01']);
 });
