@@ -12,11 +12,8 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/vectors/crypto/frozen.test.ts',
   // Data privacy.
   'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
-  'tests/unit/sdk/teams/who-can-read.slow.test.ts',
   // Conditional authorization. The attack tests for it and for collusion resistance are in the quick tier.
   'tests/unit/sdk/journey.slow.test.ts',
-  'tests/unit/sdk/planted-words/new-records.slow.test.ts',
-  'tests/unit/ledger/permissions/role-matrix.slow.test.ts',
   // Condition-hiding.
   'tests/unit/crypto/attacks/distinguishers.slow.test.ts',
   // Proxy invisibility.

@@ -66,17 +66,15 @@ function run(program: string, args: string[], environment: NodeJS.ProcessEnv, pr
   });
 }
 
-/** Runs the static checks until one fails. */
+/** Runs the static checks at once, because most of them use a single core. */
 async function staticChecks(environment: NodeJS.ProcessEnv): Promise<TestTally> {
-  let tally = EMPTY_TALLY;
-  for (const { name, command, args } of STATIC_CHECKS) {
-    const startMs = performance.now();
+  const startMs = performance.now();
+  const tallies = STATIC_CHECKS.map(async ({ name, command, args }) => {
     const ok = (await run(join(TOOLS, command), args, environment)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
-    if (!ok) return addTallies(tally, failure(`gate: ${name}`));
-    tally = { ...tally, passed: tally.passed + 1 };
-  }
-  return tally;
+    return ok ? { ...EMPTY_TALLY, passed: 1 } : failure(`gate: ${name}`);
+  });
+  return (await Promise.all(tallies)).reduce(addTallies);
 }
 
 async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<TestTally> {
