@@ -188,7 +188,7 @@ const sharing = {
 } satisfies Handlers;
 
 const treatment = {
-  /** What a colleague is told about his share: whose record it is, and what he may write. */
+  /** The terms of a colleague's share: whose record it is, and what he may write. */
   async readShare(session, grant: string) {
     const chart = session.client().chart({ grant: fromHex(grant) });
     const share = await chart.receivedShare();
@@ -298,7 +298,7 @@ const emergencies = {
 } satisfies Handlers;
 
 const audit = {
-  /** What other people changed in the person's own record. */
+  /** Other people's changes to the person's own record. */
   async news(session) {
     const { charts } = await session.client().news.list();
     return charts.flatMap(({ items }) =>

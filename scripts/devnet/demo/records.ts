@@ -52,7 +52,7 @@ export function heartRate(patient: string, value: number, timeMs: number) {
   };
 }
 
-/** What Alice writes at a consultation. */
+/** Alice's entries from a consultation. */
 export function consultation(patient: string, timeMs: number) {
   const [subject, date] = [subjectOf(patient), new Date(timeMs).toISOString()];
   return {
