@@ -1,6 +1,6 @@
 /** Runs the worker's handlers with the browser's cryptography and stores, and counts what they cost. */
 import { toHex } from '#crypto';
-import { API_PREFIX, createClient, type PhrClient } from '#client/sdk';
+import { API_PREFIX, createClient, flushCachedViews, type PhrClient } from '#client/sdk';
 import { loadFastGroup, workerBackend } from '../../../../dashboard/app/worker/account/worker-backend.ts';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
@@ -68,7 +68,11 @@ export class MeteredBrowser {
     endScreens(client);
     // Real nodes index each block as it is committed.
     while (this.#network.recordLog.read(client.keys.id, [], 1) === undefined);
-    const cost = await this.#meter.measure((mark) => job(call, client, mark));
+    const cost = await this.#meter.measure(
+      (mark) => job(call, client, mark),
+      // A long view is compressed in another thread before it is saved.
+      () => flushCachedViews(client),
+    );
     this.#network.requests.length = 0;
     return cost;
   }

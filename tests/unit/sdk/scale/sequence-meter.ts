@@ -91,8 +91,11 @@ export class SequenceMeter {
     return promise;
   };
 
-  /** Only one job may be measured at a time in a process. */
-  async measure(job: (mark: Mark) => Promise<unknown>): Promise<JobCost> {
+  /**
+   * Only one job may be measured at a time in a process.
+   * @param finish waits for background work that `LocalWork` cannot follow
+   */
+  async measure(job: (mark: Mark) => Promise<unknown>, finish?: () => Promise<void>): Promise<JobCost> {
     using local = new LocalWork();
     if (isTracing()) startTrace();
     const spent = (this.#spent = { bytes: 0, requests: 0, transactions: 0 });
@@ -103,7 +106,7 @@ export class SequenceMeter {
     const marks: Record<string, Sequence> = {};
     let [clientMs, isRunning] = [-cpuMs(), true];
     const ended = job((name) => void (marks[name] ??= this.#now)).then(() => this.#now);
-    void Promise.allSettled([ended]).then(() => (isRunning = false));
+    void Promise.allSettled([ended.then(finish)]).then(() => (isRunning = false));
     for (let isQuiet = false; ;) {
       await local.settled();
       if (this.#held.size === 0 && isQuiet) break;
