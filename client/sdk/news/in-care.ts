@@ -21,16 +21,16 @@ export async function patientsInCare(
   options: CallOptions,
 ): Promise<Candidates> {
   const saved = await savedCareIndex(client);
-  const teamsOf = (): string[] => saved.teams.map(({ id }) => id);
   // Without options, this shares its first request with the refresh of the index.
   const changesOf = (teams: readonly string[]): Promise<ChangedPatients> =>
     client.changes.patients({
       watchers: [client.keys.id, ...teams.map((id) => fromHex(id))],
       since: { timeMs: sinceMs },
     });
-  const assumed = teamsOf();
+  const assumed = saved.teamIds;
   const [index, changes] = await Promise.all([currentCareIndex(client, options), changesOf(assumed)]);
-  const { patients: listed } = teamsOf().join() === assumed.join() ? changes : await changesOf(teamsOf());
+  const { patients: listed } =
+    index.teamIds.join() === assumed.join() ? changes : await changesOf(index.teamIds);
   const patients = index.patients
     .filter((one) => !one.facts.isErased && (isInCharge(one) || index.fullPeriods(one).length > 0))
     .toSorted((a, b) => b.facts.writtenMs - a.facts.writtenMs);

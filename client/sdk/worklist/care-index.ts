@@ -121,6 +121,11 @@ export class CareIndex {
     return this.#teams?.teams ?? [];
   }
 
+  /** The hex ids of `teams`. They are saved with the index, so they are known before its first refresh. */
+  get teamIds(): readonly string[] {
+    return this.#stored.teamIds;
+  }
+
   get isDoctor(): boolean {
     return this.#stored.isDoctor === true;
   }
