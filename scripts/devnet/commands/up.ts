@@ -53,7 +53,7 @@ genesis, and a second "up" resumes where the first one stopped.
 
 The "empty" scenario has only administrators. The "clinic" scenario adds patients with charts and a month of wearable
 data, doctors, studies, requests, grants and emergencies. It also starts FHIR servers for a doctor and an institution, an
-HL7 v2 listener, a gateway for phone apps and an OpenID provider (see "env"). It needs four nodes, takes a few minutes,
+HL7 v2 listener, a gateway for phone apps and an OpenID provider (see "env"). It needs four nodes, takes about a minute,
 and is kept by a later "up".`,
   options: {
     '--scenario <name>': {
