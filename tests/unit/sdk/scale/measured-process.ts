@@ -74,10 +74,10 @@ async function open({ call, input, session: begun }: PageTask): Promise<unknown>
     session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
     await session.client.signIn();
   }
-  const given = input instanceof Object && 'seen' in input ? { ...input, seen } : input;
+  if (input instanceof Object && 'seen' in input) input.seen = seen;
   const answer = await handlers.get(call)!(
     benchWorkerContext(session!.client, session!.role),
-    given as never,
+    input as never,
   );
   seen = answer instanceof Object && 'seen' in answer ? answer.seen : undefined;
   return answer;
