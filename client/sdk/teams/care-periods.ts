@@ -19,6 +19,7 @@ import type { Departure, DepartureOptions } from '../keyring/departure.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { withView } from '../ledger/proven-view.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -104,7 +105,8 @@ export class CarePeriods {
     init: CareTerms & { readonly card: string },
     options: CallOptions = {},
   ): Promise<Submitted & { patient: Uint8Array }> {
-    const card = await scanCard(this.#connection, init.card, options);
+    const checking = withView(options);
+    const card = await scanCard(this.#connection, init.card, checking);
     const { patient } = card;
     const { team } = init;
     const { state, keys } = this.#connection;
@@ -116,11 +118,11 @@ export class CarePeriods {
           readCardStatus(get, patient, block.timeMs).state === 'unsealed' &&
           standing(get, patient, keys.id, block).scope === null,
       }),
-      options,
+      checking,
     );
     // Refuse, or the team would care for a patient whose record it cannot open.
     if (isUseless) throw errorFor('card-not-active');
-    const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, options)) };
+    const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, checking)) };
     const submitted = await this.#connection.submission.submit(
       'care.open',
       withConsent(this.#connection, card, 'care.open', body),

@@ -14,6 +14,7 @@ import {
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { withView } from '../ledger/proven-view.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { UploadInit } from '../records/seal-and-upload.ts';
@@ -202,11 +203,12 @@ export class RosterEntries {
   ): Promise<void> {
     try {
       const { state } = this.#connection;
-      if (!(await followState(state, (get, { height }) => hasRoster(get, height), options))) return;
-      const [entry] = await this.read(team, [patient], options);
+      const reading = withView(options);
+      if (!(await followState(state, (get, { height }) => hasRoster(get, height), reading))) return;
+      const [entry] = await this.read(team, [patient], reading);
       if (typeof entry === 'object') return;
-      await this.writingKey(team, options);
-      const details = await readDetails({ ...source, state }, patient, options);
+      await this.writingKey(team, reading);
+      const details = await readDetails({ ...source, state }, patient, reading);
       if (details) await this.update([{ patient, details }], options);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

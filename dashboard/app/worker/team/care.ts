@@ -2,7 +2,7 @@
 import { DAY_MS } from '#base';
 import { equalBytes, toHex, type Scope } from '#crypto';
 import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
-import { followState, writeOwnerOnce } from '#client/sdk';
+import { followState, withView, writeOwnerOnce } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
@@ -52,8 +52,9 @@ export async function getCare(context: WorkerContext, input: { patient: string }
 export async function admit(context: WorkerContext, input: { team: string; card: string }): Promise<string> {
   const { client, options } = callerOf(context);
   const [team, card] = [parseHexId(input.team), input.card.trim()];
-  const patient = await client.cards.patientOf(card, options);
-  const { periods } = await client.carePeriods.of(patient, options);
+  const checking = withView(options);
+  const patient = await client.cards.patientOf(card, checking);
+  const { periods } = await client.carePeriods.of(patient, checking);
   if (!periods.some((period) => period.untilMs === null && equalBytes(period.team, team)))
     await client.carePeriods.admit({ card, team }, options);
   return toHex(patient);
