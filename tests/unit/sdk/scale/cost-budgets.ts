@@ -17,7 +17,7 @@ export const MEGABYTES_MAX = 80;
 const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
 /** The requests of the step that repairs a shared chart. It follows a command's reading, and every change of a mark. */
-const REPAIR = 30;
+const REPAIR = 20;
 
 /**
  * A page call and its budget. Each named caller starts a new session. `then` reuses the previous entry's
@@ -180,7 +180,7 @@ export const WRITE_BUDGETS: readonly Page[] = [
   // This one also writes the extract of the letter that `phr upload` stored.
   ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: true }, 70 + REPAIR, 700],
   ['then', 'share.listWithheldCategories', OWN, 10, 70],
-  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40 + REPAIR, 330],
+  ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40 + REPAIR, 260],
   ['then', 'patient.share', SHARE, 50, 390],
   ['then', 'patient.revokeShare', { grant: '$grant' }, 30, 210],
   ['then', 'patient.disableEmergencyAccess', NONE, 10, 70],
@@ -210,7 +210,7 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.listAwaitedConsents', { card: '$card' }, 20, 70],
   ['then', 'desk.getCardHolder', { card: '$card' }, 10, 70],
   ['then', 'desk.getRegistration', { patient: '$erna' }, 20, 70],
-  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 280],
+  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
   ['walter', 'desk.listHomeNotices', NONE, 40, 1_000],
   ['walter', 'team.getWardList', { patients: ['$olga'] }, 70, 5_500],
   ['then', 'team.getLatestObservations', { patients: ['$olga'] }, 30, 700],
