@@ -5,7 +5,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 // oxlint-disable-next-line no-restricted-imports -- A client's files must survive a power cut as a node's do.
 import { replaceFile } from '#storage';
-import type { OfflineStore } from './sdk/offline/offline-store.ts';
+import type { OfflineStore } from './sdk/network/offline/offline-store.ts';
 
 const PARTIAL = '.new';
 

@@ -1,7 +1,7 @@
 import { at, codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
-import { HL7_ORIGINAL_SYSTEM } from './hl7/names.ts';
-import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
+import { HL7_ORIGINAL_SYSTEM } from './codes/hl7-names.ts';
+import { LOINC, VITAL_SIGN_CODES } from './codes/vital-sign-codes.ts';
 
 /**
  * The categories by which records are filed and shared (SCHEME 3). The list is short, so that a patient can

@@ -25,7 +25,7 @@ import { isCoded } from './meaning/directive.ts';
 import { createRecordContext, type RecordContext } from './meaning/record-context.ts';
 import { parentsOf } from './meaning/result-parents.ts';
 import { identifyTest } from './meaning/test-identity.ts';
-import { isBloodPressurePanel } from './measurement/known-tests.ts';
+import { isBloodPressurePanel } from './laboratory/known-tests.ts';
 
 /** The categories of the allergy, medication and problem lists, which are only safe to use when they are complete. */
 export const LIST_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];

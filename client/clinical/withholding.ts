@@ -2,9 +2,9 @@
  * Which resources stay out of shares without anybody's asking. It goes only by what a resource is and how its source
  * labelled it, and never guesses sensitivity from words or codes.
  */
-import { isOriginal, originalText } from './hl7/names.ts';
+import { isOriginal, originalText } from './codes/hl7-names.ts';
 import { originOf } from './identity/origin.ts';
-import { isXml, readCda } from './import/cda/attached-cda.ts';
+import { isXml, readCda } from './cda/attached-cda.ts';
 import { ALLERGY_NAME } from './meaning/sections.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
 

@@ -5,7 +5,7 @@ import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#clien
 import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/retention/pending-uploads.ts';
 import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
-import { INLINE_DOCUMENT_BYTES_MAX } from '../../client/sdk/files/documents.ts';
+import { INLINE_DOCUMENT_BYTES_MAX } from '../../client/sdk/records/files/documents.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
 import { TRUSTED_RATE_FACTOR } from '../../dashboard/security/rate-limits.ts';
 import { anonymousStreamLimits } from '../../dashboard/security/stream-quota.ts';

@@ -24,7 +24,7 @@ import { createClient } from '#client/sdk';
 import { loadConfig } from '#node/config';
 import { openLedgerStore } from '#storage';
 import { wrapsSchema } from '../../node/api/schemas/accounts.ts';
-import type { Connection } from '../../client/sdk/connection.ts';
+import type { Connection } from '../../client/sdk/network/connection.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { admitPatients, backend } from './support/transaction-sender.ts';
 import { packFiles } from '../support/packs.ts';

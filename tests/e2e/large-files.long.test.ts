@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { wrapRoot } from '#crypto';
 import { readNextSequence, stateKeys } from '#consensus/ledger';
-import { FILE_PART_BYTES } from '../../client/sdk/files/manifest.ts';
+import { FILE_PART_BYTES } from '../../client/sdk/records/files/manifest.ts';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
 import { signalNode, startDevnetNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import {
   findImportCycle,
   importViolations,
+  layerOf,
   parseImports,
   rawWrites,
   reachableModules,
@@ -67,15 +68,29 @@ describe('import boundaries', () => {
     expect(cycleWith("import type { A } from './a.ts';")).toEqual([]);
   });
 
-  it('interprets and files a resource without loading its display, even indirectly', () => {
-    const displayOf = (path: string): string[] =>
-      [...reachableModules(path, read).files].filter((file) => file.startsWith('client/clinical/display/'));
-    const below = sources.filter((path) =>
-      /^client\/clinical\/(meaning|datatypes|wording|filing|category)\b/.test(path),
-    );
-    expect(below).toContain('client/clinical/filing.ts');
-    for (const path of below) expect.soft(displayOf(path), path).toEqual([]);
-    expect(displayOf('client/clinical/import/record-preview.ts')).not.toEqual([]);
+  it('every file of the SDK and of the clinical formats belongs to a layer', () => {
+    expect(sources.filter((path) => layerOf(path) < 0)).toEqual([]);
+    expect(layerOf('client/sdk/new-feature/a.ts')).toBe(-1);
+  });
+
+  it.each([
+    ['client/sdk/records/store/a.ts', '../../chart/chart.ts', '../../keys/sealed-note.ts'],
+    ['client/sdk/lifecycle/a.ts', '../client.ts', './phr-client.ts'],
+    ['client/sdk/network/a.ts', '#client/sdk', '#client/clinical'],
+    ['client/clinical/meaning/a.ts', '../display/a.ts', '../codes/units.ts'],
+    ['client/clinical/filing.ts', './display/a.ts', './meaning/element.ts'],
+    ['client/clinical/codes/a.ts', '../filing.ts', '../resource.ts'],
+  ])('refuses an upward import in %s, in every form', (path, upward, allowed) => {
+    for (const form of [
+      "import { a } from 'X';",
+      "import type { A } from 'X';",
+      "export type * from 'X';",
+      "await import('X');",
+      "type A = import('X').A;",
+    ]) {
+      expect(importViolations(path, form.replace('X', upward)), form).toHaveLength(1);
+      expect(importViolations(path, form.replace('X', allowed)), form).toEqual([]);
+    }
   });
 
   const planted = sourcesPlanted.filter(

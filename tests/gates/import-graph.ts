@@ -70,6 +70,51 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   },
   { path: 'testing', mayImport: [...DAEMON, ...SDK, 'client'] },
 ];
+
+/**
+ * The layers of two packages, lowest first. A file may import from its own layer and from earlier ones, types
+ * included. Loose files have a place too, because a cycle of folders could otherwise pass through them.
+ */
+const LAYERS: Record<string, string[][]> = {
+  'client/sdk': [
+    ['network'],
+    ['keys'],
+    ['people'],
+    ['records'],
+    ['reading'],
+    ['writing'],
+    ['chart'],
+    ['teamwork'],
+    ['lifecycle'],
+    ['client.ts', 'connect.ts', 'create-account.ts', 'typed-client.ts', 'index.ts'],
+  ],
+  'client/clinical': [
+    ['resource.ts', 'records-error.ts', 'error-sentences.ts', 'escape-markup.ts', 'purpose.ts'],
+    ['json-bytes.ts', 'parse-bundle.ts', 'staff-entry.ts'],
+    ['streams'],
+    ['fhir-versions'],
+    ['codes'],
+    ['category.ts'],
+    ['wording'],
+    ['datatypes'],
+    ['cda'],
+    ['vitals'],
+    ['laboratory'],
+    ['identity'],
+    ['meaning'],
+    ['clinical-month.ts', 'filing.ts', 'parts.ts', 'withholding.ts'],
+    ['measurement'],
+    ['fhir'],
+    ['display'],
+    ['screening'],
+    ['search'],
+    ['hl7'],
+    ['export'],
+    ['import'],
+    ['research'],
+    ['index.ts'],
+  ],
+};
 const BROWSER_SAFE_PACKAGES = [
   'base',
   'crypto',
@@ -131,9 +176,16 @@ export function resolveImport(from: string, specifier: string): string | undefin
   return undefined;
 }
 
+/** The position of a file in its package's layers: 0 in a package without layers, and -1 if it has no place. */
+export function layerOf(file: string): number {
+  const root = packageOf(file);
+  const [name = ''] = file.slice(root.length + 1).split('/');
+  return LAYERS[root]?.findIndex((layer) => layer.includes(name)) ?? 0;
+}
+
 function mayImport(from: string, target: string): boolean {
   const [here, there] = [packageOf(from), packageOf(target)];
-  if (here === there) return true;
+  if (here === there) return layerOf(target) <= layerOf(from);
   // `crypto/` stays self-contained, so that it can be audited alone.
   if (there === 'base') return !here.startsWith('crypto');
   return PACKAGES.find(({ path }) => path === here)?.mayImport.includes(there) ?? false;

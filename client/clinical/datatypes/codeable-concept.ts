@@ -1,9 +1,9 @@
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { LOINC, vitalSignOf } from '../vitals/vital-sign-codes.ts';
+import { LOINC, vitalSignOf } from '../codes/vital-sign-codes.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { commonCodeName } from './code-names.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
-import { HL7_SYSTEM } from '../hl7/names.ts';
+import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 
 const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
 

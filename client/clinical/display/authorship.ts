@@ -1,5 +1,5 @@
 /** Phrases for an entry's authors and for its latest change. */
-import { changeOf } from '../fhir/clinical-change.ts';
+import { changeOf } from '../identity/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
 import type { JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';

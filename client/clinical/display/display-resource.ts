@@ -1,5 +1,5 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
-import { HL7_REPLACED_URL } from '../hl7/names.ts';
+import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
 import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
 import { changePhrase, refilingPhrase } from './authorship.ts';
@@ -10,7 +10,7 @@ import {
   isBareCode,
   nonEmptyText,
 } from '../datatypes/codeable-concept.ts';
-import { referenceText, resourceTypeText } from '../datatypes/element.ts';
+import { referenceText, resourceTypeText } from '../meaning/element.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { identityWarnings } from './identity-warnings.ts';
 import { narrativeText } from '../datatypes/narrative.ts';

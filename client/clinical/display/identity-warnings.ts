@@ -1,5 +1,5 @@
 import type { JsonObject, Resource } from '../resource.ts';
-import { referenceText, resourceName } from '../datatypes/element.ts';
+import { referenceText, resourceName } from '../meaning/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import { resourceSubject, type RecordContext } from '../meaning/record-context.ts';
 

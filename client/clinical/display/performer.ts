@@ -1,6 +1,6 @@
 import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { isStaffEntry } from '../staff-entry.ts';
-import { referenceText } from '../datatypes/element.ts';
+import { referenceText } from '../meaning/element.ts';
 import { isEmptyPhrase, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 

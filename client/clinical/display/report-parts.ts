@@ -2,7 +2,7 @@
  * Groups the resources from an HL7 message into the single report that a reader expects. It finds the
  * timeline entry under which each result, susceptibility panel, older version and original is shown.
  */
-import { isFromMessage, isOriginal } from '../hl7/names.ts';
+import { isFromMessage, isOriginal } from '../codes/hl7-names.ts';
 import { resourceKeyOf } from '../identity/reference.ts';
 import { at, objectsOf, type Resource } from '../resource.ts';
 import { parentsOf } from '../meaning/result-parents.ts';

@@ -6,7 +6,7 @@ import { compactJson } from '../json-bytes.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import type { Origin } from '../identity/origin.ts';
 import { EXPORT_HOST } from '../identity/reference.ts';
-import { readFixedBlocks } from '../import/streams/text-decoding.ts';
+import { readFixedBlocks } from '../streams/text-decoding.ts';
 
 /** A resource as it was stored. */
 export interface ExportEntry {

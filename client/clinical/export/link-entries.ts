@@ -8,7 +8,7 @@ import { PERSON_SYSTEM } from '../fhir/consent.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
 import { folderOf, type Origin } from '../identity/origin.ts';
 import { EXPORT_HOST, isGloballyUnique, parseReference, referencesIn } from '../identity/reference.ts';
-import { digest64, digestHex } from '../import/digest-set.ts';
+import { digest64, digestHex } from '../identity/digest-set.ts';
 import { parseResource } from '../parse-bundle.ts';
 import { textOf, type Resource } from '../resource.ts';
 import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';

@@ -3,7 +3,7 @@
  * or allergy is resolved or refuted.
  */
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { CHANGE_URL, dosageMember, type ClinicalChange } from './clinical-change.ts';
+import { CHANGE_URL, dosageMember, type ClinicalChange } from '../identity/clinical-change.ts';
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 

@@ -2,7 +2,7 @@ import type * as z from 'zod/mini';
 import { encodeObservation } from '../vitals/vital-signs-profile.ts';
 import { RecordsError } from '../records-error.ts';
 import { codingsOf, memoizeFrozen } from '../resource.ts';
-import { LOINC, VITAL_SIGN_CODES } from '../vitals/vital-sign-codes.ts';
+import { LOINC, VITAL_SIGN_CODES } from '../codes/vital-sign-codes.ts';
 import { auditEventSchema, consentSchema, provenanceSchema } from './schemas/consent-audit.ts';
 import {
   allergyIntoleranceSchema,

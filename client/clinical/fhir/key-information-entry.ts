@@ -1,5 +1,5 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { COURSE_END_URL } from './clinical-change.ts';
+import { COURSE_END_URL } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
 
 /** The kinds of key information that users can enter by hand. */

@@ -15,7 +15,7 @@ import {
   withNotes,
 } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { HL7_SYSTEM } from './names.ts';
+import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Field, Segment } from './segments.ts';
 
 /** The extension that holds a digest of the sender's last version of an allergy. */

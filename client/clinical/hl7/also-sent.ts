@@ -7,7 +7,7 @@ import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '../
 import { isFile } from './attachments.ts';
 import { conceptText } from './datatypes.ts';
 import { notableValues } from './details.ts';
-import { LINE_NAME } from './names.ts';
+import { LINE_NAME } from '../codes/hl7-names.ts';
 import { CODED_TYPES } from './observation-value.ts';
 import { isDevicePart } from './order-category.ts';
 import { testOf, type OrderGroup } from './order-groups.ts';

@@ -7,7 +7,7 @@ import { applyAllergy } from './allergies.ts';
 import { Hl7Conflict, isEqual, type ChartDraft } from './chart-draft.ts';
 import { TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
-import { HL7_SYSTEM } from './names.ts';
+import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Visit } from './visit.ts';
 
 const STATED_URL = `${HL7_SYSTEM}:stated`;

@@ -7,7 +7,7 @@ import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
 import { compact, derivedId, withNotes } from './datatypes.ts';
 import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
-import { HL7_REPLACED_URL } from './names.ts';
+import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { resultId, type Order, type Result } from './orders.ts';
 import { findReplaced, isReportText, withEarlierNotes, withWholeText } from './replaced-results.ts';
 import {

@@ -6,10 +6,10 @@ import {
   parseTimeZone,
   utcOffsetsAtLocalTime,
   type ImportTimeZone,
-} from '../import/table/time-zone.ts';
+} from '../datatypes/time-zone.ts';
 import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { HL7_ID_PREFIX, HL7_SYSTEM } from './names.ts';
+import { HL7_ID_PREFIX, HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Field, Segment } from './segments.ts';
 import type { SenderContext } from './sender.ts';
 

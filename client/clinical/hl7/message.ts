@@ -2,9 +2,9 @@
  * Parses an ADT, ORU, OUL or MDM message into one part for each patient. All validation that does not need
  * the patient's record happens here.
  */
-import { joinBytes } from '../import/streams/byte-reader.ts';
-import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
-import type { LocalCodes } from '../measurement/local-codes.ts';
+import { joinBytes } from '../streams/byte-reader.ts';
+import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
+import type { LocalCodes } from '../screening/local-codes.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import { namesAllergen, readAllergies } from './allergies.ts';
 import { compact, dateTime, derivedId, instant, offsetOf } from './datatypes.ts';

@@ -1,7 +1,7 @@
 /** Reads the value, unit, range and flags of an OBX segment. A value that does not fit its type is kept as text. */
-import { unknownFlags } from '../display/measurements/flags.ts';
-import { isAmbiguousNumber } from '../import/table/parse-value.ts';
-import { withoutMdcUnit } from '../measurement/standard-codes.ts';
+import { unknownFlags } from '../measurement/flags.ts';
+import { isAmbiguousNumber } from '../datatypes/parse-value.ts';
+import { withoutMdcUnit } from '../codes/standard-codes.ts';
 import { lookupOwn, type JsonObject } from '../resource.ts';
 import { concept, conceptText, decimal, TERMINOLOGY, UCUM } from './datatypes.ts';
 import type { Field, Segment } from './segments.ts';

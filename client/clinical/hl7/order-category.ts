@@ -1,9 +1,9 @@
 /** Decides whether an order is a laboratory test, imaging, a procedure or a set of vital signs. Many senders omit OBR-24. */
-import { signCodeByName } from '../measurement/known-tests.ts';
-import { codeKey, type SenderHabits } from '../measurement/local-codes.ts';
-import { loincCodesOf } from '../measurement/standard-codes.ts';
-import { LOINC, VITAL_SIGN_CODES, GLUCOSE } from '../vitals/vital-sign-codes.ts';
-import { measuredSignOf } from '../vitals/units.ts';
+import { signCodeByName } from '../laboratory/known-tests.ts';
+import { codeKey, type SenderHabits } from '../screening/local-codes.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
+import { LOINC, VITAL_SIGN_CODES, GLUCOSE } from '../codes/vital-sign-codes.ts';
+import { measuredSignOf } from '../codes/units.ts';
 import { concept, conceptText } from './datatypes.ts';
 import type { OrderGroup } from './order-groups.ts';
 import type { Segment } from './segments.ts';

@@ -2,7 +2,7 @@
 import { namesOrganismTest, SUSCEPTIBILITY_TEXT } from '../laboratory/microbiology.ts';
 import { continuesFile, isFile } from './attachments.ts';
 import { commentOf, conceptText, dateTime } from './datatypes.ts';
-import { LINE_NAME } from './names.ts';
+import { LINE_NAME } from '../codes/hl7-names.ts';
 import type { Segment } from './segments.ts';
 import type { SenderContext } from './sender.ts';
 

@@ -1,6 +1,6 @@
 /** Decides which of two versions of a result is the later one. Messages can arrive in any order. */
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { HL7_SYSTEM } from './names.ts';
+import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 
 const REVISION_URL = `${HL7_SYSTEM}:revision`;
 

@@ -4,7 +4,7 @@
  */
 import { Hl7Context, Hl7Segment } from '@medplum/core';
 import { fromHex, utf8 } from '#crypto';
-import { joinBytes } from '../import/streams/byte-reader.ts';
+import { joinBytes } from '../streams/byte-reader.ts';
 import { withoutBom } from '../json-bytes.ts';
 import { lookupOwn } from '../resource.ts';
 import { Hl7Error } from './hl7-error.ts';

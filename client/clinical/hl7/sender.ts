@@ -1,6 +1,6 @@
 /** The sender's context while one of its messages is parsed. */
-import type { ImportTimeZone } from '../import/table/time-zone.ts';
-import type { LocalCodes, SenderHabits } from '../measurement/local-codes.ts';
+import type { ImportTimeZone } from '../datatypes/time-zone.ts';
+import type { LocalCodes, SenderHabits } from '../screening/local-codes.ts';
 import type { Segment } from './segments.ts';
 
 export interface SenderContext {

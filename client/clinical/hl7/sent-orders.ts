@@ -2,7 +2,7 @@
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { keyOf } from './chart-draft.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { isOriginal, originalBytes } from './names.ts';
+import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { groupOrders, type OrderGroup } from './order-groups.ts';
 import { readOrders, type Order } from './orders.ts';
 import { decodeSegments } from './segments.ts';

@@ -3,7 +3,7 @@
  * parser.
  */
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
-import { isConvertedOriginal, isOriginal, originalText } from './names.ts';
+import { isConvertedOriginal, isOriginal, originalText } from '../codes/hl7-names.ts';
 
 /**
  * Search keywords that find every possible source. A converted original has no `type:` keyword, but its type

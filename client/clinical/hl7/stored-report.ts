@@ -6,7 +6,7 @@ import { DAY_MS } from '#base';
 import { findingOf, namesOrganism } from '../laboratory/microbiology.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ChartDraft } from './chart-draft.ts';
-import { HL7_SYSTEM, LINE_NAME } from './names.ts';
+import { HL7_SYSTEM, LINE_NAME } from '../codes/hl7-names.ts';
 import { ATTACHED, resultId, type LineSpan, type Result } from './orders.ts';
 import { revisionExtension, revisionOf, type Revision } from './revision.ts';
 

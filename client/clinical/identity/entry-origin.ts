@@ -2,7 +2,7 @@
  * Encodes the origin of a Bundle entry: its full URL, plus an extension in which our exports store the other
  * origin fields.
  */
-import { digest64, digestHex } from '../import/digest-set.ts';
+import { digest64, digestHex } from './digest-set.ts';
 import { compactJson } from '../json-bytes.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { parseOrigin, type Origin } from './origin.ts';

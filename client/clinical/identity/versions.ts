@@ -5,7 +5,7 @@
  * attached to it as a correction.
  */
 import { categoryOf } from '../category.ts';
-import { changeOf } from '../fhir/clinical-change.ts';
+import { changeOf } from './clinical-change.ts';
 import { authorshipOf, NON_CLINICAL_CATEGORIES, yieldsTo } from './authorship.ts';
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';

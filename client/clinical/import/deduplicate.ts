@@ -1,8 +1,8 @@
 import { soleNameOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
 import type { ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
-import { digest64, digestHex, DigestSet } from './digest-set.ts';
-import type { ByteCounter } from './streams/byte-reader.ts';
+import { digest64, digestHex, DigestSet } from '../identity/digest-set.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
 
 /**
  * Turns parsed items into import items, marking repeats as duplicates and skipping those that the checkpoint

@@ -1,6 +1,6 @@
 import { RecordsError } from '../records-error.ts';
 import { isAppleEcg } from './apple-health/ecg.ts';
-import { detectUtf16 } from './streams/text-decoding.ts';
+import { detectUtf16 } from '../streams/text-decoding.ts';
 import type { ImportFormat } from './import-item.ts';
 
 export type DetectedFormat = Exclude<ImportFormat, 'folder'> | 'gzip';

@@ -3,7 +3,7 @@ import { unreadColumns } from '../fhir/unread-columns.ts';
 import { RecordsError } from '../records-error.ts';
 import { equalBytes, utf8 } from '#crypto';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
-import { digest64, digestHex } from './digest-set.ts';
+import { digest64, digestHex } from '../identity/digest-set.ts';
 
 type Maker = (id: string) => Authored<'Observation'>;
 

@@ -1,5 +1,5 @@
 /** Summarises what a file contains, for review before it is imported. */
-import { vitalSignOfPart } from '../display/measurements/flags.ts';
+import { vitalSignOfPart } from '../measurement/flags.ts';
 import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
 import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
 import { previewDocument, type DocumentPreview, type ImportDocument } from './documents/import-document.ts';

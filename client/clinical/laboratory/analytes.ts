@@ -3,7 +3,7 @@
  * instead of a guess.
  */
 import { codingsOf } from '../resource.ts';
-import { LOINC } from '../vitals/vital-sign-codes.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
 import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';
 import { parseLabUnit, type LabUnit } from './lab-units.ts';
 

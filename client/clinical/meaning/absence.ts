@@ -3,7 +3,7 @@ import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from
 import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../wording/english.ts';
 import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
-import { codedAllergens } from '../fhir/allergy-match.ts';
+import { codedAllergens } from './allergy-match.ts';
 
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 

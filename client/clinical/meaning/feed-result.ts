@@ -4,11 +4,11 @@
  */
 import { categoryOf } from '../category.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
-import { isFromMessage } from '../hl7/names.ts';
+import { isFromMessage } from '../codes/hl7-names.ts';
 import { authorshipOf } from '../identity/authorship.ts';
 import { originOf } from '../identity/origin.ts';
-import { mappingOf } from '../measurement/local-meaning.ts';
-import { isStandardSystem } from '../measurement/standard-codes.ts';
+import { mappingOf } from '../laboratory/local-meaning.ts';
+import { isStandardSystem } from '../codes/standard-codes.ts';
 import { at, codingsOf, objectsOf, type JsonObject } from '../resource.ts';
 import type { RecordContext } from './record-context.ts';
 

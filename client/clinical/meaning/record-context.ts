@@ -5,7 +5,7 @@ import { ReferenceResolver } from '../identity/resolver.ts';
 import { Subjects, type SubjectsInit } from '../identity/subjects.ts';
 import { findVersions } from '../identity/versions.ts';
 import { resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { patientLimitsIn, type PatientLimits } from '../vitals/urgent-limits.ts';
+import { patientLimitsIn, type PatientLimits } from '../laboratory/urgent-limits.ts';
 import type { HistoryCount } from './sections.ts';
 
 export { isSamePerson } from '../identity/people.ts';

@@ -1,5 +1,5 @@
 /** Compares the names of medicines. It knows only common brands, so a match may add a warning and nothing more. */
-import { MEDICINE_NAMES } from '../search/clinical-terms.ts';
+import { MEDICINE_NAMES } from '../codes/clinical-terms.ts';
 
 /** First words that many different medicines share. */
 const FAMILIES = /^(?:vitamin|insulin|sodium|potassium|calcium|magnesium|oral|tablets?|actuat|فيتامين)$/;

@@ -2,7 +2,7 @@
 import { DAY_MS } from '#base';
 import { CATEGORIES, categoryOf } from '../category.ts';
 import { codingsOf, isObject, type JsonObject, type Resource } from '../resource.ts';
-import { LOINC } from '../vitals/vital-sign-codes.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
 import { isRedCellAntibody } from './red-cell-antibody.ts';

@@ -1,9 +1,9 @@
 /** Reads what a result was measured in: the specimen, its site and its condition. */
 import { bodySitePhrase, conceptName, conceptNames } from '../datatypes/codeable-concept.ts';
-import { referenceText } from '../datatypes/element.ts';
+import { referenceText } from './element.ts';
 import { notSaidIn } from '../datatypes/repetition.ts';
 import { notesPhrase } from '../datatypes/value.ts';
-import { isFromMessage } from '../hl7/names.ts';
+import { isFromMessage } from '../codes/hl7-names.ts';
 import { analyteIn, namesBlood } from '../laboratory/analytes.ts';
 import { at, objectsOf, type JsonObject } from '../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';

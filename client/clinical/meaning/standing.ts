@@ -1,7 +1,7 @@
 /** Whether an allergy, condition, medicine, alert or directive still applies. */
 import { conceptExtensions, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
-import { displayTimeAt } from '../datatypes/element.ts';
+import { displayTimeAt } from './element.ts';
 import { isEnteredInError } from '../identity/versions.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';

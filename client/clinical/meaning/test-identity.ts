@@ -4,14 +4,14 @@
  * results, but only a code or an exact name can group them, and in a feed only a code.
  */
 import { categoryOf } from '../category.ts';
-import { isFromMessage } from '../hl7/names.ts';
+import { isFromMessage } from '../codes/hl7-names.ts';
 import { originOf } from '../identity/origin.ts';
 import { isEnteredInError } from '../identity/versions.ts';
 import type { Analyte } from '../laboratory/analyte-table.ts';
 import { analyteByCode, analyteByName, namesBlood } from '../laboratory/analytes.ts';
-import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../measurement/known-tests.ts';
-import { mappingOf, type LocalMeaning } from '../measurement/local-meaning.ts';
-import { loincCodesOf } from '../measurement/standard-codes.ts';
+import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../laboratory/known-tests.ts';
+import { mappingOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { isEmptyPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';

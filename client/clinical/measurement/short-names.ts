@@ -10,9 +10,9 @@ import type { RecordContext } from '../meaning/record-context.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { specimenName } from '../meaning/specimen.ts';
 import { textOf, type JsonObject } from '../resource.ts';
-import { hasLimitsAtSomeAge } from '../vitals/urgent-limits.ts';
-import { SINGLE_SIGNS } from '../vitals/vital-sign-codes.ts';
-import { testOfCode, type Test } from './known-tests.ts';
+import { hasLimitsAtSomeAge } from '../laboratory/urgent-limits.ts';
+import { SINGLE_SIGNS } from '../codes/vital-sign-codes.ts';
+import { testOfCode, type Test } from '../laboratory/known-tests.ts';
 
 const PREFIX_LENGTH_MIN = 3;
 

@@ -1,5 +1,5 @@
 /** Reads a number that was sent as text, such as `>10.0`, `7,5 mmol/L`, `1 250` or `7.6 !`. */
-import { isAmbiguousNumber, parseNumberCell, splitComparator } from '../import/table/parse-value.ts';
+import { isAmbiguousNumber, parseNumberCell, splitComparator } from '../datatypes/parse-value.ts';
 
 export interface WrittenValue {
   readonly value: number;

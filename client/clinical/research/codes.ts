@@ -1,12 +1,12 @@
 /** The codes and names that may be exported. A local code or a typed name could identify somebody. */
 import { commonCodeName, commonNames } from '../datatypes/code-names.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
-import { HL7_SYSTEM } from '../hl7/names.ts';
+import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import { analyteByCode } from '../laboratory/analytes.ts';
 import { codingsOf, type JsonObject } from '../resource.ts';
-import { EQUIVALENT_TERMS } from '../search/clinical-terms.ts';
-import { measuredSignOf } from '../vitals/units.ts';
-import { LOINC } from '../vitals/vital-sign-codes.ts';
+import { EQUIVALENT_TERMS } from '../codes/clinical-terms.ts';
+import { measuredSignOf } from '../codes/units.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
 
 export const HL7_CODES = 'http://terminology.hl7.org/CodeSystem/';
 

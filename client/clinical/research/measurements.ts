@@ -1,12 +1,12 @@
 /** Converts Observations. Their tests, dates, units and doubts are the ones that the chart shows. */
-import { gatewayQualityFlags } from '../display/measurements/plausibility.ts';
+import { gatewayQualityFlags } from '../measurement/plausibility.ts';
 import { analyteCode } from '../laboratory/analytes.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import { identifyTest, testIdentity } from '../meaning/test-identity.ts';
 import { isTargetValue } from '../measurement/interpret.ts';
 import { screenObservation, uncheckedReason, type ScreenedMeasurement } from '../measurement/screen.ts';
 import { at, objectsOf, type JsonObject } from '../resource.ts';
-import { LOINC } from '../vitals/vital-sign-codes.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
 import {
   codeName,
   conceptCells,

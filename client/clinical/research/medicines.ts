@@ -3,7 +3,7 @@ import { displayResource } from '../display/display-resource.ts';
 import { statusChangeDate } from '../display/resources/rule.ts';
 import { findStopped, isOpenMedication } from '../display/summary/medication-list.ts';
 import { medicationEntry, statedPeriod, type MedicationState } from '../display/summary/medication-state.ts';
-import { changeOf } from '../fhir/clinical-change.ts';
+import { changeOf } from '../identity/clinical-change.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import { isDoNotPerform } from '../meaning/status.ts';
 import { at, objectsOf, type JsonObject, type Resource } from '../resource.ts';

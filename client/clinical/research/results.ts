@@ -1,7 +1,7 @@
 /** Converts the value of an Observation or a component, in each of its forms. */
-import { isPlausible } from '../display/measurements/plausibility.ts';
+import { isPlausible } from '../measurement/plausibility.ts';
 import type { Measurement } from '../measurement/interpret.ts';
-import { convertValue } from '../measurement/known-tests.ts';
+import { convertValue } from '../laboratory/known-tests.ts';
 import { at, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples, OFFSETS, type TimedSample } from '../vitals/sampled-data.ts';
 import { codeList, fhirConcept, hl7Concept, isKnown, readConcept } from './codes.ts';

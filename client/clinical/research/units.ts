@@ -1,12 +1,12 @@
 /** Recognises units. A unit is a text field too, and sources put remarks into it. */
 import { decimalOf } from '../datatypes/decimal.ts';
-import { splitComparator } from '../import/table/parse-value.ts';
+import { splitComparator } from '../datatypes/parse-value.ts';
 import { parseLabUnit } from '../laboratory/lab-units.ts';
-import type { Test } from '../measurement/known-tests.ts';
-import { withoutMdcUnit } from '../measurement/standard-codes.ts';
+import type { Test } from '../laboratory/known-tests.ts';
+import { withoutMdcUnit } from '../codes/standard-codes.ts';
 import { at, textOf, type JsonObject } from '../resource.ts';
-import { convertUnit, knownUnit } from '../vitals/units.ts';
-import { UCUM } from '../vitals/vital-sign-codes.ts';
+import { convertUnit, knownUnit } from '../codes/units.ts';
+import { UCUM } from '../codes/vital-sign-codes.ts';
 
 export interface Amount {
   readonly value: number;

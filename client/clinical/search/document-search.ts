@@ -5,10 +5,10 @@
  */
 import { documentWordsText } from '../fhir/document-index.ts';
 import { keywordsOf, type KeywordContext } from './keywords.ts';
-import { wordsOf } from './tokenizer.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
 import { messageTextOf } from '../fhir/communication.ts';
 import { attachedText } from '../datatypes/attached-text.ts';
-import { isConvertedOriginal } from '../hl7/names.ts';
+import { isConvertedOriginal } from '../codes/hl7-names.ts';
 import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
 
 /** The keyword of documents that have more words than tags. */

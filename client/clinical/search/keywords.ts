@@ -1,11 +1,11 @@
-import { isConvertedOriginal } from '../hl7/names.ts';
+import { isConvertedOriginal } from '../codes/hl7-names.ts';
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
 import { FINDING_KEYWORD, isUnclassifiedFinding } from '../meaning/sections.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
-import { wordsOf } from './tokenizer.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
 import { isUnreadColumns, rowKeywordOf } from '../fhir/unread-columns.ts';
 import { addresseeKeywords } from './addressees.ts';
 

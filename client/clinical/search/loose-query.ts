@@ -4,15 +4,15 @@
  */
 import { ANALYTES } from '../laboratory/analyte-table.ts';
 import { lookupOwn } from '../resource.ts';
-import { MEASURED } from '../vitals/vital-sign-codes.ts';
-import { EQUIVALENT_TERMS, WIDER_TERMS } from './clinical-terms.ts';
+import { MEASURED } from '../codes/vital-sign-codes.ts';
+import { EQUIVALENT_TERMS, WIDER_TERMS } from '../codes/clinical-terms.ts';
 import { rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
 import { queryPhrases } from './query-expansion.ts';
 import { rangeFaultOf } from './range-query.ts';
 import { searchTermsOf, splitQueryWords } from './search-terms.ts';
 import { synonymKeywords } from './synonyms.ts';
-import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
+import { searchKeywordsOf, wordsOf } from '../wording/tokenizer.ts';
 
 /** One exact search. */
 export interface QueryLookup {

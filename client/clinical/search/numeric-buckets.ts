@@ -1,8 +1,8 @@
 import { createRecordContext, type RecordContext } from '../meaning/record-context.ts';
 import { interpretObservation, type MeasuredNumber } from '../measurement/interpret.ts';
 import { isObject } from '../resource.ts';
-import { measuredSignOf } from '../vitals/units.ts';
-import type { VitalSign } from '../vitals/vital-sign-codes.ts';
+import { measuredSignOf } from '../codes/units.ts';
+import type { VitalSign } from '../codes/vital-sign-codes.ts';
 
 /**
  * Encodes numbers as keywords. A value falls into one bucket at each level of a binary tree, and any range is

@@ -4,8 +4,8 @@
  */
 import { ANALYTES } from '../laboratory/analyte-table.ts';
 import { analyteByName } from '../laboratory/analytes.ts';
-import { EQUIVALENT_TERMS, WIDER_TERMS } from './clinical-terms.ts';
-import { wordsOf } from './tokenizer.ts';
+import { EQUIVALENT_TERMS, WIDER_TERMS } from '../codes/clinical-terms.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
 
 /** One or more words of a query that belong together. */
 export interface QueryPhrase {

@@ -1,7 +1,7 @@
 import { clinicalDateOf } from '../clinical-month.ts';
 import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, splitQuery } from './query-dates.ts';
-import { measuredSignOf } from '../vitals/units.ts';
+import { measuredSignOf } from '../codes/units.ts';
 
 /** The ways in which a range query can be malformed. */
 export type RangeFault = 'range-form' | 'range-code' | 'range-number' | 'range-reversed';

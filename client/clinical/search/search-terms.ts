@@ -3,7 +3,7 @@ import { synonymKeywords } from './synonyms.ts';
 import { rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
 import { addedNames, expandPhrase, queryPhrases, type QueryPhrase } from './query-expansion.ts';
-import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
+import { searchKeywordsOf, wordsOf } from '../wording/tokenizer.ts';
 
 /** Splits a query into phrases. Each date, range or code is a separate phrase. */
 function parseQuery(query: string): QueryPhrase[] {

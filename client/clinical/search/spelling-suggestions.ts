@@ -2,7 +2,7 @@ import { documentWords } from './document-search.ts';
 import { keywordsOf } from './keywords.ts';
 import { messageTextOf } from '../fhir/communication.ts';
 import { isObject, textOf, type JsonObject } from '../resource.ts';
-import { wordsOf } from './tokenizer.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
 
 const SIMILAR_MAX = 16;
 /**

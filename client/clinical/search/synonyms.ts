@@ -1,6 +1,6 @@
-import { ALERT_KEYWORD } from '../vitals/urgent-findings.ts';
-import { wordsOf } from './tokenizer.ts';
-import { BLOOD_PRESSURE_PANEL, MEASURED, SYSTOLIC } from '../vitals/vital-sign-codes.ts';
+import { ALERT_KEYWORD } from '../screening/urgent-findings.ts';
+import { wordsOf } from '../wording/tokenizer.ts';
+import { BLOOD_PRESSURE_PANEL, MEASURED, SYSTOLIC } from '../codes/vital-sign-codes.ts';
 import { anyValueKeywords } from './numeric-buckets.ts';
 
 /** Words that people use to find all records of a kind, although the records do not contain them. */

@@ -4,7 +4,7 @@
  * bytes are ignored, so that a later version of a characteristic stays readable.
  */
 import { DAY_MS, MINUTE_MS } from '#base';
-import { convertUnit } from './units.ts';
+import { convertUnit } from '../codes/units.ts';
 import {
   DIASTOLIC,
   HEART_RATE,
@@ -12,7 +12,7 @@ import {
   SYSTOLIC,
   TEMPERATURE,
   type VitalSign,
-} from './vital-sign-codes.ts';
+} from '../codes/vital-sign-codes.ts';
 
 /** The bits of a cuff's Measurement Status. */
 const STATUS_BITS = [

@@ -4,8 +4,8 @@
  * ranges) and continue to evolve.
  */
 import { at, codingsOf, isObject, numberOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { convertUnit, measuredSignOf, ucumOf } from './units.ts';
-import { LOINC, UCUM } from './vital-sign-codes.ts';
+import { convertUnit, measuredSignOf, ucumOf } from '../codes/units.ts';
+import { LOINC, UCUM } from '../codes/vital-sign-codes.ts';
 
 type Flag = 'abnormal' | 'high' | 'low';
 

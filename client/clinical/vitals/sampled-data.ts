@@ -1,5 +1,5 @@
 import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
-import { UCUM, type VitalSign } from './vital-sign-codes.ts';
+import { UCUM, type VitalSign } from '../codes/vital-sign-codes.ts';
 
 /** FHIR R5's `SampledData.offsets`, as an R4 cross-version extension. */
 export const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';

@@ -13,7 +13,7 @@ import {
   SYSTOLIC,
   UCUM,
   type VitalSign,
-} from './vital-sign-codes.ts';
+} from '../codes/vital-sign-codes.ts';
 
 /**
  * Schemas for the vital sign Observations that we write (FHIR R4,

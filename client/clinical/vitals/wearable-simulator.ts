@@ -11,7 +11,7 @@ import {
   TEMPERATURE,
   UCUM,
   type VitalSign,
-} from './vital-sign-codes.ts';
+} from '../codes/vital-sign-codes.ts';
 import type { VitalSignsObservation } from './vital-signs-profile.ts';
 
 export const WEARABLE_READINGS_MAX = 1_000_000;

@@ -24,16 +24,16 @@ import {
   type Resource,
 } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
-import { readKeyRecords } from '../checkpoint/checked-reading.ts';
-import { keyContext } from '../checkpoint/short-reading.ts';
-import type { OpenedRecord } from '../records/open-record.ts';
-import { isDate, prepareResource } from '../records/resources.ts';
-import type { UploadedRecord } from '../records/seal-and-upload.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { isQuoted } from './emergency-reading.ts';
-import { noteNewVersion, patientToChange, type ChartContext } from './context.ts';
-import { readHistory } from './history.ts';
-import { findCorrections, isReplaced, parseRecordResource } from './versions.ts';
+import { readKeyRecords } from '../reading/checkpoint/checked-reading.ts';
+import { keyContext } from '../reading/checkpoint/short-reading.ts';
+import type { OpenedRecord } from '../records/store/open-record.ts';
+import { isDate, prepareResource } from '../records/store/resources.ts';
+import type { UploadedRecord } from '../records/store/seal-and-upload.ts';
+import type { CallOptions } from '../network/transport/call-options.ts';
+import { isQuoted } from '../reading/entries/emergency-reading.ts';
+import { noteNewVersion, patientToChange, type ChartContext } from '../reading/entries/context.ts';
+import { readHistory } from '../reading/entries/history.ts';
+import { findCorrections, isReplaced, parseRecordResource } from '../records/store/versions.ts';
 
 /** When and why a medicine, condition or allergy changed. */
 export interface ChangeInit {

@@ -9,19 +9,19 @@ import {
   type KeyInformationGroup,
   type KeyInformationSectionId,
 } from '#client/clinical';
-import { readKeyRecords } from '../checkpoint/checked-reading.ts';
-import { KEY_INFORMATION_QUERY, type KeyRecords } from '../checkpoint/key-records.ts';
-import { isOwner } from '../people/owner-resource.ts';
-import { withView } from '../ledger/proven-view.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import type { ChartContext } from './context.ts';
-import { readEmergency } from './emergency-reading.ts';
-import { entriesOf, type ChartEntry } from './entry.ts';
-import { completenessOf, type Completeness } from './gaps.ts';
-import type { Reading } from './read-current.ts';
+import { readKeyRecords } from '../reading/checkpoint/checked-reading.ts';
+import { KEY_INFORMATION_QUERY, type KeyRecords } from '../reading/checkpoint/key-records.ts';
+import { isOwner } from '../records/patient/owner-resource.ts';
+import { withView } from '../network/ledger/proven-view.ts';
+import type { CallOptions } from '../network/transport/call-options.ts';
+import type { ChartContext } from '../reading/entries/context.ts';
+import { readEmergency } from '../reading/entries/emergency-reading.ts';
+import { entriesOf, type ChartEntry } from '../reading/entries/entry.ts';
+import { completenessOf, type Completeness } from '../reading/entries/gaps.ts';
+import type { Reading } from '../reading/entries/read-current.ts';
 import { loadErasure } from './erase/load.ts';
 import type { RemovedEntry } from './removed.ts';
-import { buildDisplayContext } from './versions.ts';
+import { buildDisplayContext } from '../records/store/versions.ts';
 
 /** The options of `chart.keyInformation`. */
 export interface KeyInformationOptions extends CallOptions {

@@ -2,17 +2,17 @@
 import { toHex } from '#crypto';
 import { isClinicianKind } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
-import type { OpenedRecord } from '../records/open-record.ts';
-import type { Hit } from '../search/search.ts';
-import { APPOINTMENT_KEYWORD } from '../search/upheld.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { mapConcurrently } from '../transport/concurrency.ts';
-import { isClinicalCompartment } from '../treating/scope.ts';
-import type { ChartContext } from './context.ts';
-import { readAuthors, type ChartAuthor } from './entry.ts';
-import { readEntries } from './erase/copies.ts';
-import { completenessOf, searchGaps, type Completeness } from './gaps.ts';
-import type { RecordQuery } from './source.ts';
+import type { OpenedRecord } from '../records/store/open-record.ts';
+import type { Hit } from '../records/search/search.ts';
+import { APPOINTMENT_KEYWORD } from '../records/search/upheld.ts';
+import type { CallOptions } from '../network/transport/call-options.ts';
+import { mapConcurrently } from '../network/transport/concurrency.ts';
+import { isClinicalCompartment } from '../records/sharing/treating-scope.ts';
+import type { ChartContext } from '../reading/entries/context.ts';
+import { readAuthors, type ChartAuthor } from '../reading/entries/entry.ts';
+import { readEntries } from '../reading/entries/copies.ts';
+import { completenessOf, searchGaps, type Completeness } from '../reading/entries/gaps.ts';
+import type { RecordQuery } from '../reading/entries/source.ts';
 
 /** A clinician's entry that the patient or a guardian has erased. */
 export interface RemovedEntry {

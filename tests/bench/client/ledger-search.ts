@@ -25,9 +25,9 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import { STATE_KEYS_MAX } from '#node/api';
-import type { Connection } from '../../../client/sdk/connection.ts';
-import { searchRemotely } from '../../../client/sdk/search/remote-search.ts';
-import type { SearchTask } from '../../../client/sdk/search/search.ts';
+import type { Connection } from '../../../client/sdk/network/connection.ts';
+import { searchRemotely } from '../../../client/sdk/records/search/remote-search.ts';
+import type { SearchTask } from '../../../client/sdk/records/search/search.ts';
 import { NOVEMBER, openClinic, wearableReadings, type Clinic } from '../../unit/sdk/support/clinic.ts';
 import { logAnswer } from '#testing/fake-record-log.ts';
 

@@ -9,7 +9,7 @@ import {
   type CID,
 } from '#crypto';
 import type { Bodies } from '../../../crypto/backend/backend.ts';
-import { decodeContent, encodeContentPieces } from '../../../client/sdk/records/content.ts';
+import { decodeContent, encodeContentPieces } from '../../../client/sdk/records/store/content.ts';
 
 /**
  * Seals and opens one record as the client does, including envelope, header and proof. Blocks are kept in

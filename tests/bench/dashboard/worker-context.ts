@@ -1,6 +1,6 @@
 import { nobleBackend, toHex } from '#crypto';
 import { createClient, type PhrClient } from '#client/sdk';
-import type { ConnectionInit } from '../../../client/sdk/connection.ts';
+import type { ConnectionInit } from '../../../client/sdk/network/connection.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { MEMBERS_TRUST_MS } from '../../../client/sdk/ledger/member-history.ts';
+import { MEMBERS_TRUST_MS } from '../../../client/sdk/network/ledger/member-history.ts';
 import { addNode } from '../../../scripts/devnet/commands/add-node.ts';
 import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
 import { applyAsPatient, JOURNEY_PASSPHRASE, press, signInToHome } from './support/journey-steps.ts';

@@ -11,7 +11,7 @@ import {
 import { createNativeBackend } from '#crypto/native';
 import { signTransaction, type Bodies, type Transaction, type TransactionKind } from '#consensus/ledger';
 import { submittedSchema } from '#node/api';
-import { Connection } from '../../../client/sdk/connection.ts';
+import { Connection } from '../../../client/sdk/network/connection.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 

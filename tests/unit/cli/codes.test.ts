@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { URGENT_MEASURES } from '../../../client/clinical/vitals/urgent-limits.ts';
+import { URGENT_MEASURES } from '../../../client/clinical/laboratory/urgent-limits.ts';
 import { unmappedCodesOption } from '../../../cli/local-codes.ts';
 import { Options } from '../../../cli/options.ts';
 import { SAMPLE_CODES_FILE } from '../clinical/results.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { Options } from '#cli';
 import { Chart } from '../../../client/sdk/chart/chart.ts';
-import { createChartContext } from '../../../client/sdk/chart/context.ts';
+import { createChartContext } from '../../../client/sdk/reading/entries/context.ts';
 import { previewImport } from '../../../dashboard/app/worker/patient/import.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { addedSearchNames, searchTermsOf, similarWords, splitQueryWords, wordsOf } from '#client/clinical';
-import { EQUIVALENT_TERMS, WIDER_TERMS } from '../../../client/clinical/search/clinical-terms.ts';
+import { EQUIVALENT_TERMS, WIDER_TERMS } from '../../../client/clinical/codes/clinical-terms.ts';
 
 /** Whether a query finds a record that has only these words and codes, indexed as in the first release. */
 function finds(query: string, record: string): boolean {

@@ -14,8 +14,8 @@ import {
   withOrigin,
   type Resource,
 } from '#client/clinical';
-import { isLoincCode } from '../../../client/clinical/measurement/local-codes-file.ts';
-import { SNOMED_TO_LOINC } from '../../../client/clinical/measurement/standard-codes.ts';
+import { isLoincCode } from '../../../client/clinical/screening/local-codes-file.ts';
+import { SNOMED_TO_LOINC } from '../../../client/clinical/codes/standard-codes.ts';
 import {
   coded,
   flag,

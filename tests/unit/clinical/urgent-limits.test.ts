@@ -10,7 +10,7 @@ import {
   vitalSignOf,
   type PatientLimits,
 } from '#client/clinical';
-import { normalRangeForAge } from '../../../client/clinical/display/measurements/normal-ranges.ts';
+import { normalRangeForAge } from '../../../client/clinical/measurement/normal-ranges.ts';
 import { screenObservation } from '../../../client/clinical/measurement/screen.ts';
 
 const part = (code: string, value: number | string, unit?: string, comparator?: string) => ({

@@ -11,7 +11,7 @@ import {
   readDeviceAnswer,
   readEnrolmentCode,
 } from '#client/sdk';
-import { ENROLMENT_TIMEOUT_MS } from '../../../client/sdk/care/device-enrolment.ts';
+import { ENROLMENT_TIMEOUT_MS } from '../../../client/sdk/people/care/device-enrolment.ts';
 import { enrolGateway, openGatewayEnrolment } from '#client/gateway';
 import { FakeNetwork } from '../sdk/support/fake-network.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GATEWAY_NOW_MS } from './gateway-fixture.ts';

@@ -8,7 +8,7 @@ import type { PhrClient } from '#client/sdk';
 import { createGatewayClient, type Gateway } from '#client/gateway';
 import { failureCode, registerAndApprove } from '../sdk/support/clinic.ts';
 import { frontRunAnchors } from '../sdk/support/front-runner.ts';
-import { DEVICE_RECORDS_MAX } from '../../../client/sdk/search/lane-counter.ts';
+import { DEVICE_RECORDS_MAX } from '../../../client/sdk/records/search/lane-counter.ts';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,

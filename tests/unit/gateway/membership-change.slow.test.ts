@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { MEMBERS_TRUST_MS } from '../../../client/sdk/ledger/member-history.ts';
+import { MEMBERS_TRUST_MS } from '../../../client/sdk/network/ledger/member-history.ts';
 import { openEnrolments } from '#client/gateway';
 import { until } from '../../until.ts';
 import { admitFifthNode, fifthNode } from '../sdk/support/membership-changes.ts';

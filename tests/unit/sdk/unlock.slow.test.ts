@@ -22,8 +22,8 @@ import {
   unlockContextOf,
   type KeyRequest,
 } from '#consensus/ledger';
-import { Connection } from '../../../client/sdk/connection.ts';
-import { unlock } from '../../../client/sdk/threshold/unlock.ts';
+import { Connection } from '../../../client/sdk/network/connection.ts';
+import { unlock } from '../../../client/sdk/keys/threshold/unlock.ts';
 import { ReencryptionProxy, type ReencryptionProxyInit } from '../../../node/proxy/reencryption-proxy.ts';
 import { Unlocker } from '../../../node/proxy/unlocker.ts';
 import { collectKeyAnswers } from '../../../node/services/conversion-collector.ts';

@@ -1,5 +1,5 @@
 /** The newest values and the trends of a record as lines of plain text. */
-import { WEIGHT } from '../../vitals/vital-sign-codes.ts';
+import { WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
 import { unitText } from '../../datatypes/value.ts';
 import type { DisplayMessageKey, DisplayMessages } from '../../wording/english.ts';

@@ -2,7 +2,7 @@
  * Chooses the results that a summary shows: the newest of each test, plus any result that is not known to be
  * older.
  */
-import { isFromMessage } from '../../hl7/names.ts';
+import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isSusceptibility } from '../../laboratory/microbiology.ts';
 import { at, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';

@@ -8,14 +8,14 @@ import {
 } from '../../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
 import { asRecordedDate } from './condition.ts';
-import { displayTimeAt } from '../../datatypes/element.ts';
+import { displayTimeAt } from '../../meaning/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { plainText } from '../../datatypes/narrative.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 import { notesPhrase } from '../../datatypes/value.ts';
 import type { DisplayRule } from './rule.ts';
 import { allergyStanding, exposurePart } from '../../meaning/standing.ts';
-import { codedAllergens } from '../../fhir/allergy-match.ts';
+import { codedAllergens } from '../../meaning/allergy-match.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];
 const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConceptCode(reaction['severity']));

@@ -7,7 +7,7 @@ import {
 } from '../../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
 import type { DisplayRule } from './rule.ts';
-import { displayTimeAt, type DisplayTime } from '../../datatypes/element.ts';
+import { displayTimeAt, type DisplayTime } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
 import { conditionStanding } from '../../meaning/standing.ts';

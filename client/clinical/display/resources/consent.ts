@@ -7,7 +7,7 @@ import {
   nonEmptyText,
 } from '../../datatypes/codeable-concept.ts';
 import { endIfExpired, statusFields, type DisplayDraft, type DisplayRule } from './rule.ts';
-import { displayTimeAt, referenceText } from '../../datatypes/element.ts';
+import { displayTimeAt, referenceText } from '../../meaning/element.ts';
 import { narrativeText } from '../../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';

@@ -3,7 +3,7 @@ import { extractSectionOf } from '../../fhir/extract.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
-import { displayTimeAt, phrasesAt, referenceText } from '../../datatypes/element.ts';
+import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
 import { narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';

@@ -14,7 +14,7 @@ import {
   isUnknownSystemCode,
   phrasesAt,
   resourceTypeText,
-} from '../../datatypes/element.ts';
+} from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
 import { narrativeText } from '../../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';

@@ -25,7 +25,7 @@ import {
   phrasesAt,
   referenceText,
   type DisplayTime,
-} from '../../datatypes/element.ts';
+} from '../../meaning/element.ts';
 import { decimalOf, decimalText } from '../../datatypes/decimal.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';

@@ -15,7 +15,7 @@ import {
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
-import { displayTimeAt, firstPhraseAt, phrasesAt } from '../../datatypes/element.ts';
+import { displayTimeAt, firstPhraseAt, phrasesAt } from '../../meaning/element.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../../wording/english.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
 import {

@@ -20,7 +20,7 @@ import {
   medicationRule,
   medicationStatementRule,
 } from './medication.ts';
-import { displayTimeAt, phrasesAt } from '../../datatypes/element.ts';
+import { displayTimeAt, phrasesAt } from '../../meaning/element.ts';
 import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';

@@ -6,7 +6,7 @@ import { utf8 } from '#crypto';
 import { CONFIRMATION_CODE, isMedicationConfirmation } from '../../category.ts';
 import { authorshipOf, isByClinician } from '../../identity/authorship.ts';
 import { versionKeyOf } from '../../identity/versions.ts';
-import { digest64, digestHex } from '../../import/digest-set.ts';
+import { digest64, digestHex } from '../../identity/digest-set.ts';
 import { at, objectsOf, textOf, type Resource } from '../../resource.ts';
 import { dayOf } from '../authorship.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';

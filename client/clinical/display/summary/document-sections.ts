@@ -5,9 +5,9 @@
 import { categoryOf, isMedicationConfirmation } from '../../category.ts';
 import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
 import { extractSectionOf } from '../../fhir/extract.ts';
-import { isConvertedOriginal, isOriginal, originalText } from '../../hl7/names.ts';
-import { isXml, readCda } from '../../import/cda/attached-cda.ts';
-import type { CdaNarrative, CdaSection } from '../../import/cda/narrative.ts';
+import { isConvertedOriginal, isOriginal, originalText } from '../../codes/hl7-names.ts';
+import { isXml, readCda } from '../../cda/attached-cda.ts';
+import type { CdaNarrative, CdaSection } from '../../cda/narrative.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../../datatypes/narrative.ts';

@@ -1,7 +1,7 @@
 /** Which entries and documents would read as current if a stop or a revocation were missing. */
 import { fhirDateStartMs } from '../../datatypes/date.ts';
 import { isSaidIn } from '../../datatypes/repetition.ts';
-import { changeOf } from '../../fhir/clinical-change.ts';
+import { changeOf } from '../../identity/clinical-change.ts';
 import { isListEntry } from '../../filing.ts';
 import { isDirective, mentionsResuscitation } from '../../meaning/directive.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';

@@ -9,7 +9,7 @@
  * entry is listed.
  */
 import { DAY_MS } from '#base';
-import { changeOf } from '../../fhir/clinical-change.ts';
+import { changeOf } from '../../identity/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
 import {
   authorNamePhrase,

@@ -4,7 +4,7 @@
  */
 import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
-import { changeOf, COURSE_END_URL } from '../../fhir/clinical-change.ts';
+import { changeOf, COURSE_END_URL } from '../../identity/clinical-change.ts';
 import { conceptCodes, firstConceptCode } from '../../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { decimalOf } from '../../datatypes/decimal.ts';

@@ -1,5 +1,5 @@
 /** A medicine's line in the parts that a page sets apart. The former dose and its reason are left to the entry's page. */
-import { changeOf } from '../../fhir/clinical-change.ts';
+import { changeOf } from '../../identity/clinical-change.ts';
 import { joinPhrases, keyedPhrase, withoutFirstPhrase, type Phrase } from '../../wording/phrase.ts';
 import { changePhrase, dayOf } from '../authorship.ts';
 import { dayPhrase, type Entry, type MedicineLine } from './entry.ts';

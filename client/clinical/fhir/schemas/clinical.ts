@@ -16,7 +16,7 @@ import {
   sampledDataSchema,
   textSchema,
 } from './datatypes.ts';
-import { COURSE_END_URL } from '../clinical-change.ts';
+import { COURSE_END_URL } from '../../identity/clinical-change.ts';
 
 const values = {
   valueQuantity: z.optional(quantitySchema),

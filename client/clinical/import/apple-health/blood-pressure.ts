@@ -1,7 +1,7 @@
-import { measureBloodPressure } from '../../vitals/measure.ts';
+import { measureBloodPressure } from '../../fhir/measure.ts';
 import { observationItem } from '../observation-item.ts';
 import type { ParsedItem } from '../import-item.ts';
-import { digest64, DigestSet } from '../digest-set.ts';
+import { digest64, DigestSet } from '../../identity/digest-set.ts';
 
 /** One component of a blood pressure, from a Record element of the export. */
 export interface PressureComponent {

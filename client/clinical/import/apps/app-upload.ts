@@ -1,7 +1,7 @@
 /** The common form of the JSON that phone apps upload. The gateway and the importer both read it. */
 import { isObject, type JsonObject } from '../../resource.ts';
-import { convertUnit, ucumOf } from '../../vitals/units.ts';
-import { BLOOD_PRESSURE_PANEL, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { convertUnit, ucumOf } from '../../codes/units.ts';
+import { BLOOD_PRESSURE_PANEL, SYSTOLIC, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import type { RejectCode } from '../import-item.ts';
 import { parseTimeCell, parseZoneName, toFhirDateTime, type FhirTime } from '../table/parse-time.ts';
 import { plainText } from '../table/table-row.ts';

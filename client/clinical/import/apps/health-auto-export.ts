@@ -14,7 +14,7 @@ import {
   TEMPERATURE,
   WEIGHT,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 import {
   parseAppTime,
   toNumber,

@@ -12,7 +12,7 @@ import {
   TEMPERATURE,
   WEIGHT,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 import { parseAppTime, toReadings, type AppEntry, type AppList, type AppUpload } from './app-upload.ts';
 
 type ListFormat = readonly [measure: VitalSign | 'pressure', unit: string, ...fields: string[]];

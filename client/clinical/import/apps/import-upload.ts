@@ -3,8 +3,8 @@
  * import must give the same records, so the table reader's record of an entry is kept where there is one.
  */
 import { codingsOf, objectsOf } from '../../resource.ts';
-import { measure, measureBloodPressure } from '../../vitals/measure.ts';
-import { vitalSignOf } from '../../vitals/vital-sign-codes.ts';
+import { measure, measureBloodPressure } from '../../fhir/measure.ts';
+import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
 import { readAppEntry, type AppReading, type AppUpload } from './app-upload.ts';

@@ -1,6 +1,6 @@
 /** The entries of Nightscout's API version 1, as xDrip+ uploads them (`NightscoutUploader.java`). */
 import { objectsOf, type JsonObject } from '../../resource.ts';
-import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
+import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
 import { NIGHTSCOUT } from '../table/device-formats.ts';
 import { parseAppTime, toNumber, toReadings, type AppEntry, type AppUpload } from './app-upload.ts';
 

@@ -13,7 +13,7 @@ import { isPdf } from '../documents/pdf.ts';
 import { readXdmEntries, type XdmEntry } from '../documents/xdm.ts';
 import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
-import { peekOnly } from '../streams/peek.ts';
+import { peekOnly } from '../../streams/peek.ts';
 import { parseCsv } from '../table/csv-parser.ts';
 
 /** FHIR's limit for an attachment. */

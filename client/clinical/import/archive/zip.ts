@@ -11,7 +11,7 @@ import {
 import { RecordsError } from '../../records-error.ts';
 import { ZIP_COMPRESSION_METHODS } from '../detect-format.ts';
 import type { FolderFile } from '../documents/import-document.ts';
-import type { SeekableFile } from '../streams/seekable-file.ts';
+import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 
 const ARCHIVE_FILES_MAX = 100_000;

@@ -1,8 +1,8 @@
 /** The title, date and words of a PDF, read on this device with PDF.js. Nothing is rendered, run or fetched. */
 import type { DocumentText } from '../../fhir/document-index.ts';
 import { at, isObject, textOf } from '../../resource.ts';
-import { wordsOf } from '../../search/tokenizer.ts';
-import type { SeekableFile } from '../streams/seekable-file.ts';
+import { wordsOf } from '../../wording/tokenizer.ts';
+import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { calendarDay } from './file-names.ts';
 import type * as Library from './pdf-library.ts';
 

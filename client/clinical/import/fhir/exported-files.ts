@@ -2,7 +2,7 @@
 import { RecordsError } from '../../records-error.ts';
 import { at, textOf } from '../../resource.ts';
 import type { ParsedItem } from '../import-item.ts';
-import { bytesFile, type SeekableFile } from '../streams/seekable-file.ts';
+import { bytesFile, type SeekableFile } from '../../streams/seekable-file.ts';
 
 /** The URL prefix with which a record refers to an attached file. */
 export const FILE_URL_PREFIX = 'urn:phr-mesh:file:';

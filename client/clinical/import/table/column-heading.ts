@@ -3,8 +3,8 @@
  * does.
  */
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
-import { knownUnit } from '../../vitals/units.ts';
-import { DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
+import { knownUnit } from '../../codes/units.ts';
+import { DIASTOLIC, SYSTOLIC } from '../../codes/vital-sign-codes.ts';
 import {
   columnRoleFor,
   isAggregateHeading,
@@ -16,7 +16,7 @@ import {
 } from './column-names.ts';
 import { parseZoneName, type DateOrder } from './parse-time.ts';
 import { isDayPart, isEvening, isNeutralWord, isPlannedWord } from './qualifiers.ts';
-import type { ImportTimeZone } from './time-zone.ts';
+import type { ImportTimeZone } from '../../datatypes/time-zone.ts';
 
 /** The half of the day, for a 12-hour clock. */
 export type Meridiem = 'am' | 'pm' | 'evening';

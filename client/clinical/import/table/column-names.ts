@@ -11,7 +11,7 @@ import {
   TEMPERATURE,
   WEIGHT,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 
 /**
  * The vital sign in a column. `pressure` means both values of a blood pressure in one cell, such as `121/79`.

@@ -4,7 +4,7 @@ import {
   STEPS,
   TEMPERATURE,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 
 /** The meaning of a number that a device writes in place of a reading. */
 export type DeviceCode = 'below-range' | 'above-range' | 'error';

@@ -1,6 +1,6 @@
 /** Parses a heading row as a whole, because a column's meaning depends on its neighbours. */
 import { analyteByName } from '../../laboratory/analytes.ts';
-import { convertUnit, knownUnit } from '../../vitals/units.ts';
+import { convertUnit, knownUnit } from '../../codes/units.ts';
 import {
   GLUCOSE,
   HEART_RATE,
@@ -8,7 +8,7 @@ import {
   SYSTOLIC,
   WEIGHT,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 import { lookupOwn } from '../../resource.ts';
 import type { ImportAnswers } from '../import-item.ts';
 import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';

@@ -2,8 +2,8 @@
 import { analyteByName, analyteCode } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { lookupOwn } from '../../resource.ts';
-import type { LaboratoryResult } from '../../vitals/measure.ts';
-import { LOINC } from '../../vitals/vital-sign-codes.ts';
+import type { LaboratoryResult } from '../../fhir/measure.ts';
+import { LOINC } from '../../codes/vital-sign-codes.ts';
 import { normalizeHeading } from './column-heading.ts';
 import type { LaboratoryRole } from './column-names.ts';
 import {
@@ -12,7 +12,7 @@ import {
   parseNumberCell,
   splitComparator,
   type DecimalMark,
-} from './parse-value.ts';
+} from '../../datatypes/parse-value.ts';
 
 /** The texts of one result; empty or left out where the table has none. */
 export type LaboratoryCells = Readonly<Record<'name' | 'value' | 'unit', string>> &

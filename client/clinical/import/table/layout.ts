@@ -1,7 +1,7 @@
 /** Infers the conventions of a table from its headings and first rows: units, decimal mark, order of dates, times. */
 import { analyteByName } from '../../laboratory/analytes.ts';
-import { convertUnit, knownUnit } from '../../vitals/units.ts';
-import { RESPIRATION, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { convertUnit, knownUnit } from '../../codes/units.ts';
+import { RESPIRATION, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
 import type { DeviceTableFormat } from './device-formats.ts';
@@ -15,7 +15,7 @@ import {
   minorUnit,
   parseQuantityCell,
   type DecimalMark,
-} from './parse-value.ts';
+} from '../../datatypes/parse-value.ts';
 import type { TableContext } from './qualifiers.ts';
 import {
   describeTimeColumn,
@@ -24,7 +24,7 @@ import {
   type SampleRows,
   type TimeGroup,
 } from './time-columns.ts';
-import { resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
+import { resolveTimeZoneInput, type ImportTimeZone } from '../../datatypes/time-zone.ts';
 
 /** A column of measured values. */
 export interface ValueColumn extends ImportColumn {

@@ -2,10 +2,10 @@
  * Recognises the readings that earlier releases stored under the wrong day. They ignored the date beside an empty
  * timestamp, and could give such a row the day of the row above.
  */
-import { digest64, DigestSet } from '../digest-set.ts';
+import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from './layout.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { RowTimeReader, type RowTime } from './row-time.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { TableRow } from './table-row.ts';

@@ -1,5 +1,10 @@
 import { DAY_MS } from '#base';
-import { formatUtcOffset, parseTimeZone, utcOffsetsAtLocalTime, type ImportTimeZone } from './time-zone.ts';
+import {
+  formatUtcOffset,
+  parseTimeZone,
+  utcOffsetsAtLocalTime,
+  type ImportTimeZone,
+} from '../../datatypes/time-zone.ts';
 
 /** The possible orders of year, month and day in a date such as `03/04/2026`. */
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;

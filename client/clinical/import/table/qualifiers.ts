@@ -3,7 +3,7 @@
  * other word, the column is reported and not stored. The other lists catch tables whose heading is
  * unqualified but whose context changes its meaning.
  */
-import { HEART_RATE, HEIGHT, GLUCOSE, TEMPERATURE, WEIGHT } from '../../vitals/vital-sign-codes.ts';
+import { HEART_RATE, HEIGHT, GLUCOSE, TEMPERATURE, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import type { VitalRole } from './column-names.ts';
 
 const wordSet = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));

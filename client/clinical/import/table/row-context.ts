@@ -5,7 +5,7 @@ import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { isBloodSpecimen } from './laboratory-result.ts';
 import type { TableLayout, ValueColumn } from './layout.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TableRow } from './table-row.ts';
 
 export interface RowContext {

@@ -1,4 +1,4 @@
-import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
+import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -6,7 +6,7 @@ import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
 import { MisdatedRows } from './misdated-rows.ts';
 import type { TimeCell } from './parse-time.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isPlannedWord } from './qualifiers.ts';
 import { RepeatedHour, type TimedRow } from './repeated-hour.ts';
 import { RowTimeReader, type RowTime } from './row-time.ts';

@@ -12,11 +12,11 @@ import {
   type TimeCell,
   type TimeCellError,
 } from './parse-time.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isDayPart } from './qualifiers.ts';
 import type { TableRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
-import { parseTimeZone } from './time-zone.ts';
+import { parseTimeZone } from '../../datatypes/time-zone.ts';
 
 export type RowTime = FhirTime | { readonly fault: TimeCellError };
 

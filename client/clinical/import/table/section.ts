@@ -1,5 +1,5 @@
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
-import { knownUnit } from '../../vitals/units.ts';
+import { knownUnit } from '../../codes/units.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { hasNamedRows, type ImportColumn } from './header-row.ts';
 import { RowReader, type TableHeader } from './row-reader.ts';

@@ -1,6 +1,6 @@
 import { RecordsError } from '../../records-error.ts';
 import { at, codingsOf, numberOf, textOf } from '../../resource.ts';
-import { STEPS } from '../../vitals/vital-sign-codes.ts';
+import { STEPS } from '../../codes/vital-sign-codes.ts';
 import type { ImportItem, ParsedItem } from '../import-item.ts';
 
 /** The slot index for a daily total, which follows the 24 hourly slots. */

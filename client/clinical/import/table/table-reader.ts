@@ -17,7 +17,7 @@ import {
   type ImportColumn,
 } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';

@@ -1,4 +1,4 @@
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 
 /** A row as it is in the file. */
 export interface SourceRow {

@@ -3,7 +3,7 @@ import { parseMeridiem } from './column-heading.ts';
 import { isEntryTime, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
-import { isBlankCell } from './parse-value.ts';
+import { isBlankCell } from '../../datatypes/parse-value.ts';
 
 /** The first rows of a table, from which its conventions are inferred. */
 export type SampleRows = readonly (readonly string[])[];

@@ -6,8 +6,8 @@ import {
   measureBloodPressure,
   recordLaboratoryResult,
   type LaboratoryResult,
-} from '../../vitals/measure.ts';
-import { convertUnit, knownUnit, ucumOf } from '../../vitals/units.ts';
+} from '../../fhir/measure.ts';
+import { convertUnit, knownUnit, ucumOf } from '../../codes/units.ts';
 import {
   DIASTOLIC,
   GLUCOSE,
@@ -16,7 +16,7 @@ import {
   SYSTOLIC,
   TEMPERATURE,
   type VitalSign,
-} from '../../vitals/vital-sign-codes.ts';
+} from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem, RejectCode, RejectDetails, WarningCounter } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
@@ -34,7 +34,13 @@ import {
   WITHOUT_EXPONENTS,
 } from './laboratory-result.ts';
 import { fitsSign, givenUnit, type TableLayout, type ValueColumn } from './layout.ts';
-import { commonUnits, isBlankCell, minorUnit, parseQuantityCell, type CellQuantity } from './parse-value.ts';
+import {
+  commonUnits,
+  isBlankCell,
+  minorUnit,
+  parseQuantityCell,
+  type CellQuantity,
+} from '../../datatypes/parse-value.ts';
 import { contextQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
 import { contextColumns, readRowContext, type RowContext } from './row-context.ts';
 import type { TableImportOptions } from './table-reader.ts';

@@ -3,8 +3,8 @@ import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
 import { listZip, verifyMember } from '../archive/zip.ts';
 import type { FolderFile } from '../documents/import-document.ts';
-import { bytesFile } from '../streams/seekable-file.ts';
-import { decodeTextStream } from '../streams/text-decoding.ts';
+import { bytesFile } from '../../streams/seekable-file.ts';
+import { decodeTextStream } from '../../streams/text-decoding.ts';
 
 /** Maximum unpacked size of a part; tables of measurements are far smaller. */
 const PART_BYTES_MAX = 256 * 1024 * 1024;

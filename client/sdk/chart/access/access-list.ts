@@ -26,13 +26,13 @@ import {
   type Ground,
   type Position,
 } from '#consensus/ledger';
-import { listGuardianships, type ListedGuardianship } from '../../care/guardians.ts';
-import { uniqueIds } from '../../collections.ts';
-import { followState } from '../../ledger/follow-state.ts';
-import { mayErase, erasableFromMs } from '../../records/erase-person.ts';
-import type { GivenShare } from '../../sharing/given-shares.ts';
-import type { CallOptions } from '../../transport/call-options.ts';
-import { patientToChange, type ChartContext } from '../context.ts';
+import { listGuardianships, type ListedGuardianship } from '../../people/care/guardians.ts';
+import { uniqueIds } from '../../network/collections.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import { mayErase, erasableFromMs } from '../erase/erase-person.ts';
+import type { GivenShare } from '../../records/sharing/given-shares.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { patientToChange, type ChartContext } from '../../reading/entries/context.ts';
 import { EndingRights, type AccessQuestion, type WhoCanEnd } from './ending-rights.ts';
 
 /**

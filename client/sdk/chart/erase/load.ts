@@ -1,4 +1,4 @@
-import { throwUnreachable } from '../../transport/on-demand.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type * as erasure from './index.ts';
 
 export const loadErasure = (): Promise<typeof erasure> => import('./index.ts').catch(throwUnreachable);

@@ -15,20 +15,20 @@ import {
   type ExportFile,
   type Resource,
 } from '#client/clinical';
-import { chunks } from '../../collections.ts';
+import { chunks } from '../../network/collections.ts';
 import {
   listAttachedFiles,
   openAttached,
   type AttachedFile,
   type AttachedFiles,
-} from '../../files/attachments.ts';
-import { accountPatient } from '../../people/patient-lookup.ts';
-import type { Hit } from '../../search/search.ts';
-import type { CallOptions } from '../../transport/call-options.ts';
-import type { ChartContext } from '../context.ts';
-import { completenessOf, type ChartGap, type Completeness } from '../gaps.ts';
-import { openChartFile } from '../open-file.ts';
-import { recordAuthorship, type RecordContent } from '../versions.ts';
+} from '../../records/files/attachments.ts';
+import { accountPatient } from '../../records/patient/patient-lookup.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartContext } from '../../reading/entries/context.ts';
+import { completenessOf, type ChartGap, type Completeness } from '../../reading/entries/gaps.ts';
+import { openChartFile } from '../../reading/entries/open-file.ts';
+import { recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
 import { allowAbort, type Selection } from './select.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;

@@ -5,12 +5,12 @@
 import { equalBytes } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
-import { chunks } from '../../collections.ts';
-import type { Hit } from '../../search/search.ts';
-import type { CallOptions } from '../../transport/call-options.ts';
-import { checkShare, type ChartContext } from '../context.ts';
-import { readEmergency } from '../emergency-reading.ts';
-import { checkQuery } from '../read-current.ts';
+import { chunks } from '../../network/collections.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { checkShare, type ChartContext } from '../../reading/entries/context.ts';
+import { readEmergency } from '../../reading/entries/emergency-reading.ts';
+import { checkQuery } from '../../reading/entries/read-current.ts';
 import { ChartExport } from './chart-export.ts';
 import { selectCurrent, selectEmergency, type ExportScope } from './select.ts';
 import { MemorySpool, type ExportSpool } from './spool.ts';

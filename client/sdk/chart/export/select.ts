@@ -3,13 +3,13 @@ import { sleep } from '#base';
 import { toHex } from '#crypto';
 import { isListEntry, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { chunks } from '../../collections.ts';
-import type { Hit } from '../../search/search.ts';
-import { throwIfAborted, type CallOptions } from '../../transport/call-options.ts';
-import type { ChartRecords } from '../chart-records.ts';
-import { searchEmergency, type EmergencyReading } from '../emergency-reading.ts';
-import { completenessOf, recordGaps, searchGaps, type Completeness } from '../gaps.ts';
-import type { ChartQuery } from '../read-current.ts';
+import { chunks } from '../../network/collections.ts';
+import type { Hit } from '../../records/search/search.ts';
+import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import { searchEmergency, type EmergencyReading } from '../../reading/entries/emergency-reading.ts';
+import { completenessOf, recordGaps, searchGaps, type Completeness } from '../../reading/entries/gaps.ts';
+import type { ChartQuery } from '../../reading/entries/read-current.ts';
 import {
   currentRecords,
   findCorrections,
@@ -18,7 +18,7 @@ import {
   separateCorrection,
   withoutRepeatedHits,
   type RecordContent,
-} from '../versions.ts';
+} from '../../records/store/versions.ts';
 import type { ExportSpool } from './spool.ts';
 
 /** The part of a chart to export. By default it is all that the reader can open. */

@@ -1,7 +1,7 @@
 /** Storage for an export's opened records, which it reads several times. */
 import { toHex } from '#crypto';
-import type { Hit } from '../../search/search.ts';
-import type { RecordContent } from '../versions.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { RecordContent } from '../../records/store/versions.ts';
 
 /** Storage for the decrypted records of an export. A record that it already has is not opened again. */
 export interface ExportSpool {

@@ -3,10 +3,10 @@
  * them.
  */
 import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#client/clinical';
-import type { OpenedRecord } from '../../records/open-record.ts';
-import type { CallOptions } from '../../transport/call-options.ts';
-import type { ChartRecords } from '../chart-records.ts';
-import { currentRecords, findCorrections, parseRecordResource } from '../versions.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import { currentRecords, findCorrections, parseRecordResource } from '../../records/store/versions.ts';
 
 /** @param resumed the name of a file whose import is being resumed, and which must be read as it was the first time */
 export async function loadEarlierMessages(

@@ -16,9 +16,9 @@ import {
   type SortedFolder,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { fileNameOf, toFileSource, type FileInput } from '../../files/file-input.ts';
-import type { FileSource } from '../../files/manifest.ts';
-import type { ResourceInput } from '../../records/resources.ts';
+import { fileNameOf, toFileSource, type FileInput } from '../../records/files/file-input.ts';
+import type { FileSource } from '../../records/files/manifest.ts';
+import type { ResourceInput } from '../../records/store/resources.ts';
 
 /** Several files that are imported together. Those that hold no data, such as PDFs, are kept as documents. */
 export interface ImportFolder {

@@ -1,4 +1,4 @@
-import { throwUnreachable } from '../../transport/on-demand.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type * as undo from './undo.ts';
 
 export const loadUndo = (): Promise<typeof undo> => import('./undo.ts').catch(throwUnreachable);

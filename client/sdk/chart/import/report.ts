@@ -9,7 +9,7 @@ import type {
   UncheckedReason,
   UnmappedCode,
 } from '#client/clinical';
-import type { UploadedRecord } from '../../records/seal-and-upload.ts';
+import type { UploadedRecord } from '../../records/store/seal-and-upload.ts';
 
 /**
  * The result of an import, as plain JSON. Its lists are limited to 200 items of each kind, but its counts are

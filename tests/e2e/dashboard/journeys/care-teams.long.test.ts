@@ -12,7 +12,7 @@ import {
   OXYGEN_SATURATION,
   RESPIRATION,
   TEMPERATURE,
-} from '../../../../client/clinical/vitals/vital-sign-codes.ts';
+} from '../../../../client/clinical/codes/vital-sign-codes.ts';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { buildImportOverview, openRecords, readPdf } from '#client/clinical';
 import { readDicomStudy } from '../../../../client/clinical/import/documents/dicom.ts';
 import { readXdmEntries } from '../../../../client/clinical/import/documents/xdm.ts';
-import { bytesFile, seekable } from '../../../../client/clinical/import/streams/seekable-file.ts';
+import { bytesFile, seekable } from '../../../../client/clinical/streams/seekable-file.ts';
 import { fc } from '../../../seeded.ts';
 import { dicomFile, fillerText, FOLDER, FOLDER_DOCUMENTS, pdfFile } from './document-inputs.ts';
 

@@ -12,8 +12,8 @@ import {
   withOrigin,
   type ImportItem,
 } from '#client/clinical';
-import { importedRecord } from '../../../../client/sdk/records/imported-record.ts';
-import { bytesFile } from '../../../../client/clinical/import/streams/seekable-file.ts';
+import { importedRecord } from '../../../../client/sdk/records/store/imported-record.ts';
+import { bytesFile } from '../../../../client/clinical/streams/seekable-file.ts';
 import { FilePeople } from '../../../../client/clinical/import/file-people.ts';
 
 const NOW_MS = Date.parse('2026-07-20T00:00:00Z');

@@ -25,8 +25,8 @@ export const HOME_SOURCES = [
 export const HOME_LATER_SOURCES = [
   'dashboard/app/pages/patient/home-cards.tsx',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
-  'client/sdk/news/list.ts',
-  'client/sdk/live/watcher.ts',
+  'client/sdk/teamwork/news/list.ts',
+  'client/sdk/lifecycle/live/watcher.ts',
 ];
 
 /** The scripts and styles of the built app, and which of them a browser fetches. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { encodeResource, parseResource } from '#client/clinical';
 import { buildDisplayContext, emptyProfile } from '#client/sdk';
-import { enrolledResource, ownerResource } from '../../../../client/sdk/people/owner-resource.ts';
+import { enrolledResource, ownerResource } from '../../../../client/sdk/records/patient/owner-resource.ts';
 import { buildKeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
 
 const patient = new Uint8Array(32).fill(7);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, passkeySalt, sha256, toHex, utf8, type PersonKeys } from '#crypto';
 import { createClient, unlockAccount, type PhrClient } from '#client/sdk';
-import { Connection } from '../../../../client/sdk/connection.ts';
+import { Connection } from '../../../../client/sdk/network/connection.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
 import { summarizeUserAgent } from '../../../../dashboard/accounts/user-agent.ts';

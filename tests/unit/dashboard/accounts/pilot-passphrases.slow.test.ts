@@ -3,7 +3,7 @@ import { encode, toHex } from '#crypto';
 import { connect, createClient, unlockAccount } from '#client/sdk';
 import { pilotWarning } from '#node/monitoring/pilot.ts';
 import { collectHardenings } from '#node/services/passphrase-hardening.ts';
-import { linkFormerKeys } from '../../../../client/sdk/key-rotation/former-roots.ts';
+import { linkFormerKeys } from '../../../../client/sdk/lifecycle/key-rotation/former-roots.ts';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { admitNextNode } from '../../sdk/support/membership-changes.ts';
 import { memoryReportStore } from '../../sdk/support/memory-report-store.ts';

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { statusSchema } from '#node/api';
-import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
+import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-client.ts';
 import { hexOf, personOf } from '../fake-services.ts';
 import { startTestDashboard, trySignIn, type TestDashboard } from '../harness.ts';
 

@@ -3,7 +3,7 @@ import { Options } from '#cli';
 import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { emptyProfile, type PhrClient } from '#client/sdk';
-import { identityInputs, type Identity } from '../../../../client/sdk/people/identity-input.ts';
+import { identityInputs, type Identity } from '../../../../client/sdk/people/registration/identity-input.ts';
 import { toHex } from '#crypto';
 import { runMoveList, runMoveReceive, runMoveRequest } from '../../../../cli/commands/move.ts';
 import { failureCode } from '../support/clinic.ts';

@@ -1,6 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
-import { identityInputs, nameWords, type Identity } from '../../../../client/sdk/people/identity-input.ts';
+import {
+  identityInputs,
+  nameWords,
+  type Identity,
+} from '../../../../client/sdk/people/registration/identity-input.ts';
 import type { PhrClient } from '#client/sdk';
 import { blindIdentity, evaluateIdentities, identityTags, witnessedTag } from '#crypto/identity';
 import { decodeTransaction, stateKeys } from '#consensus/ledger';

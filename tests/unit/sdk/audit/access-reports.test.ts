@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Connection } from '../../../../client/sdk/connection.ts';
+import type { Connection } from '../../../../client/sdk/network/connection.ts';
 import { ClientError } from '../../../../node/api/client-error.ts';
-import type { CallOptions } from '../../../../client/sdk/transport/call-options.ts';
-import { ReportSender } from '../../../../client/sdk/audit/report-sender.ts';
-import { submitBatch } from '../../../../client/sdk/ledger/submit-batch.ts';
+import type { CallOptions } from '../../../../client/sdk/network/transport/call-options.ts';
+import { ReportSender } from '../../../../client/sdk/records/audit/report-sender.ts';
+import { submitBatch } from '../../../../client/sdk/network/ledger/submit-batch.ts';
 
 describe('audit lines of concurrent callers', () => {
   /** A sender whose batches are committed one by one, by `commitNext`. */

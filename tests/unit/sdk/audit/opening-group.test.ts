@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { sleep } from '#base';
-import { OpeningGroup } from '../../../../client/sdk/audit/opening-group.ts';
+import { OpeningGroup } from '../../../../client/sdk/records/audit/opening-group.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -7,7 +7,7 @@ import { getKeyInformation } from '../../../../dashboard/app/worker/record/read-
 import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
 import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
-import { findRecentMeasurements } from '../../../../client/sdk/checkpoint/lists.ts';
+import { findRecentMeasurements } from '../../../../client/sdk/reading/checkpoint/lists.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { committedTransactions } from '../support/generations.ts';

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CATEGORIES, consentRecord, monthsBetween } from '#client/clinical';
-import { TransactionSubmitter } from '../../../../client/sdk/ledger/submission.ts';
-import { Records } from '../../../../client/sdk/records/records.ts';
+import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
+import { Records } from '../../../../client/sdk/records/store/records.ts';
 import { NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { DAY_MS, openRegion, wait } from '../support/region.ts';
 

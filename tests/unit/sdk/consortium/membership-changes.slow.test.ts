@@ -12,7 +12,7 @@ import {
   verifyReceipt,
   type PhrClient,
 } from '#client/sdk';
-import { MEMBERS_TRUST_MS } from '../../../../client/sdk/ledger/member-history.ts';
+import { MEMBERS_TRUST_MS } from '../../../../client/sdk/network/ledger/member-history.ts';
 import { failureCode, NOVEMBER, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 import {
   administratorOf,

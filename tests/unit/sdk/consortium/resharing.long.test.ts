@@ -15,7 +15,7 @@ import {
   type PhrClient,
   type SharedOpening,
 } from '#client/sdk';
-import type { EmergencyOpening } from '../../../../client/sdk/emergency/compartment.ts';
+import type { EmergencyOpening } from '../../../../client/sdk/reading/emergency/compartment.ts';
 import { admitFifthNode, FakeResharing, fifthNode, removeFirstNode } from '../support/membership-changes.ts';
 import {
   failureCode,

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { connect, emptyVault, TRUST_NODE, type PhrClient } from '#client/sdk';
-import { MEMBERS_TRUST_MS } from '../../../../client/sdk/ledger/member-history.ts';
+import { MEMBERS_TRUST_MS } from '../../../../client/sdk/network/ledger/member-history.ts';
 import type { ConnectInit } from '../../../../client/sdk/connect.ts';
 import { PassphraseHardener, signHostStatement, type HardeningAnswer } from '#node/services';
 import { phr } from '../../cli/run-phr.ts';

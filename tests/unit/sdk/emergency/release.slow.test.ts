@@ -16,7 +16,7 @@ import {
 import { nodesOf, readEmergency, readRecord, readSharing } from '#consensus/ledger';
 import { ClientError, verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
 import { decodeReleaseAnswer } from '#node/api';
-import type { EmergencyOpening } from '../../../../client/sdk/emergency/compartment.ts';
+import type { EmergencyOpening } from '../../../../client/sdk/reading/emergency/compartment.ts';
 import {
   failureCode,
   openClinic,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findUnusual } from '../../../../client/sdk/emergency/unusual.ts';
+import { findUnusual } from '../../../../client/sdk/reading/emergency/unusual.ts';
 
 const DAY_MS = 86_400_000;
 const HOUR_MS = DAY_MS / 24;

@@ -2,8 +2,8 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { decodeBlock, encodeBlock, encodeCertificate, txRootOf, type Block } from '#consensus';
 import { ChainReplay, ClientError } from '#client/sdk';
-import type { CertifiedBlock } from '../../../../client/sdk/ledger/certified-blocks.ts';
-import type { ReplayReport } from '../../../../client/sdk/ledger/chain-replay.ts';
+import type { CertifiedBlock } from '../../../../client/sdk/network/ledger/certified-blocks.ts';
+import type { ReplayReport } from '../../../../client/sdk/network/ledger/chain-replay.ts';
 import { failureCode, openClinic, wearableReadings, type Clinic } from '../support/clinic.ts';
 
 /** Replaces the block at one height. */

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ChainReplay, type EventRange, type LedgerEventSummary } from '#client/sdk';
-import type { ReplayedEvent } from '../../../../client/sdk/ledger/event-details.ts';
+import type { ReplayedEvent } from '../../../../client/sdk/network/ledger/event-details.ts';
 import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 /** More blocks with events than fit in one page, and in total more than the directory returns at once. */

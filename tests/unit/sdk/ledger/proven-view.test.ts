@@ -4,7 +4,7 @@ import {
   ProvenViews,
   VIEW_AGE_MS_MAX,
   type Answer,
-} from '../../../../client/sdk/ledger/proven-view.ts';
+} from '../../../../client/sdk/network/ledger/proven-view.ts';
 
 describe('a proven view', () => {
   let ledger: Record<string, number | undefined>;

@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import { recordIdOf, toHex } from '#crypto';
 import { resourceRecord } from '#client/sdk';
-import { Cards } from '../../../../client/sdk/teams/cards.ts';
-import { dueMerges } from '../../../../client/sdk/worklist/merges.ts';
+import { Cards } from '../../../../client/sdk/teamwork/cards.ts';
+import { dueMerges } from '../../../../client/sdk/teamwork/worklist/merges.ts';
 import { resourceOf } from '../../../sim/lifetimes/entries.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { useLiveTimers } from '../support/live.ts';

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { resourceRecord, type MergeOptions } from '#client/sdk';
-import { Records } from '../../../../client/sdk/records/records.ts';
+import { Records } from '../../../../client/sdk/records/store/records.ts';
 import { monthOf, resourceOf } from '../../../sim/lifetimes/entries.ts';
 import type { Interceptor } from '../../../sim/lifetimes/wire.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';

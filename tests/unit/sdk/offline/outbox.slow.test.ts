@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { countOutboxEntries, resourceRecord } from '#client/sdk';
-import { linkFormerKeys } from '../../../../client/sdk/key-rotation/former-roots.ts';
+import { linkFormerKeys } from '../../../../client/sdk/lifecycle/key-rotation/former-roots.ts';
 import { addChartEntry, listAllergens, saveEntry } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { addObservations } from '../../../../dashboard/app/worker/record/measurements/add-observations.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { concatBytes, encode } from '#crypto';
-import { decodeContent, encodeContentPieces } from '../../../../client/sdk/records/content.ts';
+import { decodeContent, encodeContentPieces } from '../../../../client/sdk/records/store/content.ts';
 
 const encodeContent = (content) => concatBytes(...encodeContentPieces(content));
 

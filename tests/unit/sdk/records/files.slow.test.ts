@@ -14,8 +14,8 @@ import {
   encodeManifest,
   FILE_PART_BYTES,
   fileIdOf,
-} from '../../../../client/sdk/files/manifest.ts';
-import type { FileUpload } from '../../../../client/sdk/files/upload.ts';
+} from '../../../../client/sdk/records/files/manifest.ts';
+import type { FileUpload } from '../../../../client/sdk/records/files/upload.ts';
 import { failureCode, NOVEMBER, openClinic, selectAllRecords, type Clinic } from '../support/clinic.ts';
 import { memoryFileSource, patternedBytes, TEST_FILE_BYTES } from '../support/file-bytes.ts';
 

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { encode, linkOf, sha256, uint32, utf8 } from '#crypto';
 import type { Hit } from '#client/sdk';
-import { BlockClient } from '../../../../client/sdk/transport/block-client.ts';
-import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
+import { BlockClient } from '../../../../client/sdk/network/transport/block-client.ts';
+import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-client.ts';
 import { byTier } from '../../../tier.ts';
 import { failureCode, NOVEMBER, openClinic, resourceTexts, type Clinic } from '../support/clinic.ts';
 import { countRoundTrips } from '../support/round-trips.ts';

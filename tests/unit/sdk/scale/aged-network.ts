@@ -14,8 +14,8 @@ import {
 import { ANCHOR_RECORDS_MAX, readNextSequence, stateKeys, storedHashOf } from '#consensus/ledger';
 import type { PhrClient, UploadRecord } from '#client/sdk';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
-import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
-import { CHECKED_KEYWORD } from '../../../../client/sdk/withholding/marks.ts';
+import { TAG_PADDING } from '../../../../client/sdk/records/store/tag-padding.ts';
+import { CHECKED_KEYWORD } from '../../../../client/sdk/records/marks/marks.ts';
 import { readBundleEntries, SYNTHEA_BUNDLES } from '../../clinical/synthea.ts';
 import { openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';

@@ -25,13 +25,13 @@ import {
   type AnchoredRecord,
 } from '#consensus/ledger';
 import type { PhrClient, UploadRecord } from '#client/sdk';
-import { encodeContentPieces } from '../../../../client/sdk/records/content.ts';
-import { LaneKeywords } from '../../../../client/sdk/records/lane-keywords.ts';
-import { padAndSortTags } from '../../../../client/sdk/records/tag-padding.ts';
-import { LISTING_KEYWORD } from '../../../../client/sdk/search/tag-match.ts';
+import { encodeContentPieces } from '../../../../client/sdk/records/store/content.ts';
+import { LaneKeywords } from '../../../../client/sdk/records/store/lane-keywords.ts';
+import { padAndSortTags } from '../../../../client/sdk/records/store/tag-padding.ts';
+import { LISTING_KEYWORD } from '../../../../client/sdk/records/search/tag-match.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { signReceipts } from '../support/fake-responses.ts';
-import { CHECKED_KEYWORD } from '../../../../client/sdk/withholding/marks.ts';
+import { CHECKED_KEYWORD } from '../../../../client/sdk/records/marks/marks.ts';
 
 const RECEIPTS = 3;
 

@@ -3,7 +3,7 @@ import { SEARCH_TAG_BYTES, toHex, utf8 } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { TagTable } from '#node/api';
-import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
+import { TAG_PADDING } from '../../../../client/sdk/records/store/tag-padding.ts';
 import { NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
 import { memoryFileSource } from '../support/file-bytes.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { deriveCompartment, keywordKey, laneIndexKey, nobleBackend, searchTag, sha256, utf8 } from '#crypto';
 import { wordsOf } from '#crypto/words';
 import { TagTable } from '../../../../node/api/formats/tag-table.ts';
-import { findLaneMatches } from '../../../../client/sdk/search/tag-match.ts';
-import { WrittenCompartments } from '../../../../client/sdk/search/local-compartments.ts';
+import { findLaneMatches } from '../../../../client/sdk/records/search/tag-match.ts';
+import { WrittenCompartments } from '../../../../client/sdk/records/search/local-compartments.ts';
 
 const WRITER = sha256(utf8('writer'));
 const WRITTEN_MS = Date.UTC(2026, 10, 22);

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { deriveCompartment, DOMAIN, encode, hash, sealBox } from '#crypto';
-import { Reconciler } from '../../../../client/sdk/keyring/reconciler.ts';
+import { Reconciler } from '../../../../client/sdk/keys/keyring/reconciler.ts';
 import {
   failureCode,
   NOVEMBER,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { newRecoveryCode } from '../../../../client/sdk/key-rotation/key-replacement.ts';
+import { newRecoveryCode } from '../../../../client/sdk/lifecycle/key-rotation/key-replacement.ts';
 import { DAY_MS, recover, wait } from '../support/region.ts';
 import { bundle, exportOf, ODILE, openStudyWorld, PROFILE } from './study-world.ts';
 

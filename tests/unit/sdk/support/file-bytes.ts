@@ -1,4 +1,4 @@
-import { FILE_PART_BYTES } from '../../../../client/sdk/files/manifest.ts';
+import { FILE_PART_BYTES } from '../../../../client/sdk/records/files/manifest.ts';
 import type { FileSource } from '#client/sdk';
 
 /** Slightly more than two parts. */

@@ -16,7 +16,7 @@ import {
 import { decodeBlock } from '#consensus';
 import { decodeTransaction, readGeneration, readGenerations, readKitSerial } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
-import { decryptSupplement, encryptSupplement } from '../../../../client/sdk/keyring/supplements.ts';
+import { decryptSupplement, encryptSupplement } from '../../../../client/sdk/keys/keyring/supplements.ts';
 
 const getOf = (network) => (key) => network.state.get(key);
 

@@ -3,11 +3,11 @@ import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
 import type { ClientEvent, PhrClient } from '#client/sdk';
 // Loading takes real time, so the modules that a started client loads on demand must be ready.
-import '../../../../client/sdk/live/watcher.ts';
-import '../../../../client/sdk/repair/repair.ts';
-import '../../../../client/sdk/worklist/key-check.ts';
-import '../../../../client/sdk/worklist/list.ts';
-import '../../../../client/sdk/worklist/merges.ts';
+import '../../../../client/sdk/lifecycle/live/watcher.ts';
+import '../../../../client/sdk/writing/repair/repair.ts';
+import '../../../../client/sdk/teamwork/worklist/key-check.ts';
+import '../../../../client/sdk/teamwork/worklist/list.ts';
+import '../../../../client/sdk/teamwork/worklist/merges.ts';
 
 const STEP_MS = 250;
 /** Turns of the event loop in each step. A request to the in-memory network takes a few. */

@@ -1,7 +1,7 @@
 /** A practice and a hospital ward on the in-memory network, and a patient who was enrolled at the desk. */
 import { createNativeBackend } from '#crypto/native';
 import { readAudit, readAuditCount, signKeyChange } from '#consensus/ledger';
-import { keysUnderId } from '../../../../client/sdk/key-rotation/former-keys.ts';
+import { keysUnderId } from '../../../../client/sdk/network/vault/former-keys.ts';
 import { registerAndApprove } from './clinic.ts';
 import { FakeNetwork } from './fake-network.ts';
 import { createNetworkKey } from './network-key.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { stateKeys } from '#consensus/ledger';
 import { ledgerRefusalOf } from '#client/sdk';
-import { ProvenState } from '../../../../client/sdk/ledger/proven-state.ts';
+import { ProvenState } from '../../../../client/sdk/network/ledger/proven-state.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { growList } from '../scale/long-lists.ts';
 import { mailsOf } from '../support/notifications.ts';

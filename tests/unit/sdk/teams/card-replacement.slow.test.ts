@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { ClientError } from '#node/api';
-import { TransactionSubmitter } from '../../../../client/sdk/ledger/submission.ts';
+import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { administratorsAt, openRegion, recover } from '../support/region.ts';
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { knownPatients, resourceRecord } from '#client/sdk';
-import { fileUrlOf } from '../../../../client/sdk/files/manifest.ts';
-import { TransactionSubmitter } from '../../../../client/sdk/ledger/submission.ts';
+import { fileUrlOf } from '../../../../client/sdk/records/files/manifest.ts';
+import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { deskCalls } from '../../../../dashboard/app/worker/desk/calls.ts';
 import { getClaimStep } from '../../../../dashboard/app/worker/desk/claim.ts';
 import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';

@@ -4,8 +4,8 @@ import { readTeamKey, STATE } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { isReceptionistLogin } from '#client/fhir';
 import { loginOf } from '#node/api/openid.ts';
-import { Records } from '../../../../client/sdk/records/records.ts';
-import { TeamJobs } from '../../../../client/sdk/teams/jobs.ts';
+import { Records } from '../../../../client/sdk/records/store/records.ts';
+import { TeamJobs } from '../../../../client/sdk/keys/team-keys/jobs.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { administratorsAt, createTeam, ERNA, keyHolders, openRegion } from '../support/region.ts';
 

@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { CONSORTIUM, readAudit, readAuditCount, STATE } from '#consensus/ledger';
 import { ledgerRefusalOf } from '#client/sdk';
-import { TransactionSubmitter } from '../../../../client/sdk/ledger/submission.ts';
+import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { openHospital } from '../../fhir/hospital.ts';
 import { anchoredSince, openableWith, snapshotKeys } from '../support/key-snapshots.ts';

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
+import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-client.ts';
 
 /** Sends a request to a node that answers with these statuses, and then with one byte. */
 function request(statuses: number[], options = {}) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CallOptions } from '#client/sdk';
-import { ReadBatcher } from '../../../../client/sdk/transport/read-batcher.ts';
+import { ReadBatcher } from '../../../../client/sdk/network/transport/read-batcher.ts';
 
 it.each([
   [1, ['rejected', 'fulfilled'], false],

@@ -5,7 +5,7 @@ import { createNativeBackend } from '#crypto/native';
 import { CryptoError, toHex } from '#crypto';
 import { ClientError, createClient, decodeProxyAnswer } from '#client/sdk';
 import { encodeProxyAnswer } from '#node/api';
-import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
+import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-client.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 import { until } from '../../../until.ts';

@@ -1,7 +1,7 @@
 /** A note that a colleague files under `emergency` behaves like any clinician's note. */
 import { expect, it } from 'vitest';
 import { lastNote } from '#client/sdk';
-import { readKeyPart } from '../../../../client/sdk/checkpoint/key-records.ts';
+import { readKeyPart } from '../../../../client/sdk/reading/checkpoint/key-records.ts';
 import { openEverything } from '../planted-words/open-everything.ts';
 import { ago } from '../worklist/support.ts';
 import { note, openScene, PART, RELEASES } from './scene.ts';

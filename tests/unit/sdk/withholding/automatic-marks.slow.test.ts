@@ -2,9 +2,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { FhirRouter, PersonAccount } from '#client/fhir';
 import { blobSource, resourceRecord, type PhrClient } from '#client/sdk';
-import { partKeyword } from '../../../../client/sdk/files/manifest.ts';
-import { MarkReader, setMarks } from '../../../../client/sdk/withholding/marks.ts';
-import { repairMarks } from '../../../../client/sdk/withholding/repair.ts';
+import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
+import { MarkReader, setMarks } from '../../../../client/sdk/records/marks/marks.ts';
+import { repairMarks } from '../../../../client/sdk/writing/withholding/repair.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { createFhirClient } from '../../fhir/ward.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { setMarks } from '../../../../client/sdk/withholding/marks.ts';
+import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
 import { failureCode } from '../support/clinic.ts';
 import {
   ALLERGIES,

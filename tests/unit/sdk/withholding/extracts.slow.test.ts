@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { CATEGORIES, monthAt } from '#client/clinical';
 import type { Chart, ShareInit } from '#client/sdk';
-import { findExtracts } from '../../../../client/sdk/extracts/find-extracts.ts';
+import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';

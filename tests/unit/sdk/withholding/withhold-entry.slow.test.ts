@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
-import { partKeyword } from '../../../../client/sdk/files/manifest.ts';
+import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
 import { failureCode } from '../support/clinic.ts';
 import {

@@ -1,0 +1,29 @@
+/** Reads the CDA document in a Binary or an attachment. */
+import { attachedText } from '../datatypes/attached-text.ts';
+import { RecordsError } from '../records-error.ts';
+import { textOf, type JsonObject } from '../resource.ts';
+import { extractCdaNarrative, type CdaNarrative } from './narrative.ts';
+
+export const isXml = ({ contentType }: JsonObject): boolean =>
+  /^(application|text)\/([\w.+-]+\+)?xml\b/i.test(textOf(contentType) ?? '');
+
+/**
+ * A cache of parsed documents. Several views read the same document, and parsing is by far their largest
+ * cost.
+ */
+const parsed = new WeakMap<JsonObject, CdaNarrative | undefined>();
+
+export function readCda(file: JsonObject): CdaNarrative | undefined {
+  if (!parsed.has(file)) parsed.set(file, parseCda(file));
+  return parsed.get(file);
+}
+
+function parseCda({ contentType, data }: JsonObject): CdaNarrative | undefined {
+  const xml = attachedText((textOf(contentType) ?? '').replace(/^[^;]*/, 'application/xml'), data);
+  try {
+    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml) : undefined;
+  } catch (error) {
+    if (error instanceof RecordsError) return undefined;
+    throw error;
+  }
+}

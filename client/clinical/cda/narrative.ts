@@ -1,0 +1,264 @@
+import { SaxesParser } from 'saxes';
+import { RecordsError } from '../records-error.ts';
+import { restricts } from './confidentiality.ts';
+import { NarrativeLines } from './narrative-lines.ts';
+import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
+
+/** A section of a CDA document. */
+export interface CdaSection {
+  /** Its LOINC code, or ''. */
+  readonly code: string;
+  readonly title: string;
+  /** The section's text without its title, followed by the titles and texts of its subsections. */
+  readonly text: string;
+  /** Whether the section is coded as having no information, or all its entries are negated. */
+  readonly isCodedEmpty: boolean;
+  /** The names of the allergens and drugs in its entries that are not negated. */
+  readonly substances: readonly string[];
+}
+
+/** The human-readable part of a CDA document. */
+export interface CdaNarrative {
+  readonly title: string;
+  /** The creation time as written, e.g. `20260313081000+0100`. */
+  readonly made: string;
+  /** The document's patients: names with dates of birth. */
+  readonly people: readonly string[];
+  readonly text: string;
+  readonly sections: readonly CdaSection[];
+  /** Whether the document, its body, a section or an entry has a restricting confidentiality code. */
+  readonly isRestricted: boolean;
+  /** The embedded file in base64, if the document only wraps a PDF or an image. */
+  readonly file?: { readonly contentType: string; readonly data: string };
+}
+
+/** Maximum nesting depth. Real documents nest about 40 levels deep. */
+const DEPTH_MAX = 256;
+/**
+ * Maximum number of sections, each of which is stored with the text of its subsections. Real documents have
+ * about 30.
+ */
+const SECTIONS_MAX = 500;
+const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
+const BODY = 'ClinicalDocument/component/nonXMLBody/text';
+const CONFIDENTIALITY_OID = '2.16.840.1.113883.5.25';
+const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
+
+/** A section that is being parsed. */
+interface Section {
+  entries: number;
+  /** For each entry, whether its first observation or drug is negated. */
+  readonly negated: boolean[];
+  readonly substances: Set<string>;
+  readonly isNull: boolean;
+  hasText: boolean;
+  code: string;
+  title: string;
+  /** The position of the section's text in the document's output. */
+  start: number;
+}
+
+class NarrativeReader {
+  readonly #path: string[] = [];
+  readonly #sections: Section[] = [];
+  readonly #closedSections: CdaSection[] = [];
+  readonly #lines = new NarrativeLines();
+  readonly #people: string[] = [];
+  #title = '';
+  #made = '';
+  #isRestricted = false;
+  #person = '';
+  #file = { contentType: '', data: '' };
+  /** The open section text or entry, and its depth. */
+  #block: { readonly is: 'text' | 'entry'; readonly depth: number } | undefined;
+
+  open(name: string, said: (attribute: string) => string): void {
+    const parent = this.#path.at(-1);
+    if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
+    const section = this.#sections.at(-1);
+    // An entry has no confidentialityCode, and is labelled by an observation's value instead (HL7 DS4P).
+    if (name === 'confidentialityCode' || said('codeSystem') === CONFIDENTIALITY_OID)
+      this.#isRestricted ||= restricts(said('code'));
+    if (this.#block?.is === 'text') this.#lines.open(name, said);
+    else if (this.#block !== undefined) this.#openInEntry(name, parent, said);
+    else if (name === 'section') {
+      this.#finish(section);
+      this.#sections.push({
+        entries: 0,
+        negated: [],
+        substances: new Set(),
+        isNull: said('nullFlavor') !== '',
+        hasText: false,
+        code: '',
+        title: '',
+        start: this.#lines.length,
+      });
+    } else if (section !== undefined && parent === 'section' && name === 'code') section.code = said('code');
+    else if (parent === 'section' && name === 'title') this.#lines.line('\n');
+    else if (parent === 'section' && name === 'text') {
+      this.#lines.line('');
+      this.#block = { is: 'text', depth: this.#path.length };
+    } else if (section !== undefined && name === 'entry') {
+      section.entries += 1;
+      this.#block = { is: 'entry', depth: this.#path.length };
+    } else this.#openHeader(said);
+  }
+
+  #openInEntry(name: string, parent: string | undefined, said: (attribute: string) => string): void {
+    const section = this.#sections.at(-1);
+    if (section === undefined) return;
+    const entry = section.entries - 1;
+    if (name === 'observation' || name === 'substanceAdministration')
+      section.negated[entry] ??= said('negationInd') === 'true';
+    // Ignore nested substances: a reaction may name the drug that treated it, and a drug may name its
+    // solvent.
+    const isOwn =
+      this.#path.filter((one) => one === 'observation' || one === 'substanceAdministration').length === 1;
+    const isSubstance = name === 'code' && (parent === 'playingEntity' || parent === 'manufacturedMaterial');
+    if (
+      isSubstance &&
+      isOwn &&
+      section.negated[entry] !== true &&
+      said('nullFlavor') === '' &&
+      said('displayName') !== ''
+    )
+      section.substances.add(said('displayName'));
+  }
+
+  #openHeader(said: (attribute: string) => string): void {
+    switch (this.#path.join('/')) {
+      case 'ClinicalDocument/effectiveTime':
+        this.#made = said('value');
+        return;
+      case `${PERSON}/birthTime`:
+        this.#person += `, ${parseHl7Date(said('value')) ?? ''}`;
+        return;
+      case BODY:
+        if (said('compression') !== '') this.#lines.line('(The document is packed inside the original.)');
+        else if (said('representation') === 'B64')
+          this.#file.contentType = said('mediaType') || 'application/octet-stream';
+        return;
+      case `${BODY}/reference`:
+        this.#lines.line(`(The document is another file: ${said('value')})`);
+        return;
+    }
+  }
+
+  text(text: string): void {
+    const section = this.#sections.at(-1);
+    const name = this.#path.at(-1);
+    if (this.#block?.is === 'text') {
+      this.#lines.text(text);
+      if (section && text.trim() !== '') section.hasText = true;
+    } else if (this.#block !== undefined) return;
+    else if (name === 'title') {
+      if (this.#path.length === 2) this.#title += text.replaceAll(/\s+/g, ' ');
+      else this.#lines.text(text);
+    } else if (text.trim() !== '') this.#headerText(text);
+  }
+
+  #headerText(text: string): void {
+    const place = this.#path.join('/');
+    if (place.startsWith(`${PERSON}/name`)) this.#person += ` ${text.trim()}`;
+    else if (place === BODY && this.#file.contentType !== '') this.#file.data += text.replaceAll(/\s+/g, '');
+    else if (place === BODY) for (const line of text.split('\n')) this.#lines.line(line);
+  }
+
+  close(name: string): void {
+    if (this.#block?.depth === this.#path.length) this.#block = undefined;
+    else if (this.#block?.is === 'text') this.#lines.close(name);
+    else if (this.#block === undefined && name === 'section') this.#closeSection();
+    else if (this.#block === undefined && name === 'title' && this.#path.at(-2) === 'section')
+      this.#closeTitle();
+    else if (this.#path.join('/') === PERSON) {
+      this.#people.push(this.#person.replace(/^[\s,]+|[\s,]+$/g, ''));
+      this.#person = '';
+    }
+    this.#path.pop();
+  }
+
+  #closeTitle(): void {
+    const section = this.#sections.at(-1);
+    if (section === undefined || section.hasText) return;
+    section.title = this.#lines.textFrom(section.start);
+    section.start = this.#lines.length;
+  }
+
+  #closeSection(): void {
+    const section = this.#sections.pop();
+    this.#finish(section);
+    if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
+      this.#closedSections.push({
+        code: section.code,
+        title: section.title,
+        text: this.#lines.textFrom(section.start),
+        substances: [...section.substances],
+        isCodedEmpty:
+          section.entries === 0 ? section.isNull : section.negated.filter(Boolean).length === section.entries,
+      });
+  }
+
+  /**
+   * Adds a placeholder to a section without text, because a heading such as "Medicines" with nothing below it
+   * would be read as "none".
+   */
+  #finish(section: Section | undefined): void {
+    if (section === undefined || section.hasText || section.entries === 0) return;
+    section.hasText = true;
+    this.#lines.line(`(This part has no text, but entries: ${section.entries}. They are in the original.)`);
+  }
+
+  result(): CdaNarrative {
+    const isWhole = BASE64.test(this.#file.data) && this.#file.data.length % 4 === 0;
+    if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
+    const file = isWhole ? { file: this.#file } : {};
+    const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
+    return {
+      title,
+      made,
+      people,
+      text: this.#lines.textFrom(0),
+      sections: this.#closedSections,
+      isRestricted: this.#isRestricted,
+      ...file,
+    };
+  }
+}
+
+/** The date of an HL7 timestamp at its original precision: `2026`, `2026-03` or `2026-03-13`. */
+export function parseHl7Date(value: string): string | undefined {
+  const [, year, month, day] =
+    /^(\d{4})(?:(0[1-9]|1[0-2])(?:(0[1-9]|[12]\d|3[01])(?:\d.*)?)?)?$/.exec(value) ?? [];
+  const date = [year, month, day].filter(Boolean).join('-');
+  const isReal = year !== undefined && new Date(date).toISOString().startsWith(date);
+  return isReal ? date : undefined;
+}
+
+/**
+ * Extracts the human-readable part of a CDA document. Coded entries only repeat their section's text in
+ * machine-readable form, so their texts are omitted. Otherwise a reference range could appear after the wrong
+ * result.
+ *
+ * @throws RecordsError `breaks-off`, `too-large`
+ */
+export function extractCdaNarrative(document: string): CdaNarrative {
+  const parser = new SaxesParser();
+  const reader = new NarrativeReader();
+  const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
+  parser.on('error', (error) => {
+    throw error;
+  });
+  parser.on('opentag', ({ name, attributes }) =>
+    reader.open(localOf(name), (attribute) => attributes[attribute] ?? ''),
+  );
+  parser.on('text', (text) => reader.text(text));
+  parser.on('cdata', (text) => reader.text(text));
+  parser.on('closetag', ({ name }) => reader.close(localOf(name)));
+  try {
+    parser.write(stripInvalidXmlReferences(stripInvalidXmlCharacters(document))).close();
+  } catch (error) {
+    if (error instanceof RecordsError) throw error;
+    throw new RecordsError('breaks-off', { line: parser.line });
+  }
+  return reader.result();
+}

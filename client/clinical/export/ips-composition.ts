@@ -1,0 +1,192 @@
+import { toR4 } from '../fhir-versions/to-r4.ts';
+import {
+  createRecordContext,
+  type RecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  patientSummarySections,
+  type HistoryCount,
+  type SummarySection,
+} from '../display/index.ts';
+import { CODED_ENTRIES, SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
+import type { FindingCounts } from '../display/summary/patient-summary.ts';
+import { objectsOf, type Resource } from '../resource.ts';
+import { escapeMarkup } from '../escape-markup.ts';
+import type { Authored } from '../fhir/encode-resource.ts';
+import { DATA_ABSENT_UNKNOWN, selfContained } from './ips-entries.ts';
+
+/** A resource with the full URL under which others refer to it. */
+export interface SummaryEntry {
+  readonly fullUrl: string;
+  readonly resource: Resource;
+}
+
+/** A list of lines as narrative: escaped text only, so that nothing from a record becomes markup. */
+export function listNarrative(lines: readonly string[]) {
+  const items = lines.map((line) => `<li>${escapeMarkup(line)}</li>`).join('');
+  return {
+    status: 'generated' as const,
+    div: `<div xmlns="http://www.w3.org/1999/xhtml"><ul>${items}</ul></div>`,
+  };
+}
+
+/**
+ * Quotes and counts have no entries, so they go into marked paragraphs that can be recognised when the
+ * summary is read back.
+ */
+function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [], omitted }: SummarySection) {
+  const paragraphs = (name: string, texts: readonly string[]): string =>
+    texts.map((text) => `<p class="${name}">${escapeMarkup(text)}</p>`).join('');
+  const notes =
+    paragraphs(
+      SUMMARY_NOTE_CLASSES.text,
+      quotes.filter((quote) => !empty.includes(quote)),
+    ) +
+    paragraphs(SUMMARY_NOTE_CLASSES.note, empty) +
+    paragraphs(SUMMARY_NOTE_CLASSES.count, omitted);
+  const list = listNarrative(lines);
+  if (notes === '') return list;
+  return {
+    status: 'additional' as const,
+    div: list.div.replace('<ul></ul>', '').replace(/<\/div>$/, () => `${notes}</div>`),
+  };
+}
+
+const LINES_MAX = 200;
+
+/**
+ * The types that each IPS section may refer to, for sections where our summary has other types too
+ * (Composition-uv-ips).
+ */
+const TYPES: Readonly<Record<string, string>> = {
+  '10160-0': 'MedicationStatement MedicationRequest MedicationAdministration MedicationDispense',
+  '48765-2': 'AllergyIntolerance',
+  '11450-4': 'Condition',
+  '11369-6': 'Immunization',
+  '47519-4': 'Procedure',
+  '10162-6': 'Observation',
+  '30954-2': 'Observation DiagnosticReport',
+  '8716-3': 'Observation',
+  '42348-3': 'Consent',
+  '46264-8': 'DeviceUseStatement',
+  '104605-1': 'Flag',
+};
+const fits = (code: string, { resource: { resourceType } }: SummaryEntry): boolean =>
+  resourceType === 'DocumentReference' || (TYPES[code]?.split(' ').includes(resourceType) ?? true);
+/** Sections that must have an entry or a reason for being empty (ips-comp-1). */
+const REQUIRED: ReadonlySet<string> = new Set(['10160-0', '48765-2', '11450-4']);
+
+/** Puts entries of other types into an additional machine-readable section, which the IPS guide permits. */
+function othersOf(entries: readonly SummaryEntry[]) {
+  if (entries.length === 0) return [];
+  return [
+    {
+      title: CODED_ENTRIES,
+      code: { text: CODED_ENTRIES },
+      text: listNarrative(['the coded form of other entries that are listed above']),
+      entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })),
+    },
+  ];
+}
+
+/** The patient with a name and birth date, marked as unknown if missing, as Patient-uv-ips requires. */
+function summaryPatient(patient: Resource): Resource {
+  const isNamed = objectsOf(patient['name']).some((name) =>
+    ['text', 'family', 'given', '_text'].some((part) => name[part] !== undefined),
+  );
+  const isBorn = patient['birthDate'] !== undefined || patient['_birthDate'] !== undefined;
+  if (isNamed && isBorn) return patient;
+  // `resourceType` comes first, as everywhere else, because summaries are compared as text.
+  const { resourceType, ...members } = patient;
+  return {
+    resourceType,
+    ...members,
+    ...(isNamed ? {} : { name: [{ _text: DATA_ABSENT_UNKNOWN }] }),
+    ...(isBorn ? {} : { _birthDate: DATA_ABSENT_UNKNOWN }),
+  };
+}
+
+function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
+  const { title, code, lines, empty } = section;
+  const entries = all.filter((entry) => fits(code, entry));
+  const shown = lines.slice(0, LINES_MAX);
+  if (lines.length > LINES_MAX) shown.push(`and ${lines.length - LINES_MAX} more in the coded entries`);
+  const emptyReason = (reason: string) => ({
+    coding: [{ system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: reason }],
+  });
+  return {
+    title,
+    code: code === '' ? { text: title } : { coding: [{ system: 'http://loinc.org', code }] },
+    text: sectionNarrative(shown, section),
+    ...(entries.length > 0 ? { entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })) } : {}),
+    ...(empty !== null
+      ? { emptyReason: emptyReason(empty) }
+      : entries.length === 0 && REQUIRED.has(code)
+        ? { emptyReason: emptyReason('unavailable') }
+        : {}),
+  };
+}
+
+export interface SummaryInit extends Pick<RecordContext, 'share'> {
+  /** `urn:uuid:` of the document itself, and of its Composition. */
+  readonly documentId: string;
+  readonly compositionId: string;
+  readonly patient: SummaryEntry;
+  /** FHIR reference of the summary's author: the patient or a device. */
+  readonly author: string;
+  readonly timeMs: number;
+  readonly entries: readonly SummaryEntry[];
+  /** How many findings the whole record has, if `entries` holds only the newest. */
+  readonly findings?: FindingCounts;
+  /** Counts of older entries that `entries` leaves out. */
+  readonly history?: readonly HistoryCount[] | undefined;
+}
+
+/**
+ * The Composition of an International Patient Summary, and its entries in order, the patient first. Its text
+ * comes from `patientSummarySections`: refuted and long-ended entries are only counted, and "none" appears
+ * only if somebody stated it.
+ */
+export function composeSummary(init: SummaryInit): {
+  composition: Authored<'Composition'>;
+  entries: SummaryEntry[];
+} {
+  const all = [init.patient, ...init.entries].map((entry) => ({ ...entry, resource: toR4(entry.resource) }));
+  const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
+  const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
+  const context = createRecordContext([...urls.values()], {
+    nowMs: init.timeMs,
+    urls,
+    known: init.patient.resource,
+    history: init.history,
+    share: init.share,
+  });
+  const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
+    (section) => ({
+      section,
+      entries: section.resources.flatMap((resource) => entryOf.get(resource) ?? []),
+    }),
+  );
+  const date = new Date(init.timeMs).toISOString();
+  const composition: Authored<'Composition'> = {
+    resourceType: 'Composition',
+    meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Composition-uv-ips'] },
+    status: 'final',
+    type: {
+      coding: [{ system: 'http://loinc.org', code: '60591-5', display: 'Patient summary Document' }],
+    },
+    subject: { reference: init.patient.fullUrl },
+    date,
+    author: [{ reference: init.author }],
+    title: 'Patient summary',
+    confidentiality: 'N',
+    section: [
+      ...sections.map(({ section, entries }) => sectionOf(section, entries)),
+      ...othersOf(
+        sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
+      ),
+    ],
+  };
+  const named = sections.flatMap((section) => section.entries);
+  const patient = { ...init.patient, resource: summaryPatient(init.patient.resource) };
+  return { composition, entries: selfContained(patient, named, { context, entryOf }) };
+}

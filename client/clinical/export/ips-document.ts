@@ -1,0 +1,49 @@
+import { utf8 } from '#crypto';
+import { authorshipExtension } from '../identity/authorship.ts';
+import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
+import { originOf } from '../identity/origin.ts';
+import { RecordsError } from '../records-error.ts';
+import type { JsonObject } from '../resource.ts';
+import { encodeResource } from '../fhir/encode-resource.ts';
+import { composeSummary, type SummaryInit } from './ips-composition.ts';
+import { bundleSchema } from '../fhir/schemas/documents.ts';
+
+/** An International Patient Summary as one FHIR document. @throws RecordsError `profile-violated` */
+export function encodeSummary(init: SummaryInit): Uint8Array {
+  const { composition, entries } = composeSummary(init);
+  // Validate the Composition before wrapping it.
+  encodeResource(composition);
+  const document = {
+    resourceType: 'Bundle' as const,
+    meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Bundle-uv-ips'] },
+    identifier: { system: 'urn:ietf:rfc:3986', value: init.documentId },
+    type: 'document' as const,
+    timestamp: new Date(init.timeMs).toISOString(),
+    entry: [
+      { fullUrl: init.compositionId, resource: composition },
+      ...entries.map(({ fullUrl, resource }) => ({ fullUrl, resource })),
+    ],
+  };
+  const checked = bundleSchema.safeParse(document);
+  if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
+  // Entries generated for the summary are marked as copies of one of its records, so that they are also
+  // skipped when the patient re-imports it.
+  const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
+  const entry = document.entry.map((one) => ({ ...envelopeOf(one.resource, anyRecord), ...one }));
+  return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
+}
+
+/**
+ * The author and origin of a summary's entry. The original full URL is omitted, because references in the
+ * document use the entry's new one.
+ */
+function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
+  const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
+  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
+  const values = { ...origin, ...copy };
+  const extension = [
+    ...(Object.keys(values).length === 0 ? [] : originExtension(values)),
+    ...authorshipExtension(resource),
+  ];
+  return extension.length === 0 ? {} : { extension };
+}

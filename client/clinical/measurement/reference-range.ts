@@ -1,0 +1,163 @@
+/** Reads the ranges that a laboratory sends with a result, and keeps those that apply to the patient. */
+import { analyteIn, convertLabValue } from '../laboratory/analytes.ts';
+import { parseLabUnit } from '../laboratory/lab-units.ts';
+import { at, objectsOf, textOf, unitOf, type JsonObject } from '../resource.ts';
+import type { UrgentContext } from '../laboratory/urgent-limits.ts';
+import { convertUnit, ucumOf } from '../codes/units.ts';
+import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+
+/** The facts about a patient on which reference ranges depend. */
+export interface PatientDemographics extends UrgentContext {
+  readonly sex?: string | undefined;
+}
+
+export type ReferenceRange = readonly [low: number | undefined, high: number | undefined];
+
+/** Patterns for FHIR's referencerange-meaning codes. Other types, such as a toxic range, are not used. */
+const RANGE_TYPES = {
+  normal: /^(normal|reference)/,
+  recommended: /^recommended/,
+  therapeutic: /^(therap|treatment|pre$|post$)/,
+} as const;
+
+/**
+ * The ranges of one type that may apply, in the unit of the value. There are several if the patient's sex or age is unknown,
+ * or if a separator in a range's text can be read in two ways.
+ */
+export function referenceRanges(
+  part: JsonObject,
+  patient: PatientDemographics,
+  type: keyof typeof RANGE_TYPES = 'normal',
+): ReferenceRange[] {
+  return objectsOf(part['referenceRange'])
+    .filter((range) => RANGE_TYPES[type].test(conceptCodes(range['type'])[0]?.toLowerCase() ?? 'normal'))
+    .filter((range) => appliesToPatient(range, patient))
+    .flatMap((range): ReferenceRange[] => {
+      if (range['low'] === undefined && range['high'] === undefined)
+        return rangesInText(textOf(range['text']) ?? '', part);
+      const [low, high] = [range['low'], range['high']].map((side) =>
+        inValueUnit(decimalOf(at(side, 'value')), unitOf(side), part),
+      );
+      return [[low, high]];
+    })
+    .filter(([low, high]) => low !== undefined || high !== undefined);
+}
+
+/**
+ * Converts a range's bound to the unit of the value. A bound without a unit is assumed to be in that unit.
+ * Returns undefined if it cannot be converted.
+ */
+function inValueUnit(
+  bound: number | undefined,
+  from: string | undefined,
+  part: JsonObject,
+): number | undefined {
+  const to = unitOf(part['valueQuantity']);
+  if (bound === undefined || from === undefined || to === undefined || ucumOf(from) === ucumOf(to))
+    return bound;
+  // convertUnit handles only vital signs, and assumes that every concentration is glucose.
+  return parseLabUnit(to)?.kind === 'moles' || parseLabUnit(from) !== undefined
+    ? convertLabValue(bound, from, to, analyteIn(part['code']))
+    : convertUnit(bound, ucumOf(from), ucumOf(to));
+}
+
+const NUMBER = String.raw`[-+]?\d+(?:[.,'’]\d+| \d{3}(?!\d))*`;
+const RANGE_TEXT = new RegExp(
+  String.raw`^(?:(${NUMBER}) ?(?:[-–—]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
+);
+/** Words that stand for `<` and `>` in English, German, French, Spanish, Italian and Dutch. */
+const UP_TO =
+  /^(up to|below|under|less than|max(\.|imum|imal)?|bis( zu)?|unter|kleiner( als)?|jusqu['’]à|inf[ée]rieure? à|hasta|menor (de|que|a)|fino a|tot) ?(?=[-+]?\d)/i;
+const AT_LEAST =
+  /^(at least|above|over|(more|greater) than|min(\.|imum|destens)?|ab|über|größer( als)?|sup[ée]rieure? à|mayor (de|que|a)|oltre|vanaf) ?(?=[-+]?\d)/i;
+/** In "bis 12 Jahre" or "over 18 years" the number is an age. */
+const AGE =
+  /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
+const RANGE_TEXT_LENGTH_MAX = 200;
+
+/**
+ * Parses a range such as `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`, and returns every possible
+ * interpretation.
+ */
+function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
+  if (written.length > RANGE_TEXT_LENGTH_MAX) return [];
+  const text = written
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll('−', '-')
+    .trim()
+    .replace(UP_TO, '<')
+    .replace(AT_LEAST, '>');
+  const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
+  const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
+  // Further numbers mean that the text holds more than one range.
+  if (unit === undefined && /\d/.test(rest)) return [];
+  if (AGE.test(rest) && rest !== textOf(at(part, 'valueQuantity', 'unit'))) return [];
+  const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
+  const readings = (['.', ','] as const).flatMap((mark): ReferenceRange[] => {
+    const [low, high] = sides.map((side) => (side === undefined ? undefined : parseNumber(side, mark)));
+    const isValid = (low ?? -Infinity) <= (high ?? Infinity);
+    return isValid ? [[low, high]] : [];
+  });
+  const distinct = [...new Map(readings.map((range) => [range.join(), range])).values()];
+  // Cell counts per microlitre are whole numbers, so their separator is a thousands separator.
+  const { kind, scale = Infinity } = parseLabUnit(unit ?? unitOf(part['valueQuantity']) ?? '') ?? {};
+  const whole = distinct.filter((range) => range.every((side) => side === undefined || side % 1 === 0));
+  const largest = whole.toSorted((a, b) => (b[1] ?? b[0] ?? 0) - (a[1] ?? a[0] ?? 0)).slice(0, 1);
+  const converted = (kind === 'count' && scale < 2e6 && largest.length > 0 ? largest : distinct).map(
+    ([low, high]): ReferenceRange => [inValueUnit(low, unit, part), inValueUnit(high, unit, part)],
+  );
+  // The two interpretations differ by a factor of 1,000, so pick the one that the value is close to.
+  const value = decimalOf(at(part, 'valueQuantity', 'value')) ?? Number.NaN;
+  const near = converted.filter(([low = 0, high = 0]) => low > 0 && value >= low / 5 && value <= high * 5);
+  return near.length === 1 ? near : converted;
+}
+
+/** Parses a number. Returns NaN if it is not valid with this decimal mark. */
+function parseNumber(text: string, decimalMark: '.' | ','): number {
+  const [whole = '', fraction = '0', ...others] = text.split(decimalMark);
+  // Indian notation groups digits in pairs: 1,50,000.
+  const isWhole = /^[-+]?(\d+|[1-9]\d{0,2}(\D\d{2,3})*\D\d{3})$/.test(whole);
+  if (!isWhole || others.length > 0) return Number.NaN;
+  return Number(`${whole.replaceAll(/[.,'’ ]/g, '')}.${fraction}`);
+}
+
+const SEXES: Readonly<Record<string, RegExp>> = {
+  female: /^(f|w|248152002)$|\b(female|woman|women|weiblich|frau|frauen|femme|mujer|féminin|femenino)s?\b/i,
+  male: /^(m|248153007)$|\b(male|man|men|männlich|mann|männer|homme|hombre|masculin|masculino)s?\b/i,
+};
+
+/** Conditions that cannot be determined reliably from a record. Ranges for them are not used. */
+const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|enceinte|embaraz/i;
+
+/**
+ * Whether a range applies to the patient. A range with a condition that we cannot check (pregnant, on
+ * dialysis) is not used, because it may be meant for other patients.
+ */
+function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
+  const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];
+  // "Up to 17 years" ends with the eighteenth birthday.
+  const isWhole = to !== undefined && Number.isInteger(to);
+  if (years !== undefined && from !== undefined && years < from) return false;
+  if (years !== undefined && to !== undefined && years > (isWhole ? to + 1 : to)) return false;
+  return objectsOf(range['appliesTo']).every((concept) => {
+    const name = conceptName(concept, 'en');
+    const names = [...conceptCodes(concept), ...(typeof name === 'string' ? [name] : [])];
+    if (names.some((one) => STATES.test(one))) return false;
+    const found = Object.keys(SEXES).find((one) => names.some((own) => SEXES[one]?.test(own)));
+    if (found !== undefined) return sex === undefined || found === sex;
+    return (years === undefined || years >= 18) && names.some((one) => /^(adult|erwachsen)/i.test(one));
+  });
+}
+
+const YEARS: Readonly<Record<string, number>> = {
+  a: 1,
+  mo: 1 / 12,
+  wk: 7 / 365.25,
+  d: 1 / 365.25,
+  h: 1 / 8766,
+};
+function yearsOf(age: unknown): number | undefined {
+  const value = decimalOf(at(age, 'value'));
+  return value === undefined ? undefined : value * (YEARS[unitOf(age) ?? 'a'] ?? 1);
+}

@@ -1,7 +1,0 @@
-/** The clock and the storage of a client's device, for workflows that are built on the client's own calls. */
-import type { PhrClient } from '../client.ts';
-import type { ConnectionInit } from '../connection.ts';
-
-export const hosts = new WeakMap<PhrClient, Pick<ConnectionInit, 'clock' | 'keptKeyrings'>>();
-
-export const nowOf = (client: PhrClient): number => (hosts.get(client)?.clock ?? Date).now();

@@ -1,0 +1,223 @@
+/** Erases a patient's account together with the duplicate records that were merged into it. */
+import { equalBytes, personIdOf, toHex } from '#crypto';
+import {
+  duplicatesErasedWith,
+  duplicatesLinkedTo,
+  readCare,
+  readErasureRequests,
+  readPerson,
+  readRecoveredHeight,
+  readRestartHeight,
+  readRuleChange,
+  RULES,
+  rulesAt,
+  standing,
+  type Get,
+  type Moment,
+} from '#consensus/ledger';
+import { errorFor } from '#node/api';
+import { erasureWindowMs } from './rights.ts';
+import { uniqueIds } from '../../network/collections.ts';
+import type { Connection } from '../../network/connection.ts';
+import { readRoster } from '../../network/consortium/roster.ts';
+import { Directory } from '../../network/directory/directory.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import type { Submitted } from '../../network/ledger/submission.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { mapConcurrently } from '../../network/transport/concurrency.ts';
+
+/** A record that was merged into a patient's record and has not been erased. */
+export interface MergedDuplicate {
+  readonly patient: Uint8Array;
+  /**
+   * - `with-survivor`: the ledger erases it together with the record that it was merged into.
+   * - `unrequested`: it needs a request of its own, and the usual wait for objections.
+   * - `waiting`, `due`: the caller has requested its erasure, which can be completed from `fromMs` on.
+   * - `impossible`: the network has not adopted rules version 5, so only its own patient or guardian can erase it.
+   */
+  readonly erasure: 'with-survivor' | 'unrequested' | 'waiting' | 'due' | 'impossible';
+  /** When the wait ends, or would end for a request made now. */
+  readonly fromMs: number;
+}
+
+/** The options of `erasure.erasePerson`. */
+export interface ErasePersonOptions extends CallOptions {
+  /** Erases the account even though some duplicates cannot be erased yet. The caller cannot erase those afterwards. */
+  readonly leaveDuplicates?: boolean;
+}
+
+/** The result of `erasure.erasePerson`. */
+export interface ErasedPerson extends Submitted {
+  /** The merged duplicates that were not erased. Nothing of the patient is left only if this is empty. */
+  readonly remaining: readonly Uint8Array[];
+}
+
+/** See `Erasure.erasePerson`. */
+export async function erasePerson(
+  connection: Connection,
+  patient: Uint8Array,
+  { leaveDuplicates = false, ...options }: ErasePersonOptions,
+): Promise<ErasedPerson> {
+  const { keys, state, submission } = connection;
+  const closed = await findClosedRecords(connection, patient, options);
+  const read = () => readDuplicates(connection, patient, closed, options);
+  const duplicates = await read();
+  // Erase the duplicates only if the ledger will also accept the erasure of the patient's own account.
+  if (await followState(state, (get, block) => mayErase(get, patient, keys.id, block), options)) {
+    const held = duplicates.filter(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
+    if (held.length > 0 && !leaveDuplicates) {
+      await requestErasures(connection, held, options);
+      const fromMs = Math.max(...(await read()).map((one) => (one.erasure === 'waiting' ? one.fromMs : 0)));
+      throw errorFor('duplicates-waiting', { duplicates: held.length, fromMs });
+    }
+    // Erase duplicates first, because the right to erase them ends with the surviving account.
+    for (const one of duplicates.filter(({ erasure }) => erasure === 'due').toReversed())
+      await submission.submit('person.erase', { patient: one.patient }, options);
+  }
+  const remaining = await followState(
+    state,
+    (get) => {
+      const erased = idSet(duplicatesErasedWith(get, patient));
+      return duplicates.flatMap(({ patient: id }) =>
+        erased.has(toHex(id)) || isErased(get, id) ? [] : [id],
+      );
+    },
+    options,
+  );
+  const submitted = equalBytes(patient, keys.id)
+    ? await submission.submitLast('person.erase', { patient }, options)
+    : await submission.submit('person.erase', { patient }, options);
+  return { ...submitted, remaining };
+}
+
+/** See `Erasure.duplicates`. */
+export async function findDuplicates(
+  connection: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<MergedDuplicate[]> {
+  return await readDuplicates(
+    connection,
+    patient,
+    await findClosedRecords(connection, patient, options),
+    options,
+  );
+}
+
+/** Requests the erasure of those duplicates that still need a request. */
+export async function requestErasures(
+  { submission }: Connection,
+  duplicates: readonly MergedDuplicate[],
+  options: CallOptions,
+): Promise<void> {
+  for (const { patient } of duplicates.filter(({ erasure }) => erasure === 'unrequested'))
+    await submission.submit('erasure.request', { patient, records: null }, options);
+}
+
+/** The records merged into this one, erased or not. Undefined if any is old enough to have a duplicate without a link. */
+function linkedRecords(get: Get, patient: Uint8Array): Uint8Array[] | undefined {
+  const { version, fromHeight } = readRuleChange(get);
+  if (version < RULES.mergeLinks) return undefined;
+  const found = new Map([[toHex(patient), patient]]);
+  for (const survivor of found.values()) {
+    if ((readPerson(get, survivor)?.registeredHeight ?? 0) < fromHeight) return undefined;
+    for (const id of duplicatesLinkedTo(get, survivor)) found.set(toHex(id), id);
+  }
+  return [...found.values()].slice(1);
+}
+
+/**
+ * Finds the records that may have been merged into this one. Before rules version 6, the state linked only from a
+ * duplicate to its survivor, but each closure needed an administrator, and the directory lists their actions.
+ */
+async function findClosedRecords(
+  connection: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array[]> {
+  const linked = await followState(
+    connection.state,
+    (get, { height }) => (rulesAt(get, height + 1) < RULES.careTeams ? [] : linkedRecords(get, patient)),
+    options,
+  );
+  if (linked !== undefined) return linked;
+  const directory = new Directory(connection);
+  const roster = await readRoster(connection, options);
+  const homes = roster.map(({ id }) => id);
+  const { entries: registered } = await directory.people(homes, ['administrator'], options);
+  const administrators = uniqueIds([
+    ...roster.flatMap((one) => one.administrators.map((keys) => personIdOf(keys))),
+    ...registered.map(({ person }) => person.id),
+  ]);
+  const closed = await mapConcurrently(administrators, async (id) =>
+    (await directory.acts(id, options)).entries.flatMap(({ kind, about }) =>
+      kind === 'person.close' ? about : [],
+    ),
+  );
+  return uniqueIds(closed.flat());
+}
+
+/** Returns the duplicates in merge order: each comes before the records that were merged into it. */
+async function readDuplicates(
+  { keys, state }: Connection,
+  patient: Uint8Array,
+  closed: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<MergedDuplicate[]> {
+  return await followState(
+    state,
+    (get, { timeMs, height }) => {
+      const bySurvivor = Map.groupBy(closed, (id) =>
+        toHex(readCare(get, id).closure?.survivor ?? new Uint8Array()),
+      );
+      const merged = [patient];
+      for (const survivor of merged)
+        merged.push(...(bySurvivor.get(toHex(survivor)) ?? []).filter((id) => !equalBytes(id, patient)));
+      const isPossible = rulesAt(get, height + 1) >= RULES.oneModelOfCare;
+      const covered = idSet(duplicatesErasedWith(get, patient));
+      return merged.slice(1).flatMap((id): MergedDuplicate[] => {
+        if (isErased(get, id)) return [];
+        if (covered.has(toHex(id))) return [{ patient: id, erasure: 'with-survivor', fromMs: timeMs }];
+        for (const one of duplicatesErasedWith(get, id)) covered.add(toHex(one));
+        const requestedMs = requestTime(get, id, keys.id, timeMs);
+        const fromMs = (requestedMs ?? timeMs) + erasureWindowMs(get, id);
+        const progress = requestedMs === undefined ? 'unrequested' : fromMs <= timeMs ? 'due' : 'waiting';
+        return [{ patient: id, erasure: isPossible ? progress : 'impossible', fromMs }];
+      });
+    },
+    options,
+  );
+}
+
+/** Predicts whether the ledger's rule lets the caller erase the account now. */
+export function mayErase(get: Get, patient: Uint8Array, caller: Uint8Array, block: Moment): boolean {
+  const { timeMs } = block;
+  const hasAllKeys =
+    equalBytes(patient, caller) &&
+    standing(get, patient, caller, block).hasKeys &&
+    (readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) === 0);
+  const fromMs = erasableFromMs(get, patient, caller, timeMs);
+  return hasAllKeys || (fromMs !== null && fromMs <= timeMs);
+}
+
+/** When the wait for the caller's request to erase this account ends; null without a request. */
+export function erasableFromMs(
+  get: Get,
+  patient: Uint8Array,
+  caller: Uint8Array,
+  timeMs: number,
+): number | null {
+  const requestedMs = requestTime(get, patient, caller, timeMs);
+  return requestedMs === undefined ? null : requestedMs + erasureWindowMs(get, patient);
+}
+
+/** When the caller asked to erase the account. A request from before the caller's recovery does not count. */
+const requestTime = (get: Get, patient: Uint8Array, caller: Uint8Array, timeMs: number): number | undefined =>
+  readErasureRequests(get, patient, timeMs).find(
+    ({ by, records, height }) =>
+      records === null && equalBytes(by, caller) && height > readRecoveredHeight(get, caller),
+  )?.timeMs;
+
+const isErased = (get: Get, patient: Uint8Array): boolean => readPerson(get, patient)?.status === 'revoked';
+
+const idSet = (ids: readonly Uint8Array[]): Set<string> => new Set(ids.map((id) => toHex(id)));

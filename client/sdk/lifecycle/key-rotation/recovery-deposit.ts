@@ -1,0 +1,124 @@
+import {
+  concatBytes,
+  CryptoError,
+  derivePersonKeys,
+  joinReleases,
+  personIdOf,
+  ROOT_BYTES,
+  unwrapRoot,
+  wrapRoot,
+  type PersonKeys,
+} from '#crypto';
+import {
+  readFormerKeys,
+  readKeyringEntries,
+  readRecoverable,
+  readRecoveredHeight,
+  readRecovery,
+  readRecoverySharing,
+  stateKeys,
+  type EmergencyShareBody,
+  type Get,
+} from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import type { Connection } from '../../network/connection.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { storeDeposit } from '../../keys/threshold/store-deposit.ts';
+import {
+  collectVerifiedReleases,
+  type FalseRelease,
+  type ReleaseInit,
+} from '../../keys/threshold/collect-releases.ts';
+import { askCurrentHolders, readHolders } from '../../keys/threshold/collect-shares.ts';
+import { keysUnderId } from '../../network/vault/former-keys.ts';
+
+/** The first byte of the shared secret: whether the root is bare or wrapped under its owner's passphrase. */
+const ROOT_ENCODING = { bare: 0, wrapped: 1 } as const;
+
+/** Splits this person's root among the institutions, and returns the body of the deposit transaction. */
+export async function createRecoveryDeposit(
+  connection: Connection,
+  init: { readonly passphrase: string | null; readonly threshold?: number },
+  options: CallOptions,
+): Promise<EmergencyShareBody> {
+  const { keys } = connection;
+  const { passphrase, ...rest } = init;
+  const bytes =
+    passphrase === null
+      ? concatBytes(Uint8Array.of(ROOT_ENCODING.bare), keys.root)
+      : concatBytes(Uint8Array.of(ROOT_ENCODING.wrapped), await wrapRoot({ root: keys.root, passphrase }));
+  return await storeDeposit(connection, { ...rest, patient: keys.id, secret: { bytes } }, options);
+}
+
+/** See `Recoveries.isDeposited`. Use it with `followState`. */
+export function hasUsableDeposit(get: Get, person: Uint8Array): boolean {
+  const deposit = readRecoverySharing(get, person);
+  if (deposit?.endedHeight !== null) return false;
+  const [change, ...later] = readFormerKeys(get, person).filter(
+    ({ untilHeight }) => untilHeight >= deposit.height,
+  );
+  if (change === undefined) return true;
+  const isRestored = readKeyringEntries(get, person, person).some(
+    ({ height }) => height > change.untilHeight,
+  );
+  return later.length === 0 && readRecoveredHeight(get, person) === change.untilHeight && !isRestored;
+}
+
+/**
+ * Collects the former root from the institutions, using the keys installed by a completed recovery.
+ *
+ * @throws ClientError `no-access` without a completed recovery or a deposit; `not-enough-conversions`;
+ * `record-invalid` for a wrong or missing passphrase
+ */
+export async function recoverRoot(
+  connection: Connection,
+  passphrase: string | null,
+  options: CallOptions,
+): Promise<{ keys: PersonKeys; liars: readonly FalseRelease[] }> {
+  const { backend, keys } = connection;
+  const read = async () => await recoverableFrom(connection, options);
+  const { honest, lies } = await askCurrentHolders(await read(), read, (init) =>
+    collectVerifiedReleases(connection, init, options),
+  );
+  const root = await decodeSharedRoot(joinReleases(honest.map(({ release }) => release)), passphrase);
+  return { keys: keysUnderId(derivePersonKeys(backend, root), keys.id), liars: lies };
+}
+
+/** Builds the release request for the deposit's current holders. @throws ClientError `no-access` */
+async function recoverableFrom(connection: Connection, options: CallOptions): Promise<ReleaseInit> {
+  const { keys, state } = connection;
+  const { get } = await state.read(
+    [stateKeys.person(keys.id), stateKeys.recovery(keys.id), stateKeys.recoverySharing(keys.id)],
+    options,
+  );
+  const found = readRecoverable(get, keys.id);
+  if (!found) {
+    const status = readRecovery(get, keys.id)?.status ?? 'none';
+    const isDeposited = readRecoverySharing(get, keys.id) !== undefined;
+    throw errorFor('not-recovered', { status, isDeposited });
+  }
+  const { recovery, sharing } = found;
+  const { holders } = await readHolders(connection, sharing, options);
+  return {
+    request: { ground: 'recovery', id: keys.id, items: [] },
+    sharing,
+    holders,
+    height: recovery.startedHeight,
+    accessId: personIdOf(recovery.keys),
+    capsules: [],
+  };
+}
+
+async function decodeSharedRoot(shared: Uint8Array, passphrase: string | null): Promise<Uint8Array> {
+  const [form, rest] = [shared[0], shared.slice(1)];
+  if (form === ROOT_ENCODING.bare && rest.length === ROOT_BYTES) return rest;
+  if (form !== ROOT_ENCODING.wrapped || passphrase === null)
+    throw new ClientError('record-invalid', { what: 'the deposit wants a passphrase' });
+  try {
+    return await unwrapRoot({ wrapped: rest, passphrase });
+  } catch (cause) {
+    if (cause instanceof CryptoError)
+      throw new ClientError('record-invalid', { what: 'passphrase' }, { cause });
+    throw cause;
+  }
+}

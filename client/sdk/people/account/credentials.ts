@@ -1,0 +1,103 @@
+import {
+  DOMAIN,
+  fromBase64Url,
+  fromHex,
+  sealAccountBox,
+  signTagged,
+  toBase64Url,
+  toHex,
+  utf8,
+  wipe,
+  wrapAccount,
+  type AccountSecrets,
+} from '#crypto';
+import { secretsOfHardening } from '#crypto/hardening';
+import type { Connection } from '../../network/connection.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { rememberHardening } from './known-device.ts';
+import { hardenPassphrase } from './passphrase-hardening.ts';
+import {
+  challengeSchema,
+  ClientError,
+  credentialChangeDigest,
+  type CredentialChange,
+  type WrapKind,
+} from '#node/api';
+
+export interface NewCredential {
+  readonly kind: WrapKind;
+  readonly secrets: AccountSecrets;
+  /** The credential's label. For a passphrase, it is the account name. */
+  readonly label: string;
+  readonly labelKey: Uint8Array;
+  /** Contents to wrap instead of the root and the account's id. */
+  readonly contents?: Uint8Array;
+}
+
+/**
+ * Stores the root at the node, wrapped under one more credential, and wipes the secrets.
+ * @throws ClientError `unreachable` for a passphrase while no other institution answers
+ */
+export async function addCredential(
+  connection: Connection,
+  { kind, secrets, label, labelKey, contents }: NewCredential,
+  options: CallOptions,
+): Promise<{ lookup: string }> {
+  const { keys } = connection;
+  const inner = contents
+    ? sealAccountBox(secrets, contents)
+    : wrapAccount(secrets, { root: keys.root, person: keys.id });
+  const { api, backend, chainId, nodeId, offlineStore } = connection;
+  const context = { api, backend, connect: () => connection };
+  const hardened =
+    kind === 'passphrase'
+      ? (await hardenPassphrase(context, secrets, { isNew: true }, options)).hardened
+      : [];
+  // The wrapped root is wrapped again for each institution that evaluated the passphrase.
+  const wraps = hardened
+    .map(secretsOfHardening)
+    .map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));
+  // Passkeys and recovery codes cannot be guessed, so they need no hardening.
+  const { lookup, box } = wraps[0] ?? { lookup: secrets.lookup, box: inner };
+  const labelled = { lookup, key: labelKey };
+  const json = {
+    lookup: toHex(lookup),
+    kind,
+    box: toBase64Url(box),
+    label: toBase64Url(sealAccountBox(labelled, utf8(label))),
+    ...(wraps.length === 0
+      ? {}
+      : { doors: wraps.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
+  };
+  try {
+    await changeCredential(connection, '/wraps', json, options);
+    const account = { chainId, nodeId: fromHex(nodeId), offlineStore, name: label };
+    if (hardened[0] !== undefined) await rememberHardening(account, secrets, hardened[0]);
+  } finally {
+    wipe(secrets.key);
+  }
+  return { lookup: json.lookup };
+}
+
+/** Adds or removes a credential at the node, signed with the account's key. @throws ClientError */
+export async function changeCredential(
+  { api, backend, chainId, keys, nodeId }: Connection,
+  path: '/wraps' | '/wraps/removal',
+  change: CredentialChange,
+  options: CallOptions,
+): Promise<void> {
+  const person = toHex(keys.id);
+  const { challenge } = await api.post('/session/challenge', { person }, challengeSchema, options);
+  const signer = { chainId, nodeId: fromHex(nodeId), person: keys.id };
+  const digest = credentialChangeDigest(signer, fromBase64Url(challenge), change);
+  const signature = toBase64Url(signTagged(backend, DOMAIN.credential, digest, keys.sign.secretKey));
+  const send = (json: object) => api.bytes({ method: 'POST', path, json }, 1024, options);
+  try {
+    await send({ ...change, proof: { challenge, signature } });
+  } catch (error) {
+    // Retry without the signature, which nodes of earlier releases reject. This is safe because the signature
+    // protects against a stolen session, not against the node.
+    if (!(error instanceof ClientError) || error.api?.facts?.['problem'] !== 'unrecognized_keys') throw error;
+    await send(change);
+  }
+}

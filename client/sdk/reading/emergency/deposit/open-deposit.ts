@@ -1,0 +1,211 @@
+/** Opens an emergency by deposit: enough institutions release their parts of the compartment's key. */
+import {
+  combineReleases,
+  openSlot,
+  slotFor,
+  toHex,
+  type DelegateCompartment,
+  type RecordHeader,
+} from '#crypto';
+import { ACCESS_ITEMS_MAX, STATE, type Emergency, type EmergencySharing } from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import { mapConcurrently } from '../../../network/transport/concurrency.ts';
+import type { Connection } from '../../../network/connection.ts';
+import type { CallOptions } from '../../../network/transport/call-options.ts';
+import {
+  encodeEmergencyReceipt,
+  fetchEmergencyProof,
+  type EmergencyProof,
+} from '../../../records/evidence/emergency-receipt.ts';
+import {
+  fetchVerifiedHeaders,
+  openUnlessErased,
+  type OpenedRecord,
+} from '../../../records/store/open-record.ts';
+import type { HolderInstitution } from '../../../keys/threshold/verify-conversion.ts';
+import {
+  collectVerifiedReleases,
+  type CollectedReleases,
+  type ReleaseInit,
+} from '../../../keys/threshold/collect-releases.ts';
+import { askCurrentHolders, readHolders } from '../../../keys/threshold/collect-shares.ts';
+import { search, type Hit } from '../../../records/search/search.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
+import { hasOtherFormat } from '../summary-document.ts';
+import { readSummaryStatus } from '../summary-status.ts';
+import { uniqueBy } from '../../../network/collections.ts';
+import { hasEntriesElsewhere } from '../../../records/duplicates/gap.ts';
+
+interface OpenedBatch {
+  readonly records: readonly OpenedRecord[];
+  readonly receipt: Uint8Array;
+  readonly releases: CollectedReleases;
+}
+
+/** See `Emergencies.open`. */
+export async function openDeposit(
+  connection: Connection,
+  emergency: Emergency,
+  keywords: string | readonly string[],
+  options: CallOptions,
+): Promise<EmergencyOpening> {
+  const emergencyContext: EmergencyContext = {
+    emergency,
+    ground: await loadReleaseBasis(connection, emergency, options),
+  };
+  // Read the status before searching, so that the search finds at least the records that were confirmed.
+  const [index, summary, isElsewhere] = await Promise.all([
+    release(connection, emergencyContext, [], options),
+    readSummaryStatus(connection, emergency.patient, options).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      return 'unknown' as const;
+    }),
+    hasEntriesElsewhere(
+      connection,
+      { patient: emergency.patient, categories: [EMERGENCY_COMPARTMENT.category] },
+      options,
+    ),
+  ]);
+  const { compartment } = combineReleases(connection.backend, index.releases.honest.map(releaseOf), {
+    ...EMERGENCY_COMPARTMENT,
+    generation: 0,
+  });
+  const { patient } = emergency;
+  // Match on the node: an emergency cannot wait for a lifetime's record log, and every hit is opened at once
+  // anyway.
+  const init = { patient, compartments: [compartment], keywords, matching: 'questions' } as const;
+  const found = await search(connection, init, options);
+  const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+  const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
+  const batches: OpenedBatch[] = [{ ...index, records: [] }];
+  for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
+    const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
+    batches.push(await openBatch(connection, emergencyContext, { compartment, hits: batch }, options));
+    options.onProgress?.({
+      what: 'opened',
+      done: Math.min(i + batch.length, hits.length),
+      total: hits.length,
+    });
+  }
+  const falseAnswers = batches.flatMap(({ releases }) => releases.lies);
+  const records = batches.flatMap((batch) => batch.records);
+  const status = hasOtherFormat(records) || isElsewhere ? 'behind' : summary;
+  return {
+    records,
+    complete: status === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    summary: status,
+    isLive: false,
+    receipts: batches.map(({ receipt }) => receipt),
+    liars: uniqueBy(falseAnswers, ({ node }) => toHex(node)),
+    refusals: batches.at(-1)?.releases.refusals ?? [],
+  };
+}
+
+/**
+ * Loads the deposit's holders and the proof of the emergency. It retries if the holders changed between the
+ * two reads.
+ */
+async function loadReleaseBasis(
+  connection: Connection,
+  emergency: Emergency,
+  options: CallOptions,
+): Promise<ReleaseBasis> {
+  for (;;) {
+    const sharing = await connection.state.entry(STATE.sharing, emergency.patient, options);
+    if (emergency.countersignedHeight === null || sharing === undefined) throw errorFor('not-countersigned');
+    const { holders, joined } = await readHolders(connection, sharing, options);
+    const { proof, sharesHeight } = await fetchEmergencyProof(connection, emergency, joined, options);
+    if (sharing.sharesHeight === sharesHeight) return { sharing, holders, proof };
+  }
+}
+
+interface EmergencyContext {
+  readonly emergency: Emergency;
+  /** Replaced when the holders have re-shared the deposit. */
+  ground: ReleaseBasis;
+}
+
+interface ReleaseBasis {
+  readonly sharing: EmergencySharing;
+  readonly holders: readonly HolderInstitution[];
+  readonly proof: EmergencyProof;
+}
+
+async function openBatch(
+  connection: Connection,
+  emergencyContext: EmergencyContext,
+  { compartment, hits }: { readonly compartment: DelegateCompartment; readonly hits: readonly Hit[] },
+  options: CallOptions,
+): Promise<OpenedBatch> {
+  const { backend } = connection;
+  const anchored = await fetchVerifiedHeaders(connection, hits, options);
+  if (anchored.length === 0) throw new ClientError('not-found', { what: 'erased record' });
+  const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
+  if (wanted.some(({ slot }) => slot < 0))
+    throw errorFor('compartment-locked', { what: 'the record has no slot of this compartment' });
+  const { releases, receipt } = await release(connection, emergencyContext, wanted, options);
+  const parts = releases.honest.map(releaseOf);
+  const { elements } = combineReleases(backend, parts, compartment.name);
+  const records = await mapConcurrently(anchored, async (one, i) => {
+    const Y = elements[i];
+    const key = Y && openSlot(backend, one.header, { kind: 'converted', compartment, Y });
+    if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
+    return await openUnlessErased(connection, one, key, options);
+  });
+  return { records: records.filter((one) => one !== undefined), receipt, releases };
+}
+
+interface ReleaseSlot {
+  readonly header: RecordHeader;
+  readonly slot: number;
+}
+
+/**
+ * Runs one round of releases and builds its receipt. If the deposit has been re-shared, it asks the current
+ * holders.
+ */
+async function release(
+  connection: Connection,
+  emergencyContext: EmergencyContext,
+  wanted: readonly ReleaseSlot[],
+  options: CallOptions,
+): Promise<{ releases: CollectedReleases; receipt: Uint8Array }> {
+  const { emergency } = emergencyContext;
+  return await askCurrentHolders(
+    emergencyContext.ground,
+    async () => (emergencyContext.ground = await loadReleaseBasis(connection, emergency, options)),
+    async (ground) => await releaseOnce(connection, { emergency, ground }, wanted, options),
+  );
+}
+
+/** The receipt is built before any record is decrypted. */
+async function releaseOnce(
+  connection: Connection,
+  { emergency, ground: { sharing, holders, proof } }: EmergencyContext,
+  wanted: readonly ReleaseSlot[],
+  options: CallOptions,
+): Promise<{ releases: CollectedReleases; receipt: Uint8Array }> {
+  const capsules = wanted.map(({ header, slot }) => ({
+    E: header.slots[slot]?.E ?? new Uint8Array(),
+    recordId: header.recordId,
+    slot,
+  }));
+  const init: ReleaseInit = {
+    request: {
+      ground: 'emergency',
+      id: emergency.id,
+      items: capsules.map(({ recordId, slot }) => ({ record: recordId, slot })),
+    },
+    sharing,
+    holders,
+    height: emergency.countersignedHeight ?? 0,
+    accessId: emergency.id,
+    capsules,
+  };
+  const releases = await collectVerifiedReleases(connection, init, options);
+  const answers = releases.honest.map(({ answer }) => answer);
+  const receipt = encodeEmergencyReceipt(connection.backend, connection.genesis, proof, answers);
+  return { releases, receipt };
+}
+
+const releaseOf = ({ release: one }: CollectedReleases['honest'][number]): typeof one => one;

@@ -1,0 +1,135 @@
+/** Opens an emergency under the network key, where the doctor reads the summary scope like any other reader. */
+import { scopeOfCategory } from '#crypto';
+import type { ChartRecords } from '../entries/chart-records.ts';
+import { isQuoted } from '../entries/emergency-reading.ts';
+import {
+  currentRecords,
+  findCorrections,
+  isReplaced,
+  separateCorrection,
+} from '../../records/store/versions.ts';
+import type { Checkpoints } from '../checkpoint/checkpoints.ts';
+import { readKeyPart } from '../checkpoint/key-records.ts';
+import { idOf } from '../checkpoint/key-sources.ts';
+import { uniqueBy } from '../../network/collections.ts';
+import type { Connection } from '../../network/connection.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Records } from '../../records/store/records.ts';
+import type { SearchResult } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
+import { hasOtherFormat, isSummary, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
+import { readSummaryState, type SummaryState } from './summary-audience.ts';
+import { summaryRemainder } from './summary-remainder.ts';
+import { readSummaryStatus } from './summary-status.ts';
+
+interface Parts {
+  readonly connection: Connection;
+  readonly records: Records;
+  readonly checkpoints: Checkpoints;
+  readonly chart: ChartRecords;
+}
+
+/**
+ * Opens the stored summary, which also quotes entries outside the scope, such as a blood group or an implant.
+ * If it is behind or has another format, everything inside the scope is read from the chart instead.
+ */
+export async function openSummaryScope(
+  parts: Parts,
+  { patient, keywords }: { readonly patient: Uint8Array; readonly keywords: string | readonly string[] },
+  options: CallOptions,
+): Promise<EmergencyOpening> {
+  const { connection, chart, records } = parts;
+  const [status, access] = await Promise.all([
+    readSummaryStatus(connection, patient, options),
+    readSummaryState(connection, patient, 0, options),
+  ]);
+  const { category } = EMERGENCY_COMPARTMENT;
+  const categories =
+    status === 'current' ? [category] : [category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
+  const isAll = [keywords].flat().every((one) => one === '*');
+  const found =
+    (isAll && access && (await searchSinceCheckpoint(parts, access, categories, options))) ||
+    (await records.search({ patient, categories, keywords }, options));
+  const coveredHeight = access?.coverage?.height ?? 0;
+  const hits = found.hits.filter(
+    (hit) =>
+      !isReplaced(hit) && (!isAll || hit.compartment.category === category || hit.height >= coveredHeight),
+  );
+  const stored = await chart.open(hits, options);
+  const summary = hasOtherFormat(stored) || found.gap === 'duplicate' ? 'behind' : status;
+  const isCurrent =
+    summary === 'current' ||
+    (summary === 'devices' && hits.every(({ compartment }) => compartment.category === category));
+  const { entries, isLive } =
+    isAll && !isCurrent ? await readLive(chart, options) : { entries: [], isLive: false };
+  const all = withCorrectionsMarked(uniqueBy([...entries, ...stored], ({ hit }) => idOf(hit)));
+  return {
+    records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, all) : record)),
+    complete: summary === 'current' && found.complete && isAll,
+    summary,
+    isLive,
+    receipts: [],
+    liars: [],
+    refusals: [],
+  };
+}
+
+/** Opens the key information inside the scope. It replaces the summary's only if none of it is missing. */
+async function readLive(
+  chart: ChartRecords,
+  options: CallOptions,
+): Promise<{ entries: OpenedRecord[]; isLive: boolean }> {
+  const { records, missing, checkpoint } = await readKeyPart(chart, { part: 'key' }, options);
+  // The reading always lacks the keys outside the scope, so only a search inside it shows whether others are missing.
+  const scope = { categories: SUMMARY_SOURCE_CATEGORIES, isByPeople: true };
+  const { complete, gap } = await chart.find(
+    { ...scope, ...(checkpoint && { sinceMs: checkpoint.timeMs + 1 }) },
+    options,
+  );
+  return {
+    entries: records.filter(
+      (record) => !isQuoted(record) && scopeOfCategory(record.hit.compartment.category) === 'summary',
+    ),
+    isLive:
+      (complete || gap === 'duplicate') &&
+      missing.every(({ reason }) => reason === 'keys-missing' || reason === 'duplicate'),
+  };
+}
+
+/** The current versions. A correction is tagged, because `phr` and programs hand out the bare resources. */
+function withCorrectionsMarked(records: readonly OpenedRecord[]): OpenedRecord[] {
+  const corrections = findCorrections(records);
+  return currentRecords(records).map((record) => {
+    const corrected = corrections.get(record);
+    return corrected ? separateCorrection(record, corrected.hit.recordId) : record;
+  });
+}
+
+/**
+ * Searches from the checkpoint onwards. Returns undefined unless the summary covers all earlier records and
+ * the checkpoint lists it.
+ */
+async function searchSinceCheckpoint(
+  { records, checkpoints }: Parts,
+  { patient, coverage }: SummaryState,
+  categories: readonly string[],
+  options: CallOptions,
+): Promise<Pick<SearchResult, 'hits' | 'complete' | 'gap'> | undefined> {
+  const { checkpoint } = await checkpoints.load(patient, options);
+  if (checkpoint === undefined || coverage === undefined || coverage.byPeople < checkpoint.byPeople)
+    return undefined;
+  // Restrict the search to recent months only for summaries and emergency notes, because an allergy can be
+  // filed under any month.
+  const window = { sinceMs: checkpoint.timeMs + 1, isFiledNow: categories.length === 1 };
+  const found = await records.search({ patient, categories, keywords: '*', ...window }, options);
+  const listed = await checkpoints.hits(checkpoint, { list: 'emergency', since: found.hits }, options);
+  const hits = [...found.hits, ...(listed ?? [])];
+  const hasSummary = hits.some(
+    ({ compartment: { category, period }, amendedBy }) =>
+      category === EMERGENCY_COMPARTMENT.category &&
+      period === EMERGENCY_COMPARTMENT.period &&
+      amendedBy === null,
+  );
+  return listed && hasSummary ? { ...found, hits } : undefined;
+}

@@ -1,0 +1,43 @@
+/** Cuts an outdated summary down to what an emergency doctor cannot read in the chart itself. */
+import { scopeOfCategory, utf8 } from '#crypto';
+import { at, categoryOf, objectsOf, readEntryAuthorship, textOf, type JsonObject } from '#client/clinical';
+import { idOf, resourcesOf } from '../checkpoint/key-sources.ts';
+import { isOwner } from '../../records/patient/owner-resource.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { jsonOf } from './summary-document.ts';
+
+/**
+ * Keeps the entries from outside the summary scope, the quotes from documents, and the Patient to whom they refer.
+ * @param live the current records inside the scope
+ */
+export function summaryRemainder(summary: OpenedRecord, live: readonly OpenedRecord[]): OpenedRecord {
+  const document = jsonOf(summary.resource);
+  const [head, patient, ...entries] = objectsOf(document?.['entry']);
+  const [composition] = objectsOf(head?.['resource']);
+  if (composition === undefined || patient === undefined) return summary;
+  const ids = new Set(live.map(({ hit }) => idOf(hit)));
+  const kept = entries.filter(
+    (entry) =>
+      scopeOfCategory(categoryOf(entry['resource'])) === 'full' &&
+      !ids.has(readEntryAuthorship(entry)?.record ?? ''),
+  );
+  const urls = new Set(kept.map(({ fullUrl }) => fullUrl));
+  const section = objectsOf(composition['section']).map((one) => sectionWith(urls, one));
+  const owner = resourcesOf(live).find((resource) => isOwner(resource, summary.hit.patient));
+  const entry = [
+    { ...head, resource: { ...composition, section } },
+    owner ? { fullUrl: patient['fullUrl'], resource: owner } : patient,
+    ...kept,
+  ];
+  return { ...summary, resource: utf8(JSON.stringify({ ...document, entry })) };
+}
+
+/** A narrative lists the entries, or says that there are none. Quotes and counts follow the list. */
+function sectionWith(urls: ReadonlySet<unknown>, section: JsonObject): JsonObject {
+  const all = objectsOf(section['entry']);
+  const entry = all.filter(({ reference }) => urls.has(reference));
+  if (entry.length > 0 && entry.length === all.length) return section;
+  const { title, code, text } = section;
+  const div = textOf(at(text, 'div'))?.replace(/<ul>.*<\/ul>/s, '');
+  return { title, code, text: { status: 'additional', div }, ...(entry.length > 0 && { entry }) };
+}

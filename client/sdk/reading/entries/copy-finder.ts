@@ -1,0 +1,214 @@
+/**
+ * Finds the attachments, originals and extracts of some records, and determines which of them other entries still
+ * need.
+ */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import {
+  createRecordContext,
+  findHl7Sources,
+  HL7_ID_PREFIX,
+  HL7_SOURCE_KEYWORDS,
+  isGloballyUnique,
+  isObject,
+  parseReference,
+  rowKeywordOf,
+  textOf,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import { uniqueBy } from '../../network/collections.ts';
+import { fileInUrl, manifestKeyword, partKeyword } from '../../records/files/manifest.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartRecords } from './chart-records.ts';
+import { recordGaps, searchGaps, type ChartGap } from './gaps.ts';
+import type { RecordQuery } from './source.ts';
+import { correctionChains, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
+import { copiesOf, findExtractCopies, findReadable, type FoundCopy } from './copies.ts';
+
+/** The resource types that are searched for other references to a file. */
+const ATTACHING_TYPES = [
+  'DocumentReference',
+  'DiagnosticReport',
+  'Media',
+  'Communication',
+  'Consent',
+  'Patient',
+].map((type) => `type:${type}`);
+
+interface Attachment {
+  readonly url: string;
+  readonly record: OpenedRecord;
+}
+
+export class CopyFinder {
+  /** The reasons why some copies may not have been found. */
+  readonly gaps: ChartGap[] = [];
+  readonly #records: ChartRecords;
+  readonly #options: CallOptions;
+  /** The Binaries opened so far, without their data. */
+  readonly #binaries = new Map<Hit, Resource | undefined>();
+  #binaryHits: readonly Hit[] | undefined;
+
+  constructor(records: ChartRecords, options: CallOptions) {
+    this.#records = records;
+    this.#options = options;
+  }
+
+  async find(query: RecordQuery): Promise<readonly Hit[]> {
+    const found = await findReadable(this.#records, query, this.#options);
+    this.gaps.push(...searchGaps(found));
+    return found.hits;
+  }
+
+  /** Skips records that cannot be opened, because a damaged record must not prevent an erasure. */
+  async open(hits: readonly Hit[], { isCached = true } = {}): Promise<readonly OpenedRecord[]> {
+    try {
+      const { records, unavailable } = isCached
+        ? await this.#records.openAvailable(hits, this.#options)
+        : await this.#records.source.open(hits, this.#options, true);
+      this.gaps.push(...recordGaps('unavailable', unavailable));
+      return records;
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      const opened: OpenedRecord[] = [];
+      if (hits.length > 1) for (const hit of hits) opened.push(...(await this.open([hit], { isCached })));
+      return opened;
+    }
+  }
+
+  async files(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
+    // Among duplicate attachments, keep the oldest, because its Binary was written next to it.
+    const attachments = uniqueBy(
+      versions.toSorted((a, b) => oldestFirst(b.hit, a.hit)).flatMap(attachmentsOf),
+      ({ url, record: { hit, origin } }) =>
+        [url, hit.compartment.category, hit.compartment.period, origin?.fileId].join(),
+    );
+    if (attachments.length === 0) return [];
+    const others = (await this.#openOthers(ATTACHING_TYPES, versions)).flatMap(attachmentsOf);
+    const copies: FoundCopy[] = [];
+    for (const attachment of attachments) {
+      const file = fileInUrl(attachment.url);
+      copies.push(
+        ...(file === undefined
+          ? await this.#binaryOf(attachment, others)
+          : await this.#partsOf(fromHex(file), attachment, others)),
+      );
+    }
+    return copies;
+  }
+
+  /** @param isWholeEntry false if other versions of the entry stay, which then still need their originals */
+  async originals(versions: readonly OpenedRecord[], isWholeEntry: boolean): Promise<FoundCopy[]> {
+    const converted = versions
+      .flatMap((record) => parseRecordResource(record) ?? [])
+      .filter(({ id }) => textOf(id)?.startsWith(HL7_ID_PREFIX));
+    if (converted.length === 0) return [];
+    const others = await this.#openOthers(HL7_SOURCE_KEYWORDS, versions);
+    const hits = new Map(others.map((record) => [parseRecordResource(record), record.hit]));
+    const sources = findHl7Sources(
+      converted,
+      [...hits.keys()].filter((one) => one !== undefined),
+    );
+    return sources.flatMap(({ resource, isShared }) =>
+      copiesOf([hits.get(resource) ?? []].flat(), 'original', isShared || !isWholeEntry),
+    );
+  }
+
+  async extracts(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
+    const ids = new Set(versions.map(({ hit }) => toHex(hit.recordId)));
+    return await findExtractCopies(
+      this.#records,
+      ({ sources }) => sources.some(({ id }) => ids.has(toHex(id))),
+      this.#options,
+    );
+  }
+
+  /** The unread columns of imported readings. */
+  async columns(versions: readonly OpenedRecord[], isWholeEntry: boolean): Promise<FoundCopy[]> {
+    const anyOf = versions.flatMap((record) => rowKeywordOf(parseRecordResource(record)) ?? []);
+    if (anyOf.length === 0) return [];
+    return copiesOf(await this.find({ anyOf, isByPeople: true }), 'original', !isWholeEntry);
+  }
+
+  async #openOthers(
+    anyOf: readonly string[],
+    own: readonly OpenedRecord[],
+  ): Promise<readonly OpenedRecord[]> {
+    const ids = new Set(own.map(({ hit }) => toHex(hit.recordId)));
+    const hits = await this.find({ anyOf, isByPeople: true });
+    return await this.open(hits.filter(({ recordId }) => !ids.has(toHex(recordId))));
+  }
+
+  /** Documents of one month that have the same bytes share their parts. */
+  async #partsOf(
+    file: Uint8Array,
+    { url, record }: Attachment,
+    others: readonly Attachment[],
+  ): Promise<FoundCopy[]> {
+    const { category, period } = record.hit.compartment;
+    const find = (keyword: string): Promise<readonly Hit[]> =>
+      this.find({ categories: [category], months: [period], keywords: [keyword] });
+    return copiesOf(
+      [...(await find(manifestKeyword(file))), ...(await find(partKeyword(file)))],
+      'file',
+      others.some((other) => other.url === url && other.record.hit.compartment.period === period),
+    );
+  }
+
+  /**
+   * Binaries have no keywords and can be large, so they are opened one by one, starting with those nearest to
+   * the document.
+   */
+  async #binaryOf(attachment: Attachment, others: readonly Attachment[]): Promise<FoundCopy[]> {
+    const { url, record } = attachment;
+    const all = (this.#binaryHits ??= await this.find({ keywords: ['type:Binary'] }));
+    const distance = ({ writer, sequence }: Hit): number =>
+      equalBytes(writer, record.hit.writer)
+        ? Math.abs(sequence - record.hit.sequence - 0.5)
+        : Number.MAX_SAFE_INTEGER;
+    for (const hit of all.toSorted((a, b) => distance(a) - distance(b))) {
+      // Stop early only for a globally unique URL. An id such as `Binary/1` can come from several sources, so
+      // all must be checked.
+      if (isGloballyUnique(url) && this.#resolve(attachment).length > 0) break;
+      if (this.#binaries.has(hit)) continue;
+      const [opened] = await this.open([hit], { isCached: false });
+      const binary = opened && parseRecordResource(opened);
+      // Keep a hash of the data, so that Binaries that differ only in their data stay distinct.
+      this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
+    }
+    const targets = this.#resolve(attachment);
+    const chains = correctionChains(all).filter((chain) => chain.some((hit) => targets.includes(hit)));
+    const hits = chains.flat();
+    const isShared = others.some((other) => this.#resolve(other).some((hit) => hits.includes(hit)));
+    return copiesOf(hits, 'file', isShared || chains.length > 1);
+  }
+
+  /** The opened Binaries that an attachment may refer to. */
+  #resolve({ url, record }: Attachment): Hit[] {
+    const { key } = parseReference(url);
+    // The FHIR server identifies a resource by its record id.
+    const named = this.#binaryHits?.find(({ recordId }) => key === `Binary/${toHex(recordId)}`);
+    if (named) return [named];
+    const context = createRecordContext([...this.#binaries.values()], { nowMs: 0 });
+    const ids = new Set(context.candidatesFor(url, parseRecordResource(record)).map(({ data }) => data));
+    return [...this.#binaries.keys()].filter(({ recordId }) => ids.has(toHex(recordId)));
+  }
+}
+
+/** The attachments of a record whose contents may be in other records. */
+export function attachmentsOf(record: OpenedRecord): Attachment[] {
+  const resource = parseRecordResource(record);
+  // Skip Bundles: an emergency summary only refers to attachments that belong to other entries.
+  const pending: unknown[] = resource?.resourceType === 'Bundle' ? [] : [resource];
+  const urls: string[] = [];
+  for (const value of pending) {
+    if (!isObject(value) && !Array.isArray(value)) continue;
+    if (isObject(value) && typeof value['url'] === 'string') urls.push(value['url']);
+    for (const inner of Object.values(value)) if (typeof inner === 'object') pending.push(inner);
+  }
+  return urls
+    .filter((url) => fileInUrl(url) ?? (url.startsWith('urn:uuid:') || parseReference(url).type === 'Binary'))
+    .map((url) => ({ url, record }));
+}

@@ -1,0 +1,47 @@
+/** Describes why a chart's result may be incomplete. */
+import { toHex } from '#crypto';
+import { uniqueBy } from '../../network/collections.ts';
+import type { SearchGap } from '../../records/search/search-gaps.ts';
+import type { Hit, SearchResult } from '../../records/search/search.ts';
+
+/**
+ * One reason why a result may be incomplete. In addition to the reasons of `SearchGap`:
+ * - `partial`: the search stopped early, for example at its `limit`.
+ * - `unavailable`: the node cannot fetch these records now, for example because it is offline.
+ * - `unreadable`: these records are labelled as FHIR but cannot be parsed.
+ * - `replaced`: these records have a newer version that the reader cannot open.
+ * - `summary-behind`: the emergency summary may lack recent entries.
+ */
+export interface ChartGap {
+  readonly reason: SearchGap | 'partial' | 'unavailable' | 'unreadable' | 'replaced' | 'summary-behind';
+  /** The records concerned, where they are known. */
+  readonly records: readonly Hit[];
+}
+
+/**
+ * The fields of every result that say whether it is complete. An empty list means "none" only if it is
+ * `complete`.
+ */
+export interface Completeness {
+  readonly complete: boolean;
+  /** Empty if and only if the result is `complete`. */
+  readonly missing: readonly ChartGap[];
+}
+
+export const searchGaps = ({ complete, gap }: Pick<SearchResult, 'complete' | 'gap'>): ChartGap[] =>
+  complete ? [] : [{ reason: gap ?? 'partial', records: [] }];
+
+export const recordGaps = (reason: ChartGap['reason'], records: readonly Hit[]): ChartGap[] =>
+  records.length === 0 ? [] : [{ reason, records }];
+
+/** Merges the gaps of several steps, so that each reason appears once. */
+export function completenessOf(...gaps: (readonly ChartGap[])[]): Completeness {
+  const missing = [...Map.groupBy(gaps.flat(), ({ reason }) => reason)].map(([reason, same]) => ({
+    reason,
+    records: uniqueBy(
+      same.flatMap(({ records }) => records),
+      ({ recordId }) => toHex(recordId),
+    ),
+  }));
+  return { complete: missing.length === 0, missing };
+}

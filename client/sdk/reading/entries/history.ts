@@ -1,0 +1,63 @@
+/** All versions of one entry. */
+import { toHex } from '#crypto';
+import { ClientError } from '#node/api';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { ChartRecords } from './chart-records.ts';
+import { completenessOf, recordGaps, searchGaps } from './gaps.ts';
+import { findPossibleVersions, type Reading } from './read-current.ts';
+import {
+  areImportedVersions,
+  correctionChains,
+  currentRecords,
+  findCorrections,
+  oldestFirst,
+  withoutRepeats,
+} from '../../records/store/versions.ts';
+import { entryIdOf } from '../../records/store/refiled.ts';
+
+/**
+ * Opens every version of the entry with this record id: the current version first, then the rest from newest
+ * to oldest.
+ * @throws ClientError `not-found`
+ */
+export async function readHistory(
+  chart: ChartRecords,
+  id: Uint8Array,
+  options: CallOptions,
+): Promise<Reading> {
+  const found = await chart.source.search({}, options);
+  const chains = new Map(
+    correctionChains(found.hits).flatMap((chain) => chain.map((hit) => [toHex(hit.recordId), chain])),
+  );
+  const chainOf = (recordId: Uint8Array): Hit[] => chains.get(toHex(recordId)) ?? [];
+  if (chainOf(id).length === 0) throw new ClientError('not-found', { what: 'record' });
+  const own = await chart.openAvailable(chainOf(id), options);
+  const candidates = await chart.openAvailable(
+    await findPossibleVersions(chart, own.records, options),
+    options,
+  );
+  const imported = candidates.records.filter((other) =>
+    own.records.some((one) => areImportedVersions(one, other)),
+  );
+  const hits = [...new Set([id, ...imported.map(({ hit }) => hit.recordId)].flatMap(chainOf))];
+  const newestFirst = hits.toSorted(oldestFirst).toReversed();
+  const { records: opened, unavailable } = await chart.openAvailable(newestFirst, options);
+  const records = withoutRepeats(opened);
+  const corrections = findCorrections(records);
+  const current = currentRecords(records).find((record) => !corrections.has(record));
+  const { erased } = chart;
+  const reached = new Set(found.hits.map((hit) => entryIdOf(hit)));
+  const isCut = hits.some(
+    ({ previous }) => previous && !reached.has(toHex(previous)) && !erased.has(toHex(previous)),
+  );
+  return {
+    records: current ? [current, ...records.filter((record) => record !== current)] : records,
+    ...completenessOf(
+      searchGaps(found),
+      searchGaps({ complete: !isCut, gap: chart.share ? 'not-shared' : 'keys-missing' }),
+      recordGaps('unavailable', [...unavailable, ...candidates.unavailable]),
+      await chart.replacedOutOfReach(hits, options),
+    ),
+  };
+}

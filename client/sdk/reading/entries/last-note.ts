@@ -1,0 +1,25 @@
+import { at, isByClinician } from '#client/clinical';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { parseRecordResource } from '../../records/store/versions.ts';
+
+/**
+ * The newest note by a clinician. A note is plain text without a period (which files have) or an origin
+ * (which imports have).
+ */
+export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
+  const notes = records.filter((record) => {
+    const { origin } = record;
+    const resource = parseRecordResource(record);
+    return (
+      resource?.resourceType === 'DocumentReference' &&
+      resource['status'] === 'current' &&
+      resource['context'] === undefined &&
+      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
+      origin?.fullUrl === undefined &&
+      isByClinician(resource)
+    );
+  });
+  const timeOf = (record: OpenedRecord): number =>
+    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
+  return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+}

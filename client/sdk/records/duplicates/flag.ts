@@ -1,0 +1,93 @@
+/**
+ * The alert in a surviving record which warns that a duplicate's entries, such as allergies, have not been copied yet.
+ * Programs of release 0.4.0 and earlier know no other warning, and it is also shown while the closure awaits approval.
+ */
+import { toHex } from '#crypto';
+import { at, CATEGORIES, isClinicianKind, type Resource } from '#client/clinical';
+import type { Records } from '../store/records.ts';
+import { resourceRecord, tryParseResource } from '../store/resource-record.ts';
+import type { UploadRecord } from '../store/seal-and-upload.ts';
+import type { Hit } from '../search/search.ts';
+import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+
+const TEXT =
+  'A second record was reported for this patient. Its entries have not all been copied to this chart.';
+const UNDONE_TEXT =
+  'A merge into this chart was reported as a mistake. Entries copied from a duplicate record may belong to another patient.';
+const UNDONE_KEYWORD = 'merge:undone';
+/** Marks an ended alert whose merge has receipts. */
+const RECEIPTS_KEYWORD = 'merge:receipts';
+
+interface Pair {
+  readonly duplicate: Uint8Array;
+  readonly survivor: Uint8Array;
+}
+
+const keywordOf = (duplicate: Uint8Array): string => `duplicate:${toHex(duplicate).slice(0, 32)}`;
+
+export const isDuplicateFlag = (resource: Resource): boolean =>
+  resource.resourceType === 'Flag' && at(resource, 'code', 'text') === TEXT;
+
+const flagOf = (patient: Uint8Array, text: string, isActive: boolean): Resource => ({
+  resourceType: 'Flag',
+  status: isActive ? 'active' : 'inactive',
+  subject: { reference: `Patient/${toHex(patient)}` },
+  code: { text },
+});
+
+async function findFlags(
+  records: Pick<Records, 'search'>,
+  patient: Uint8Array,
+  keywords: string,
+  options: CallOptions,
+): Promise<readonly Hit[]> {
+  // Earlier releases filed a Flag under another category.
+  const query = { patient, categories: CATEGORIES, keywords, isByPeople: true };
+  return (await records.search(query, { ...unlogged(options), isMerging: true })).hits;
+}
+
+/** Raises or ends the alert, unless it is already in that state. */
+export async function setDuplicateFlag(
+  records: Pick<Records, 'search' | 'upload'>,
+  { duplicate, survivor, isActive }: Pair & { readonly isActive: boolean },
+  options: CallOptions,
+): Promise<void> {
+  const flag = flagOf(survivor, TEXT, isActive);
+  const record = resourceRecord(flag, { keywords: [isActive ? keywordOf(duplicate) : RECEIPTS_KEYWORD] });
+  const found = await findFlags(records, survivor, keywordOf(duplicate), options);
+  const active = found.filter(({ amendedBy }) => amendedBy === null);
+  if (isActive === active.length > 0) return;
+  const versions: UploadRecord[] = isActive ? [record] : active.map((amends) => ({ ...record, amends }));
+  await records.upload({ patient: survivor, records: versions }, options);
+}
+
+/** Warns that a merge is being undone. Its copies stay, so the doctor who has dealt with them ends this alert. */
+export async function raiseUndoneFlag(
+  records: Pick<Records, 'search' | 'upload'>,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<void> {
+  const found = await findFlags(records, patient, UNDONE_KEYWORD, options);
+  if (found.some(({ previous, amendedBy }) => previous === null && amendedBy === null)) return;
+  const record = resourceRecord(flagOf(patient, UNDONE_TEXT, true), { keywords: [UNDONE_KEYWORD] });
+  await records.upload({ patient, records: [record] }, options);
+}
+
+/** The height at which an earlier release ended the alert, which it did after copying everything. */
+export async function findEarlierCopying(
+  records: Pick<Records, 'search' | 'openAll'>,
+  { duplicate, survivor }: Pair,
+  options: CallOptions,
+): Promise<number | undefined> {
+  const [newest] = await findFlags(records, survivor, keywordOf(duplicate), options);
+  const next = newest?.amendedBy && toHex(newest.amendedBy);
+  if (!next) return undefined;
+  const all = await findFlags(records, survivor, 'type:Flag', options);
+  const [ended] = await records.openAll(
+    all.filter(({ recordId }) => toHex(recordId) === next),
+    unlogged(options),
+  );
+  if (!ended || ended.keywords.some(({ keyword }) => keyword === RECEIPTS_KEYWORD)) return undefined;
+  const isFinished = isClinicianKind(ended.writerRole) && tryParseResource(ended)?.['status'] === 'inactive';
+  return isFinished ? ended.hit.height : undefined;
+}

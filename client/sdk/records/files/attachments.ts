@@ -1,0 +1,77 @@
+import { ClientError } from '#node/api';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { fileInUrl } from './manifest.ts';
+import type { FileLocation, Files, StoredFile } from './files.ts';
+import type { OpenedRecord } from '../store/open-record.ts';
+import { uniqueBy } from '../../network/collections.ts';
+
+type ReferencingRecord = Pick<OpenedRecord, 'hit' | 'resource'>;
+
+/** A file that a record refers to. */
+export interface AttachedFile extends FileLocation {
+  readonly url: string;
+  readonly title: string;
+  readonly contentType: string;
+  /** The size in bytes that the record claims. */
+  readonly size: number;
+}
+
+/** Lists the files that the DocumentReferences among these records refer to, newest first. Replaced versions count too. */
+export function listAttachedFiles(records: readonly ReferencingRecord[]): AttachedFile[] {
+  const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
+  return newestFirst.flatMap(({ resource, hit }) => {
+    const attachment = attachmentOf(resource);
+    const file = fileInUrl(attachment.url);
+    const { category, period: month } = hit.compartment;
+    return file === undefined ? [] : [{ file, category, month, ...attachment }];
+  });
+}
+
+/** The result of `openAttached`. */
+export interface AttachedFiles {
+  readonly found: readonly (AttachedFile & { readonly stored: StoredFile })[];
+  /** The total size of the files that were found. */
+  readonly bytes: number;
+  /** The number of referenced files that were erased or never finished. */
+  readonly missing: number;
+}
+
+/**
+ * Looks up each file that these records refer to. A file's contents are fetched only when they are read.
+ * @throws ClientError
+ */
+export async function openAttached(
+  files: Pick<Files, 'open'>,
+  init: { readonly patient: Uint8Array; readonly records: readonly ReferencingRecord[] },
+  options: CallOptions = {},
+): Promise<AttachedFiles> {
+  const named = uniqueBy(listAttachedFiles(init.records), (one) => one.file);
+  const found: (AttachedFile & { stored: StoredFile })[] = [];
+  for (const one of named) {
+    try {
+      found.push({ ...one, stored: await files.open({ ...one, patient: init.patient }, options) });
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'not-found') throw error;
+    }
+  }
+  const bytes = found.reduce((sum, { stored }) => sum + stored.size, 0);
+  return { found, bytes, missing: named.length - found.length };
+}
+
+/** Reads the attachment of a DocumentReference from any writer. Missing fields are empty. */
+function attachmentOf(resource: Uint8Array): Pick<AttachedFile, 'url' | 'title' | 'contentType' | 'size'> {
+  let parsed: { content?: { attachment?: Record<string, unknown> }[] } | null;
+  try {
+    parsed = JSON.parse(new TextDecoder().decode(resource)) as typeof parsed;
+  } catch {
+    parsed = null;
+  }
+  const { url, title, size, contentType } = parsed?.content?.[0]?.attachment ?? {};
+  return {
+    url: typeof url === 'string' ? url : '',
+    // Replace control characters, which a terminal could interpret.
+    title: typeof title === 'string' ? title.replaceAll(/\p{C}/gu, ' ').slice(0, 120) : '',
+    contentType: typeof contentType === 'string' ? contentType : '',
+    size: typeof size === 'number' ? size : 0,
+  };
+}

@@ -1,0 +1,77 @@
+/** Applies a patient's marks to a search of a share, for its delegate and for the issuer's preview. */
+import { toHex } from '#crypto';
+import { categoriesOfType } from '#client/clinical';
+import type { OpenedRecord } from '../store/open-record.ts';
+import { withGap } from '../search/search-gaps.ts';
+import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import { hidesEntry, isWithheld, type Marks } from './marks.ts';
+import { asksAboutContent, withUntagged } from './untagged.ts';
+import type { Connection } from '../../network/connection.ts';
+import { withUnindexed } from '../search/unindexed.ts';
+
+export interface SharedQuery extends Pick<
+  SearchInit,
+  'keywords' | 'anyOf' | 'isByPeople' | 'isErased' | 'limit' | 'sinceMs' | 'isFirstLook'
+> {
+  readonly categories?: readonly string[];
+  readonly months?: readonly string[];
+}
+
+/** A share's compartments, before any mark is applied. */
+export interface SharedCompartments {
+  /** Set if `search` matches only tags, so that the values without tags remain to be checked. */
+  readonly connection?: Connection;
+  readonly categories: readonly string[];
+  marks(): Promise<Marks>;
+  search(query: SharedQuery): Promise<SearchResult>;
+  open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]>;
+  /** Whether a person is known to have written this record. If that holds for all marks, devices need no listing. */
+  isByPerson?(hexId: string): boolean;
+}
+
+/** Leaves out withheld records, and reports the gap `withheld` if the list that was searched lacks an entry. */
+export async function searchShared(share: SharedCompartments, query: SharedQuery): Promise<SearchResult> {
+  let found = await share.search(query);
+  // Read the marks after the search, so that they cover every record that it found.
+  const marks = await share.marks();
+  const isShared = ({ recordId }: Hit): boolean => !isWithheld(marks, recordId);
+  const { limit } = query;
+  if (limit !== undefined && !found.hits.every(isShared))
+    found = await share.search({ ...query, limit: limit + marks.all.size + marks.ofShare.size });
+  const onlyShared = (some: SearchResult): SearchResult => ({ ...some, hits: some.hits.filter(isShared) });
+  const reader = {
+    search: async (asked: SharedQuery) => onlyShared(await share.search(asked)),
+    open: (hits: readonly Hit[]) => share.open(hits),
+  };
+  if (share.connection) found = await withUnindexed(share.connection, onlyShared(found), query, reader);
+  if ([...marks.all.values()].includes('lifted') && asksAboutContent(query))
+    found = await withUntagged(onlyShared(found), query, reader);
+  const shared = found.hits.filter(isShared);
+  const hits = shared.slice(0, limit);
+  const result = { ...found, hits, complete: found.complete && hits.length === shared.length };
+  return result.complete && (await hidesEntries(share, marks, query)) ? withGap(result, 'withheld') : result;
+}
+
+/** The answer never depends on the query's words, or it would confirm a guess about a withheld entry. */
+async function hidesEntries(
+  share: SharedCompartments,
+  { all }: Marks,
+  { keywords, anyOf: _anyOf, limit: _limit, ...scope }: SharedQuery,
+): Promise<boolean> {
+  if (scope.isErased) return false;
+  const type = /^type:(\w+)$/.exec([keywords].flat()[0] ?? '')?.[1];
+  const categories = share.categories
+    .filter((name) => scope.categories?.includes(name) ?? true)
+    .filter((name) => type === undefined || categoriesOfType(type).some((usual) => usual === name));
+  if (categories.includes('allergy') && [...all.values()].includes('unconverted')) return true;
+  const hidden = new Set([...all].flatMap(([id, mark]) => (hidesEntry(mark) ? [id] : [])));
+  if (hidden.size === 0) return false;
+  const isByPeople = scope.isByPeople === true || [...hidden].every((id) => share.isByPerson?.(id));
+  const lists = async (listing: SharedQuery): Promise<boolean> =>
+    (await share.search({ ...scope, ...listing, isByPeople })).hits.some(({ recordId }) =>
+      hidden.has(toHex(recordId)),
+    );
+  if (categories.length > 0 && (await lists({ categories, keywords: '*' }))) return true;
+  // A writer can file a resource under any category or study label.
+  return type !== undefined && (await lists({ keywords: `type:${type}` }));
+}

@@ -1,0 +1,197 @@
+/**
+ * Finds the values that their writer did not index. Tags are fixed when a record is written, and an older program knows
+ * fewer codes, units and limits. Its tags still show which records it may have misunderstood, so the reader opens those
+ * and derives their keywords again.
+ */
+import { BoundedMap } from '#base';
+import { toHex } from '#crypto';
+import {
+  anyValueKeywords,
+  BLOOD_PRESSURE_PANEL,
+  CATEGORIES,
+  DIASTOLIC,
+  GLUCOSE,
+  INDEXED_KEYWORD,
+  keywordsOf,
+  localKeywords,
+  MEASURED,
+  measuredSignOf,
+  PULSE_OXIMETRY,
+  SYSTOLIC,
+  valueKeywordsOf,
+  wordsOf,
+  type VitalSign,
+} from '#client/clinical';
+import type { Connection } from '../../network/connection.ts';
+import type { OpenedRecord } from '../store/open-record.ts';
+import { tryParseResource } from '../store/resource-record.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { parseTerms, type Hit, type SearchInit, type SearchResult } from './search.ts';
+
+/** Maximum number of records that one search opens. The next search continues with the rest. */
+const OPENED_MAX = 512;
+const DERIVED_KEPT_MAX = 20_000;
+/** The categories in which an Observation without any bucket may be a vital sign, whatever its tags say. */
+const SIGN_CATEGORIES = new Set(['vital-signs', 'device', 'document', 'other']);
+const PRESSURE_KEYWORD = `loinc:${BLOOD_PRESSURE_PANEL.code}`;
+const PANEL_KEYWORD = 'loinc:85353-1';
+
+type Query = Pick<SearchInit, 'keywords' | 'anyOf' | 'limit' | 'isErased' | 'isByPeople'>;
+/** Searches the query's compartments by tags. The hits are keyed by hex record id. */
+type Find = (query: Partial<Query>) => Promise<Map<string, Hit>>;
+
+/** The keywords of the records that were opened, by hex record id. */
+const derivedKeywords = new WeakMap<Connection, Map<string, readonly string[]>>();
+
+/** Lets the lookups of `withUnindexed` reuse the first search's proofs, so that they send no request of their own. */
+export const searchOptionsFor = (query: Query, options: CallOptions): CallOptions =>
+  valueKeywordsIn(query).length > 0 ? { ...options, known: options.known ?? new Map() } : options;
+
+/** Adds the matches among the unindexed values. The result is incomplete unless all of those were checked. */
+export async function withUnindexed<Q extends Query>(
+  connection: Connection,
+  found: SearchResult,
+  query: Q,
+  reader: {
+    search(query: Omit<Q, 'limit'>): Promise<SearchResult>;
+    open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]>;
+  },
+): Promise<SearchResult> {
+  if (valueKeywordsIn(query).length === 0) return found;
+  const { limit = Number.POSITIVE_INFINITY, ...scope } = query;
+  const find: Find = async (tags) => {
+    const { hits } = await reader.search({ ...scope, keywords: '*', anyOf: [], isByPeople: true, ...tags });
+    return new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
+  };
+  const hasStreams = found.matched === 'questions' && query.isByPeople !== true;
+  const unsure = new Map([
+    ...(await findUnsure(query, find)),
+    ...(hasStreams ? await findInStreams(query, find) : []),
+  ]);
+  for (const { recordId } of found.hits) unsure.delete(toHex(recordId));
+  if (unsure.size === 0) return found;
+
+  const derived =
+    derivedKeywords.get(connection) ?? new BoundedMap<string, readonly string[]>(DERIVED_KEPT_MAX);
+  derivedKeywords.set(connection, derived);
+  const unread = (): Hit[] => [...unsure].flatMap(([id, hit]) => (derived.has(id) ? [] : hit));
+  const next = unread().toSorted(newestFirst).slice(0, OPENED_MAX);
+  for (const record of next.length === 0 ? [] : await reader.open(next))
+    derived.set(toHex(record.hit.recordId), deriveKeywords(record));
+
+  const terms = parseTerms(query);
+  const matches = [...unsure].flatMap(([id, hit]) =>
+    terms.every((term) => term.some((keyword) => derived.get(id)?.includes(keyword))) ? hit : [],
+  );
+  const hits = matches.length === 0 ? found.hits : [...found.hits, ...matches].toSorted(newestFirst);
+  const complete = found.complete && unread().length === 0 && hits.length <= limit;
+  return { ...found, hits: hits.slice(0, limit), complete };
+}
+
+const newestFirst = (a: Hit, b: Hit): number => b.height - a.height || b.sequence - a.sequence;
+
+const isFlag = (keyword: string): boolean => /^flag:(?:abnormal|critical|high|low)$/.test(keyword);
+
+const signOf = (keyword: string): VitalSign | undefined =>
+  measuredSignOf(/^(?:loinc|range):([\d-]+)/.exec(keyword)?.[1] ?? '');
+
+const isAboutValue = (keyword: string): boolean => isFlag(keyword) || signOf(keyword) !== undefined;
+
+/** `anyOf` does not count: the lists of alerts use it to ask what the writer found. */
+const valueKeywordsIn = ({ keywords, isErased }: Query): string[] =>
+  isErased
+    ? []
+    : parseTerms({ keywords: ['*', keywords].flat() })
+        .flat()
+        .filter(isAboutValue);
+
+const signsIn = (query: Query): VitalSign[] => [
+  ...new Set(valueKeywordsIn(query).flatMap((one) => signOf(one) ?? [])),
+];
+
+/** Tags that a sign has under a code other than its own. An MDC code has no tag, but its name begins with `MDC`. */
+const foreignKeywords = ({ codes }: VitalSign): string[] => [
+  'mdc',
+  ...(['loinc', 'snomed'] as const).flatMap(
+    (system) => codes?.[system]?.split(' ').map((code) => `${system}:${code}`) ?? [],
+  ),
+];
+
+/** The records whose tags suggest a value of this sign, but that have no bucket for it. */
+async function findWithoutBuckets(sign: VitalSign, find: Find): Promise<string[]> {
+  const codes = [sign.code, PULSE_OXIMETRY.code]
+    .filter((code) => measuredSignOf(code) === sign)
+    .map((code) => `loinc:${code}`);
+  const coded = await find({
+    anyOf: [...codes, ...foreignKeywords(sign), PANEL_KEYWORD, ...(sign === GLUCOSE ? ['glucose'] : [])],
+  });
+  // Only a blood pressure's components are identified by their names.
+  const named = await find({
+    keywords: PRESSURE_KEYWORD,
+    anyOf: [...codes, ...(sign.names ?? []).flatMap(wordsOf)],
+  });
+  const valued = await find({ anyOf: anyValueKeywords(sign) });
+  return [...coded.keys(), ...named.keys()].filter((id) => !valued.has(id));
+}
+
+async function findUnsure(query: Query, find: Find): Promise<[string, Hit][]> {
+  const observations = await find({ keywords: 'type:observation' });
+  const indexed = await find({ keywords: INDEXED_KEYWORD });
+  // A program that chooses all its keywords itself tags neither the type nor the category.
+  const tagged = await find({ anyOf: CATEGORIES.map((category) => `category:${category}`) });
+  const older = [...(await find({}))].filter(([id, { compartment }]) =>
+    observations.has(id) ? !indexed.has(id) : compartment.category === 'vital-signs' && !tagged.has(id),
+  );
+  if (older.length === 0) return [];
+
+  const valued = await find({ anyOf: MEASURED.flatMap(anyValueKeywords) });
+  const suspects = new Set<string>();
+  for (const sign of signsIn(query)) for (const id of await findWithoutBuckets(sign, find)) suspects.add(id);
+  const unsure = older.filter(
+    ([id, { compartment }]) =>
+      suspects.has(id) || (!valued.has(id) && SIGN_CATEGORIES.has(compartment.category)),
+  );
+  const flags = valueKeywordsIn(query).filter(isFlag);
+  if (flags.length === 0) return unsure;
+
+  // Any laboratory result may have gained a limit since, so only the query's other terms narrow these down.
+  const abnormal = flags.includes('flag:critical') ? await find({ keywords: 'flag:abnormal' }) : undefined;
+  let results = older.filter(([id, hit]) => hit.compartment.category === 'laboratory' || abnormal?.has(id));
+  for (const anyOf of parseTerms(query).filter((term) => !term.some(isFlag))) {
+    const matching = await find({ anyOf });
+    results = results.filter(([id]) => matching.has(id));
+  }
+  return [...unsure, ...results];
+}
+
+/** Listing a streaming device would take thousands of proofs, so the node is asked only for the likely records. */
+async function findInStreams(query: Query, find: Find): Promise<[string, Hit][]> {
+  const signs = signsIn(query);
+  const foreign = {
+    anyOf: (signs.length > 0 ? signs : MEASURED).flatMap(foreignKeywords),
+    keywords: [],
+    isByPeople: false,
+  };
+  const coded = await find(foreign);
+  const indexed = coded.size === 0 ? coded : await find({ ...foreign, keywords: INDEXED_KEYWORD });
+  // In a gateway's segment of blood pressures, the flags can displace the buckets.
+  const segments = signs.some((sign) => sign === SYSTOLIC || sign === DIASTOLIC)
+    ? await find({ keywords: ['form:segment', PRESSURE_KEYWORD], isByPeople: false })
+    : [];
+  return [...coded, ...segments].filter(([id]) => !indexed.has(id));
+}
+
+function deriveKeywords(record: OpenedRecord): string[] {
+  const own = record.keywords.map(({ keyword }) => keyword);
+  const resource = tryParseResource(record);
+  if (resource?.resourceType !== 'Observation') return own;
+  const { category, period: month } = record.hit.compartment;
+  return [
+    ...new Set([
+      ...own,
+      ...keywordsOf(resource, { category, month }),
+      ...localKeywords(resource),
+      ...valueKeywordsOf(resource),
+    ]),
+  ];
+}

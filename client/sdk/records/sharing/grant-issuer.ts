@@ -1,0 +1,452 @@
+/** Issues grants, and extends running ones to later key generations (SCHEME 5). */
+import { HOUR_MS } from '#base';
+import {
+  createGrant,
+  equalBytes,
+  GRANT_KEYWORDS_MAX,
+  GRANT_NONCE_BYTES,
+  GRANT_REKEYS_MAX,
+  grantIdOf,
+  toHex,
+  type CompartmentName,
+  type CreateGrantInit,
+  type GrantCondition,
+} from '#crypto';
+import {
+  GRANT_PARTS_MAX,
+  grantThresholdLeast,
+  nextExtensionOf,
+  readRunningGrants,
+  reshareThreshold,
+  RULES,
+  rulesAt,
+  RUNNING_GRANTS_MAX,
+  stateKeys,
+  type Grant,
+  type GrantCreateBody,
+  type Person,
+  type RunningGrant,
+} from '#consensus/ledger';
+import { CATEGORIES, monthsBetween, purposeOf, sealedConsentRecord } from '#client/clinical';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
+import type { Connection } from '../../network/connection.ts';
+import { Consortium } from '../../network/consortium/consortium.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import { searchSeedsFor } from '../search/search-compartments.ts';
+import type { Records } from '../store/records.ts';
+import { encodeCompleteLists } from './complete-lists.ts';
+import { encodeCoveringLetter, encodeField } from './covering-letter.ts';
+import { readExtensibleGrant, type ExtensibleGrant } from '../../keys/keyring/extensible-grant.ts';
+import {
+  compartmentsOfGeneration,
+  compartmentsUpTo,
+  COVERS_FALLBACK,
+  encodeGrantCoverage,
+  encodeRoundSize,
+  LACKS_KEYS,
+  type GrantCompartments,
+} from './grant-compartments.ts';
+import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
+import { splitScope } from './scope.ts';
+import type { GrantInit } from './sharing.ts';
+import type { Submitted } from '../../network/ledger/submission.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import { setMarks } from '../marks/marks.ts';
+
+/** The treatment purpose. By default, only grants with this purpose are extended to new key generations. */
+export const TREATMENT = 'TREAT';
+/**
+ * Maximum number of compartments in one running part of a share. A sealed condition has room for that many
+ * months.
+ */
+const RUNNING_PART_SIZE_MAX = 1536;
+/** The furthest that any time zone is ahead of UTC. */
+const ZONE_AHEAD_MS = 14 * HOUR_MS;
+
+type Granted = Submitted & { grant: Uint8Array };
+
+/** A grant whose issuer may have checked that it holds every current entry of some lists. */
+export type CheckedInit = GrantInit & {
+  readonly completeLists?: readonly string[];
+  /** See `ShareInit.mayTreat`. Only `grantInParts` applies it. @internal */
+  readonly mayTreat?: boolean;
+  /** The records in its compartments that it must not open. Default: those that the repair step finds. @internal */
+  readonly withheld?: readonly Uint8Array[];
+  /** @internal The note of an accepted invitation, whose consent has been checked. */
+  readonly enrolment?: string;
+};
+
+/** Throws unless the caller may give this share to a study. */
+export type ConsentCheck = (init: GrantInit, options: CallOptions) => Promise<void>;
+
+interface Plan {
+  readonly condition: GrantCondition;
+  readonly isRunning: boolean;
+  /** The condition's compartments up to a generation, if they are listed already. */
+  readonly listed?: GrantCompartments & { readonly serial: number };
+}
+
+interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
+  readonly delegate: Person;
+  readonly names: readonly CompartmentName[];
+  /** Chooses the threshold from the ledger's minimum and the number of members. */
+  readonly threshold: (least: number, members: number) => number;
+}
+
+/** The months that records written from `nowMs` until `expiresAtMs` can be dated in. */
+export function monthsUntil(nowMs: number, expiresAtMs: number): string[] {
+  const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+  return monthsBetween(monthOf(nowMs), monthOf(Math.max(nowMs, expiresAtMs + ZONE_AHEAD_MS)));
+}
+
+export class GrantIssuer {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  readonly #records: Records;
+  readonly #checkConsent: ConsentCheck;
+  /** The completed parts of interrupted shares, by their terms, so that a retry does not issue them twice. */
+  readonly #unfinished = new Map<string, Granted[]>();
+  /** The state keys that the last grant's check needed. An extension in parts checks it before each part. */
+  #hints = { id: '', keys: new Set<string>() };
+
+  constructor(connection: Connection, keyrings: Keyrings, records: Records, checkConsent: ConsentCheck) {
+    this.#checkConsent = checkConsent;
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#records = records;
+  }
+
+  /** See `Sharing.grant`. */
+  async issue(init: CheckedInit, given: CallOptions): Promise<Granted> {
+    const options = await this.#begin(init, given);
+    return await this.#issue(init, await this.#plan(init, options), options);
+  }
+
+  /** See `Sharing.grantInParts`. */
+  async issueInParts(init: CheckedInit, given: CallOptions): Promise<Granted> {
+    const options = await this.#begin(init, given);
+    const { patient } = init;
+    const plan = await this.#plan(init, options);
+    const wanted = { patient, condition: plan.condition, serial: this.#keyrings.kitSerial(patient) };
+    const found = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    const sizeMax = plan.isRunning ? RUNNING_PART_SIZE_MAX : GRANT_REKEYS_MAX;
+    const [first, ...rest] = splitScope([...found.names, ...found.fallback], sizeMax);
+    const key = JSON.stringify([{ ...init, withheld: [] }, wanted.serial, first, rest]);
+    const done = this.#unfinished.get(key) ?? [];
+    const head = (done[0] ??= await (first === undefined || rest.length === 0
+      ? this.#issue(init, { ...plan, listed: { ...found, serial: wanted.serial } }, options)
+      : this.#issue({ ...init, completeLists: [] }, { ...plan, condition: first }, options)));
+    this.#unfinished.set(key, done);
+    const { request: _, ...later } = { ...init, letter: { partOf: toHex(head.grant) } };
+    for (const condition of rest.slice(done.length - 1)) {
+      // Only the last part marks lists as complete, so an interrupted share never does.
+      const part = condition === rest.at(-1) ? later : { ...later, completeLists: [] };
+      done.push(await this.#issue(part, { ...plan, condition }, options));
+    }
+    // The right to treat comes last, so that nobody treats with half a share.
+    if (init.mayTreat)
+      await this.#connection.submission.submit('grant.treat', { grant: head.grant }, options);
+    this.#unfinished.delete(key);
+    return { ...head, ...done.at(-1), grant: head.grant };
+  }
+
+  /** Starts the view of a new grant, with the delegate and the members among whom its keys are split. */
+  async #begin({ patient, delegate }: GrantInit, options: CallOptions): Promise<CallOptions> {
+    const { state } = this.#connection;
+    const members = state.validatorsAt(state.newestHeight + 1).map(({ id }) => stateKeys.institution(id));
+    return await this.#records.beginWrite(patient, options, [
+      stateKeys.person(delegate),
+      stateKeys.schedule(),
+      ...members,
+    ]);
+  }
+
+  async #issue(init: CheckedInit, plan: Plan, options: CallOptions): Promise<Granted> {
+    const { condition, isRunning, listed } = plan;
+    const { backend, clock, keys, submission, vault } = this.#connection;
+    const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
+    const lacksKeys = await this.#lacksKeys(init, options);
+    const lists = lacksKeys ? [] : encodeCompleteLists(completeLists, clock.now());
+    const keywords = [...encodeCoveringLetter(letter), ...(lacksKeys ? [LACKS_KEYS] : lists)];
+    const delegate = await this.#keyrings.person(init.delegate, options);
+    const enrolment = letter.partOf ? '' : init.enrolment;
+    if (enrolment === undefined && (delegate.role === 'researcher' || purposeOf(purpose)?.study))
+      await this.#checkConsent(init, options);
+    keywords.push(...encodeField('enrolment', enrolment));
+    const serial = this.#keyrings.kitSerial(patient);
+    const found =
+      listed?.serial === serial
+        ? listed
+        : await compartmentsUpTo(this.#connection, this.#keyrings, { patient, condition, serial }, options);
+    const { fallback, emptyAtHeight } = found;
+    const names = [...found.names];
+    if (names.length === 0) throw errorFor('compartment-locked');
+    const partsMax = isRunning ? GRANT_PARTS_MAX : 1;
+    if (emptyAtHeight !== undefined && names.length + fallback.length <= partsMax * GRANT_REKEYS_MAX) {
+      names.push(...fallback);
+      keywords.push(COVERS_FALLBACK);
+    }
+    const parts = Math.ceil(names.length / GRANT_REKEYS_MAX);
+    if (parts > partsMax)
+      throw new ClientError('input-invalid', {
+        what: `more than ${partsMax * GRANT_REKEYS_MAX} compartments`,
+      });
+    // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
+    keywords.push(encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight));
+    // Skip the round size if the keyword list is full. That only happens with the longest letter, in a later
+    // part of a share.
+    if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
+    const nonce = backend.random(GRANT_NONCE_BYTES);
+    const grant = grantIdOf(keys.id, patient, nonce);
+    const draft: Draft = {
+      patient,
+      delegate,
+      nonce,
+      names: names.slice(0, GRANT_REKEYS_MAX),
+      threshold: (least) => init.threshold ?? least,
+      terms: { purpose, expiresAtMs, keywords },
+    };
+    const seed = conditionSeed(this.#keyrings.remembered(patient));
+    const copy = {
+      condition,
+      isRunning,
+      purpose,
+      partOf: letter.partOf ?? '',
+      lists: lists.join(),
+      enrolment,
+    };
+    const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
+    const [sealed, link] = await Promise.all([
+      this.#seal(draft, options),
+      box && isRunning ? this.#connection.blocks.putRaw(box, options) : undefined,
+    ]);
+    if (box && !isRunning) await this.#recordCopy(patient, grant, box, options);
+    const running = link === undefined ? {} : { running: { condition: link, serial, parts } };
+    const body = { ...sealed, expiresAtMs, request: init.request ?? null, ...running };
+    // The marks come first, so that there is no block in which the grant opens these records.
+    await setMarks(
+      submission,
+      { patient, records: init.withheld ?? [], mark: 'evidence', grants: [grant] },
+      options,
+    );
+    const submitted = await submission.submit('grant.create', body, options);
+    vault.grants.push({
+      grant,
+      patient,
+      categories: [...(condition[0]?.categories ?? [])],
+      months: [...(condition[0]?.months ?? [])],
+    });
+    // The grant is already valid. If its other parts fail, the next writer adds them; until then the
+    // delegate's searches report a gap.
+    if (parts > 1) await this.#extend(grant, options, new Map([[serial, names]])).catch(ignoreClientError);
+    return { ...submitted, grant };
+  }
+
+  /** Whether the record has entries under keys that the issuer was not given, and so cannot pass on. */
+  async #lacksKeys(
+    { patient, categories }: Pick<GrantInit, 'patient' | 'categories'>,
+    options: CallOptions,
+  ): Promise<boolean> {
+    if (!this.#mayLackKeys(patient)) return false;
+    const { complete, gap } = await this.#records.search({ patient, categories, keywords: '*' }, options);
+    return !complete && gap !== 'duplicate';
+  }
+
+  /** Whether this client lacks the seeds of some generation, or a supplement that is unavailable. */
+  #mayLackKeys(patient: Uint8Array): boolean {
+    const { serial, hasGap = false, outage } = this.#keyrings.status(patient);
+    const keyring = this.#keyrings.remembered(patient);
+    const held = new Set(searchSeedsFor(keyring, CATEGORIES, serial).map((seed) => seed.serial));
+    return hasGap || outage !== undefined || held.size <= serial;
+  }
+
+  async #recordCopy(
+    patient: Uint8Array,
+    grant: Uint8Array,
+    box: Uint8Array,
+    given: CallOptions,
+  ): Promise<void> {
+    const { onProgress: _, ...options } = given;
+    const records = [sealedConsentRecord(toHex(patient), toHex(grant), box)];
+    try {
+      await this.#records.upload({ patient, records }, options);
+    } catch (error) {
+      // Ignore the limit on writers: a record that has reached it can still be shared.
+      if (!isLedgerRefusal(error, 'too-many-writers')) throw error;
+    }
+  }
+
+  /** Loads the keys for a new grant, and decides its condition and whether it follows later keys. */
+  async #plan(init: GrantInit, options: CallOptions): Promise<Plan> {
+    const { genesis, keys, state } = this.#connection;
+    const { patient, categories, includeNew, further = [] } = init;
+    const ownKeyring = await this.#keyrings.loadToSeal(patient, options);
+    // A category needs its seed now, even if it gets its first record later.
+    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
+    if (!ownKeyring.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
+    if (!(includeNew ?? init.purpose === TREATMENT))
+      return { condition: [init, ...further], isRunning: false };
+    const { get, header, height } = await state.read(
+      [stateKeys.rules(), stateKeys.runningGrants(patient)],
+      options,
+    );
+    // Block time does not advance in an idle network, so use the clock if that is later.
+    const nowMs = Math.max(header?.time ?? genesis.timeMs, this.#connection.clock.now());
+    const ahead = includeNew === true ? monthsUntil(nowMs, init.expiresAtMs) : [];
+    const condition = [{ categories, months: [...new Set([...init.months, ...ahead])] }, ...further];
+    const isFull = readRunningGrants(get, patient, nowMs).length >= RUNNING_GRANTS_MAX;
+    if (rulesAt(get, height + 1) < RULES.runningGrants || (isFull && includeNew !== true))
+      return { condition, isRunning: false };
+    return { condition, isRunning: conditionSeed(this.#keyrings.remembered(patient)) !== undefined };
+  }
+
+  /** See `Sharing.running`. */
+  async running(patient: Uint8Array, options: CallOptions): Promise<Uint8Array[]> {
+    const listed = await this.#listed(patient, options);
+    const all = await Promise.all(listed.map(({ grant }) => this.#extensible(grant, options)));
+    return all.flatMap((one) => (one === undefined ? [] : [one.grant.id]));
+  }
+
+  async #listed(patient: Uint8Array, options: CallOptions): Promise<ReturnType<typeof readRunningGrants>> {
+    const { genesis, state } = this.#connection;
+    const { get, header } = await state.read([stateKeys.runningGrants(patient)], options);
+    return readRunningGrants(get, patient, header?.time ?? genesis.timeMs);
+  }
+
+  /**
+   * Extends every running grant of a patient that lacks a generation. A failure for one grant does not block
+   * the others.
+   */
+  async extendAll(patient: Uint8Array, options: CallOptions): Promise<void> {
+    for (const { grant, nextSerial } of await this.#listed(patient, options)) {
+      if (nextSerial <= this.#keyrings.kitSerial(patient))
+        await this.#extend(grant, options).catch(ignoreClientError);
+    }
+  }
+
+  /** `rounds` has the compartments that are listed already, by the serial of their round. */
+  async #extend(
+    id: Uint8Array,
+    options: CallOptions,
+    rounds = new Map<number, readonly CompartmentName[]>(),
+  ): Promise<void> {
+    for (;;) {
+      const found = await this.#extensible(id, options);
+      if (found === undefined) return;
+      const { grant, running, delegate } = found;
+      const { patient, expiresAtMs } = grant;
+      const { serial, part } = nextExtensionOf(running);
+      if (serial > this.#keyrings.kitSerial(patient)) return;
+      const round = rounds.get(serial) ?? (await this.#round(grant, running, serial, options));
+      rounds.set(serial, round);
+      if (round.length === 0) return;
+      const size = grant.rekeys.length;
+      // If the issuer lacked some keys, the first round has more compartments than its parts have room for.
+      const keywords = round.length > size * running.parts ? [LACKS_KEYS] : [];
+      const names = round.slice(part * size, (part + 1) * size);
+      const sealed = await this.#seal(
+        {
+          patient,
+          delegate,
+          // If a part has no new compartments, repeat one, so that all rounds look the same to the nodes.
+          names: names.length > 0 ? names : round.slice(0, 1),
+          padTo: size,
+          threshold: (_, members) => reshareThreshold(this.#connection.genesis, grant, members),
+          terms: { purpose: '', expiresAtMs, keywords },
+        },
+        options,
+      );
+      try {
+        const body = { grant: id, position: running.extensions.length, ...sealed };
+        await this.#connection.submission.submit('grant.extend', body, options);
+      } catch (error) {
+        // Another reader is extending it.
+        if (isLedgerRefusal(error, 'sequence-wrong')) return;
+        throw error;
+      }
+    }
+  }
+
+  async #extensible(id: Uint8Array, options: CallOptions): Promise<ExtensibleGrant | undefined> {
+    const hints = this.#hints.id === toHex(id) ? this.#hints.keys : new Set<string>();
+    this.#hints = { id: toHex(id), keys: hints };
+    return await followState(this.#connection.state, (get, moment) => readExtensibleGrant(get, id, moment), {
+      ...options,
+      hints,
+    });
+  }
+
+  /**
+   * Returns the compartments of one round, or none if another reader or a later attempt should create the
+   * round.
+   * @throws ClientError `record-invalid` when no seed opens the condition
+   */
+  async #round(
+    grant: Grant,
+    running: RunningGrant,
+    serial: number,
+    options: CallOptions,
+  ): Promise<CompartmentName[]> {
+    const { patient, id: grantId } = grant;
+    const box = await this.#connection.blocks.get(running.condition, options);
+    const condition = openPatientCopy(this.#keyrings.remembered(patient), grantId, box)?.condition;
+    if (condition === undefined) throw new ClientError('record-invalid', { what: 'condition' });
+    const wanted = { patient, condition, serial };
+    const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);
+    if (names.length > 0) return names;
+    // A round cannot be redone, so wait if a box is only temporarily unavailable.
+    const isOutage = this.#keyrings.status(patient).outage !== undefined;
+    if (serial !== running.serial && isOutage) return [];
+    // The delegate cannot see what the first round omits, and the terms record only the issuer's own gaps.
+    const isNoted = equalBytes(grant.issuer, this.#connection.keys.id) && !isOutage;
+    if (
+      serial === running.serial &&
+      !isNoted &&
+      (await this.#lacksKeys({ patient, categories: CATEGORIES }, options))
+    )
+      return [];
+    // A generation that this client was not given must not block later ones. The delegate can see that it is
+    // missing.
+    const all = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    return [...all.names, ...all.fallback];
+  }
+
+  /** Makes a grant and stores its boxes. */
+  async #seal(
+    draft: Draft,
+    options: CallOptions,
+  ): Promise<Omit<GrantCreateBody, 'expiresAtMs' | 'request' | 'running'>> {
+    const { backend, genesis, keys, blocks } = this.#connection;
+    const { patient, delegate, names, ...rest } = draft;
+    const compartments = names.flatMap((name) => this.#keyrings.compartment(patient, name) ?? []);
+    if (compartments.length === 0) throw errorFor('compartment-locked');
+    const members = await new Consortium(this.#connection).members(options);
+    const nodes = members.map(({ id, index, sealKey }) => ({ id, index, seal: sealKey }));
+    const threshold = draft.threshold(grantThresholdLeast(genesis, members.length), members.length);
+    const created = createGrant(backend, {
+      ...rest,
+      issuer: keys,
+      patient,
+      delegate: delegate.keys,
+      compartments,
+      threshold,
+      nodes,
+    });
+    const boxes = [...created.nodeShares.map(({ box }) => box), created.terms];
+    const links = await blocks.put(
+      boxes.map((bytes) => ({ codec: 'raw', bytes })),
+      options,
+    );
+    const shares = created.nodeShares.flatMap(({ node }, i) => (links[i] ? { node, box: links[i] } : []));
+    const terms = links.at(-1);
+    if (!terms) throw new ClientError('answer-malformed', { what: 'store' });
+    const rekeys = created.rekeys.map(({ X, commitments }) => ({ X, commitments: [...commitments] }));
+    const { nonce, termsCommitment } = created;
+    return { patient, delegate: delegate.id, nonce, threshold, rekeys, shares, terms, termsCommitment };
+  }
+}
+
+function ignoreClientError(error: unknown): void {
+  if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+}

@@ -1,0 +1,259 @@
+import { DAY_MS } from '#base';
+import { concatBytes, equalBytes, recordIdOf, slotFor, toHex, utf8, type Compartment } from '#crypto';
+import { CATEGORIES, compactJson, isGloballyUnique, monthAt, soleNameOf } from '#client/clinical';
+import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import { mapConcurrently } from '../../network/transport/concurrency.ts';
+import type { Connection } from '../../network/connection.ts';
+import { findUnavailable } from '../../network/journal/lost-records.ts';
+import type { RecordContent } from './content.ts';
+import { contentNonceOf } from './content-nonce.ts';
+import { namingCompartments } from './earlier-filing.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import { fetchVerifiedHeaders, openContent } from './open-record.ts';
+import { toSearchHit } from '../search/remote-search.ts';
+import { search, type Hit } from '../search/search.ts';
+import { tryParseResource } from './resource-record.ts';
+import type { UploadRecord } from './seal-and-upload.ts';
+import { searchSeedsFor } from '../search/search-compartments.ts';
+
+/** The records that still need anchoring, and the stored ones that were opened to find that out. */
+export interface UnanchoredRecords {
+  readonly fresh: UploadRecord[];
+  readonly opened: readonly Hit[];
+}
+
+/** How many times the same bytes can be erased and stored again. */
+const ATTEMPTS_MAX = 16;
+
+export interface UnanchoredInit {
+  readonly patient: Uint8Array;
+  readonly records: readonly UploadRecord[];
+  /** Stores erased records again. By default they stay erased, whoever imports them. */
+  readonly isRestoring?: boolean;
+}
+
+/**
+ * The byte strings from which a record's nonce may be derived, beginning with the one for a new record. An
+ * imported resource uses its compact form, which NDJSON preserves. Earlier releases used its exact bytes.
+ */
+function namesOf(record: UploadRecord, isByServer: boolean): Uint8Array[] {
+  const { resource, origin, earlierForms = [] } = record;
+  const compact = origin === undefined ? resource : compactJson(resource);
+  if (isByServer) return [concatBytes(utf8(`${serverOf(record)}\0`), compact)];
+  return compact.length === resource.length ? [resource, ...earlierForms] : [compact, resource];
+}
+
+type Sourced = Pick<UploadRecord, 'resource' | 'origin'>;
+
+/**
+ * Returns the source server of a resource whose id is not globally unique, because another server could use
+ * the same bytes for a different resource. For any other resource it returns `soleNameOf`.
+ */
+function serverOf(record: Sourced): string | undefined {
+  const { fullUrl, server } = record.origin ?? {};
+  if (!isGloballyUnique(fullUrl?.split('/').at(-1) ?? '')) return server;
+  return soleNameOf(tryParseResource(record), record.origin);
+}
+
+const isFromAnotherServer = (a: Sourced, b: Sourced): boolean =>
+  serverOf(a) !== undefined && serverOf(b) !== undefined && serverOf(a) !== serverOf(b);
+
+/**
+ * See `Records.withoutAnchored`. A record that this writer anchored under the same nonce counts as present.
+ * Another writer's nonce proves nothing about the content, so that record is opened and compared. So is a
+ * resource whose id two servers may both use: the same bytes from a second server are a separate record,
+ * whose nonce includes the server.
+ */
+export async function findUnanchored(
+  connection: Connection,
+  keyrings: Keyrings,
+  init: UnanchoredInit,
+  options: CallOptions,
+  { attempt = 0, isByServer = false } = {},
+): Promise<UnanchoredRecords> {
+  const { patient, records, isRestoring = false } = init;
+  if (records.length === 0) return { fresh: [], opened: [] };
+  const named = records.map((record) => {
+    const compartments = namingCompartments(keyrings, patient, record);
+    if (compartments.length === 0) throw errorFor('compartment-locked');
+    const slots = namesOf(record, isByServer).flatMap((name) =>
+      compartments.map((compartment) => ({ compartment, nonce: contentNonceOf(compartment, name, attempt) })),
+    );
+    return { record, slots };
+  });
+  const originals = [...new Set(isRestoring ? [] : records.flatMap((one) => one.originals ?? []))].map(
+    (form) => ({
+      form,
+      slots: [...keyrings.compartments(patient, [form.category], [form.month])].map((compartment) => ({
+        compartment,
+        nonce: contentNonceOf(compartment, form.resource),
+      })),
+    }),
+  );
+  const { id: own } = connection.keys;
+  const listed = readWriters(
+    (await connection.state.read([stateKeys.writers(patient)], options)).get,
+    patient,
+  );
+  const writers = [own, ...listed.filter((id) => !equalBytes(id, own))];
+  const idsOf = ({ nonce }: NonceSlot): Uint8Array[] =>
+    writers.map((writer) => recordIdOf(patient, writer, nonce));
+  const ids = [...named, ...originals].flatMap(({ slots }) => slots.flatMap(idsOf));
+  const { get } = await connection.state.read(ids.map(stateKeys.record), options);
+  const unavailable = await findUnavailable(
+    connection,
+    ids.filter((id) => readRecord(get, id)),
+    options,
+  );
+  const erased = new Set(
+    originals.filter(({ slots }) => findAnchors(slots, idsOf, get, own) === 'erased').map(({ form }) => form),
+  );
+  const opened: Hit[] = [];
+  const locate = locator(connection, keyrings, patient, options);
+  // `again` collects the records whose id belongs to an erased record. They get the nonce of the next
+  // attempt.
+  const [again, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
+  const left = await mapConcurrently(named, async ({ record, slots }) => {
+    if (record.originals?.some((form) => erased.has(form))) return undefined;
+    const [first] = slots;
+    const anchors = findAnchors(slots, idsOf, get, own);
+    if (anchors === 'erased' && isRestoring) again.push(record);
+    if (first === undefined || anchors === 'erased') return undefined;
+    if (anchors.some(({ recordId }) => unavailable.has(toHex(recordId)))) return void again.push(record);
+    const isOwn = anchors.some(({ writer }) => equalBytes(writer, own));
+    if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
+    let isTwin = false;
+    for (const hit of anchors) {
+      const stored = await contentOf(connection, keyrings, hit, { month: record.month, locate }, options);
+      if (stored === undefined) continue;
+      opened.push(hit);
+      if (!isSameContent(stored, record)) continue;
+      if (!isFromAnotherServer(stored, record)) return undefined;
+      isTwin = true;
+    }
+    if (isTwin) twins.push(record);
+    return isTwin || isOwn ? undefined : { record, nonce: first.nonce };
+  });
+  // Identical bytes within one import count as one record, unless they come from different servers.
+  const fresh = new Map<string, UploadRecord>();
+  for (const { record, nonce } of left.filter((one) => one !== undefined)) {
+    const before = fresh.get(toHex(nonce));
+    if (before === undefined) fresh.set(toHex(nonce), { ...record, nonce });
+    else if (isFromAnotherServer(before, record)) twins.push(record);
+  }
+  const next = (some: UploadRecord[], how: { attempt: number; isByServer: boolean }) =>
+    findUnanchored(connection, keyrings, { ...init, records: some }, options, how);
+  const more = [
+    await next(isByServer ? [] : twins, { attempt: 0, isByServer: true }),
+    await next(attempt < ATTEMPTS_MAX ? again : [], { attempt: attempt + 1, isByServer }),
+  ];
+  return {
+    fresh: [...fresh.values(), ...more.flatMap((one) => one.fresh)],
+    opened: [...opened, ...more.flatMap((one) => one.opened)],
+  };
+}
+
+/**
+ * Gives nonces to the unread columns of fresh readings, and drops those that an interrupted import has stored.
+ * A reading that is already present gets none: it may have them as notes.
+ */
+export async function withUnanchoredColumns(
+  connection: Connection,
+  keyrings: Keyrings,
+  { patient, records }: UnanchoredInit,
+  options: CallOptions,
+): Promise<UploadRecord[]> {
+  const columns = { patient, records: records.flatMap(({ unread }) => unread ?? []), isRestoring: true };
+  const { fresh } = await findUnanchored(connection, keyrings, columns, options);
+  const byBytes = new Map(fresh.map((one) => [one.resource, one]));
+  return records.map((one) => (one.unread ? { ...one, unread: byBytes.get(one.unread.resource) } : one));
+}
+
+const isSameContent = (
+  stored: RecordContent,
+  { resource, origin, earlierForms = [] }: UploadRecord,
+): boolean =>
+  [resource, ...earlierForms].some((form) => equalBytes(stored.resource, form)) ||
+  (origin !== undefined && equalBytes(compactJson(stored.resource), compactJson(resource)));
+
+interface NonceSlot {
+  readonly compartment: Compartment;
+  readonly nonce: Uint8Array;
+}
+
+type KeyedHit = Hit & { readonly key: Compartment };
+
+/**
+ * Finds the records that the patient's writers anchored with these nonces, or reports that one was erased.
+ */
+function findAnchors(
+  slots: readonly NonceSlot[],
+  idsOf: (slot: NonceSlot) => readonly Uint8Array[],
+  get: Get,
+  own: Uint8Array,
+): 'erased' | readonly KeyedHit[] {
+  const found: KeyedHit[] = [];
+  for (const slot of slots) {
+    for (const entry of idsOf(slot).map((id) => readRecord(get, id))) {
+      if (entry === undefined) continue;
+      if (entry.erasedHeight !== null)
+        return found.some(({ writer }) => equalBytes(writer, own)) ? found : 'erased';
+      found.push({ ...toSearchHit(entry, slot.compartment.name), key: slot.compartment });
+    }
+  }
+  return found;
+}
+
+type Locator = (recordId: Uint8Array) => Promise<Compartment | undefined>;
+
+/** Finds a record's compartment. The patient's records are listed at most once. */
+function locator(
+  connection: Connection,
+  keyrings: Keyrings,
+  patient: Uint8Array,
+  options: CallOptions,
+): Locator {
+  let listing: Promise<Map<string, Hit>> | undefined;
+  const list = async (): Promise<Map<string, Hit>> => {
+    const seeds = searchSeedsFor(keyrings.remembered(patient), CATEGORIES, keyrings.kitSerial(patient));
+    const { hits } = await search(connection, { patient, seeds, keywords: '*', isByPeople: true }, options);
+    return new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
+  };
+  return async (recordId) => {
+    const hit = (await (listing ??= list())).get(toHex(recordId));
+    return hit && keyrings.compartment(patient, hit.compartment);
+  };
+}
+
+/** Allows for a writer's clock being in a different month from the block. */
+const CLOCK_MARGIN_MS = 28 * DAY_MS;
+
+/**
+ * Opens a record by trying the compartment that its nonce came from, then `month`, then its month of entry.
+ * A part is filed with its entries instead, and has to be searched for.
+ */
+async function contentOf(
+  connection: Connection,
+  keyrings: Keyrings,
+  { key, ...hit }: KeyedHit,
+  { month, locate }: { readonly month: string; readonly locate: Locator },
+  options: CallOptions,
+): Promise<RecordContent | undefined> {
+  try {
+    const [anchored] = await fetchVerifiedHeaders(connection, [hit], options);
+    if (anchored === undefined) return undefined;
+    const { header } = anchored;
+    const opens = (one: Compartment): boolean => slotFor(header, one) >= 0;
+    const months = [0, -CLOCK_MARGIN_MS, CLOCK_MARGIN_MS].map((offsetMs) => monthAt(hit.timeMs + offsetMs));
+    const compartment = opens(key)
+      ? key
+      : ([...keyrings.compartments(hit.patient, [key.name.category], [month, ...months])].find(opens) ??
+        (await locate(hit.recordId)));
+    return compartment && (await openContent(connection, header, { kind: 'owner', compartment }, options));
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,139 @@
+/** A patient's details in a team's roster: their source, their encoding and how they are searched. */
+import { CryptoError, decode, encode, equalBytes, expectMap, expectText } from '#crypto';
+import { readWriters } from '#consensus/ledger';
+import { objectsOf, textOf, type Resource } from '#client/clinical';
+import type { Connection } from '../../network/connection.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Records } from '../../records/store/records.ts';
+import { tryParseResource } from '../../records/store/resource-record.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+
+const FIELDS = ['family', 'given', 'birthDate', 'number'] as const;
+const FIELD_LENGTH_MAX = 120;
+const DETAILS_BYTES_MAX = 2048;
+
+/** A patient's name, date of birth and number. Fields that the record lacks are empty. */
+export interface PatientDetails {
+  readonly family: string;
+  readonly given: string;
+  /** `YYYY-MM-DD`, `YYYY-MM` or `YYYY`. */
+  readonly birthDate: string;
+  readonly number: string;
+}
+
+const clip = (value: unknown): string =>
+  (textOf(value) ?? '').slice(0, FIELD_LENGTH_MAX).toWellFormed().trim();
+
+export function detailsOf(patient: Resource): PatientDetails {
+  const names = objectsOf(patient['name']);
+  const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
+  const numbers = objectsOf(patient['identifier']);
+  const given: unknown[] = Array.isArray(name['given']) ? name['given'] : [];
+  return {
+    family: clip(name['family'] ?? name['text']),
+    given: clip(given.flatMap((one) => textOf(one) ?? []).join(' ')),
+    birthDate: clip(patient['birthDate']),
+    number: clip((numbers.find(({ system }) => system === DESK_SYSTEM) ?? numbers[0])?.['value']),
+  };
+}
+
+/** The current Patient resources among one patient's records, newest first. */
+export const currentPatients = (records: readonly OpenedRecord[]): Resource[] =>
+  records
+    .filter(({ hit }) => hit.compartment.category === 'demographics' && hit.amendedBy === null)
+    .toSorted((a, b) => b.hit.height - a.hit.height)
+    .flatMap((record) => tryParseResource(record) ?? [])
+    .filter(({ resourceType }) => resourceType === 'Patient');
+
+/** The details in the first of these resources that was made from the patient's registration. */
+export function ownerDetails(
+  patient: Uint8Array,
+  resources: readonly Resource[],
+): PatientDetails | undefined {
+  const owner = resources.find((resource) => isOwner(resource, patient));
+  return owner && detailsOf(owner);
+}
+
+export interface DetailsSource {
+  readonly state: Connection['state'];
+  readonly records: Pick<Records, 'named' | 'search' | 'openAll'>;
+  /** Whether to search the patient's whole log for details that have no known id, such as an imported Patient. */
+  readonly maySearch: boolean;
+}
+
+/**
+ * Opens a patient's personal details, and writes the usual audit lines. If the record has no Patient resource
+ * from her registration, an imported Patient resource is used instead.
+ */
+export async function readDetails(
+  source: DetailsSource,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<PatientDetails | undefined> {
+  const { records } = source;
+  const hits = await findDetails(source, patient, options);
+  if (hits.length === 0) return undefined;
+  const current = hits.filter(({ amendedBy }) => amendedBy === null);
+  const resources = currentPatients(await records.openAll(current, options));
+  return ownerDetails(patient, resources) ?? (resources[0] && detailsOf(resources[0]));
+}
+
+/**
+ * Finds the details that the patient wrote, or else those written by the enrolling desk, which was the
+ * record's first writer.
+ */
+async function findDetails(
+  { state, records, maySearch }: DetailsSource,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<readonly Hit[]> {
+  const own = await records.named({ patient, ...OWNER_RECORD }, options);
+  if (own.hit) return [own.hit];
+  const [writer] = await followState(state, (get) => readWriters(get, patient), options);
+  if (writer && !equalBytes(writer, patient)) {
+    const { hit } = await records.named({ patient, writer, ...OWNER_RECORD }, options);
+    if (hit) return [hit];
+  }
+  const query = { patient, categories: ['demographics'], keywords: ['type:Patient'] };
+  return maySearch ? (await records.search(query, options)).hits : [];
+}
+
+export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>
+  FIELDS.every((field) => a[field] === b[field]);
+
+export const encodeDetails = ({ family, given, birthDate, number }: PatientDetails): Uint8Array =>
+  encode({ family, given, birthDate, number });
+
+/** Returns undefined for a malformed entry, because one bad entry must not hide the others. */
+export function decodeDetails(bytes: Uint8Array): PatientDetails | undefined {
+  try {
+    const map = expectMap(decode(bytes, DETAILS_BYTES_MAX), FIELDS, 'details');
+    const text = (field: keyof PatientDetails): string => expectText(map[field], FIELD_LENGTH_MAX, field);
+    return {
+      family: text('family'),
+      given: text('given'),
+      birthDate: text('birthDate'),
+      number: text('number'),
+    };
+  } catch (error) {
+    if (error instanceof CryptoError) return undefined;
+    throw error;
+  }
+}
+
+const fold = (text: string): string =>
+  text
+    .normalize('NFKD')
+    .replaceAll(/[\p{M}\p{P}]/gu, '')
+    .toLowerCase();
+
+/** Whether each word of `query` is part of the name, date of birth or number. Case, accents and punctuation are ignored. */
+export function matchesDetails(details: PatientDetails, query: string): boolean {
+  const fields = FIELDS.map((field) => fold(details[field]).replaceAll(/\s/g, ''));
+  return fold(query)
+    .split(/\s+/)
+    .every((word) => fields.some((field) => field.includes(word)));
+}

@@ -1,0 +1,108 @@
+/** The worklist as applications see it. */
+import type { Phrase, Resource } from '#client/clinical';
+import type { PatientName } from '../teams/patient-name.ts';
+import type { TaskItem } from './tasks/items.ts';
+
+/** A patient, and the reason why she is on this clinician's worklist. */
+export interface WorkSubject {
+  readonly patient: Uint8Array;
+  readonly person: PatientName;
+  readonly via: 'doctor' | 'cover' | 'team' | 'share';
+  /** The share through which to open her chart. */
+  readonly grant?: Uint8Array;
+}
+
+export interface WorkItemBase extends WorkSubject {
+  /** Stays the same until the item changes, so an unknown id means that there is something new. */
+  readonly id: string;
+  /** One line in English, without the patient's name. */
+  readonly text: string;
+  /** When the value was measured, the appointment starts or the care ends; otherwise since when the item has waited. */
+  readonly timeMs: number;
+  readonly isUrgent: boolean;
+}
+
+/** An item that `worklist.acknowledge` closes. */
+interface Acknowledgeable extends WorkItemBase {
+  readonly records: readonly Uint8Array[];
+  /** False for a program, and for a colleague who can only read while somebody else cares for the patient. */
+  readonly mayAcknowledge: boolean;
+}
+
+/** A run of urgent values of one kind. */
+interface UrgentValue extends Acknowledgeable {
+  readonly kind: 'urgent-value';
+  /** The worst value, as an Observation, and its record. */
+  readonly resource: Resource;
+  readonly record: Uint8Array;
+  /** When the first and the last of the `records` were written. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** The value has been corrected or withdrawn since. */
+  readonly isCorrected: boolean;
+}
+
+/** An urgent value that was announced to the nodes, and that this clinician cannot open. */
+interface HiddenValue extends WorkItemBase {
+  readonly kind: 'hidden-value';
+  readonly reason: 'no-keys' | 'not-shared' | 'unread';
+}
+
+/** One patient's results that are out of range or were not checked. They have not been opened. */
+interface Results extends Acknowledgeable {
+  readonly kind: 'results';
+  readonly categories: readonly string[];
+  /** The shares that hold them, if they are read through shares. */
+  readonly grants: readonly Uint8Array[];
+  /** When the newest was written. */
+  readonly lastMs: number;
+}
+
+/** A device that has never sent has no `records` to acknowledge. It is listed until it sends or is disconnected. */
+interface DeviceSilence extends Acknowledgeable {
+  readonly kind: 'silent-device';
+  readonly device: Uint8Array;
+}
+
+/** An appointment from yesterday on, in the current month or one that begins within two days. */
+interface Appointment extends WorkItemBase {
+  readonly kind: 'appointment';
+  readonly what: Phrase;
+  readonly aside?: Phrase;
+}
+
+/** The patient's last care ends within a week. After that, her open items and her devices' alerts reach nobody. */
+interface CareEnding extends WorkItemBase {
+  readonly kind: 'care-ending';
+}
+
+/** The patient is a closed duplicate whose merge has to be resumed or decided; see `cards.merge`. */
+interface OpenMerge extends WorkItemBase {
+  readonly kind: 'merge';
+}
+
+/** Something that waits for a clinician. Its `kind` determines the other fields. */
+export type WorkItem =
+  | UrgentValue
+  | HiddenValue
+  | Results
+  | DeviceSilence
+  | Appointment
+  | CareEnding
+  | OpenMerge
+  | TaskItem;
+
+export interface UncheckedPatient extends WorkSubject {
+  readonly reason: 'no-keys' | 'failed';
+}
+
+/** A clinician's open work. An empty list means "nothing to do" only if it is `complete`. */
+export interface Worklist {
+  /** The urgent items first, then the oldest. */
+  readonly items: readonly WorkItem[];
+  /** The patients who may have further items. */
+  readonly unchecked: readonly UncheckedPatient[];
+  readonly complete: boolean;
+  /** Set for a new member of a team: appointments that were booked before this time may be missing. */
+  readonly appointmentsSinceMs?: number;
+}

@@ -1,0 +1,170 @@
+/** Builds a patient's alerts from the records that their writers marked as urgent, and the ledger's acknowledgements. */
+import { fromHex, toHex } from '#crypto';
+import { readAcknowledgement, stateKeys, type Acknowledgement } from '#consensus/ledger';
+import { ALERT_KEYWORD, CATEGORIES, urgentResults, type Resource, type UrgentResult } from '#client/clinical';
+import { ClientError } from '#node/api';
+import { isReplaced } from '../../records/store/versions.ts';
+import type { Connection } from '../../network/connection.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Records } from '../../records/store/records.ts';
+import { tryParseResource } from '../../records/store/resource-record.ts';
+import type { Hit, SearchResult } from '../../records/search/search.ts';
+import type { Sharing } from '../../records/sharing/sharing.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { joinNews2, storedNews2, type ScoredResult } from './news2-keyword.ts';
+
+/** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
+const RESULTS_KEPT_MAX = 10_000;
+const UNREADABLE: UrgentResult = {
+  run: '',
+  resource: { resourceType: 'Observation' },
+  severity: 0,
+  timeMs: undefined,
+};
+
+/** The source of alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
+export type AlertSource = { readonly patient: Uint8Array } | { readonly grant: Uint8Array };
+
+/** One alert: a series of urgent values of the same kind. */
+export interface Alert {
+  /** The worst value of the run, as an Observation. It has no code if the record could not be read. */
+  readonly resource: Resource;
+  /** When that value was measured. */
+  readonly timeMs: number;
+  /**
+   * The record that contains the worst value. If its `amendedBy` is set and it is not `upheld`, it has since
+   * been corrected or withdrawn.
+   */
+  readonly hit: Hit;
+  /** All records of the run, oldest first; pass their ids to `acknowledge`. */
+  readonly hits: readonly Hit[];
+  /** Who acknowledged it and when, by block time; null while it is open. */
+  readonly acknowledgement: Acknowledgement | null;
+}
+
+/** A list of alerts, newest first. An empty one means "none" only if it is `complete`. */
+export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
+  readonly alerts: readonly Alert[];
+}
+
+/** Filters for `alerts.list`. */
+export interface AlertQuery {
+  /** Lists only records written since this time. Default: all, however old. */
+  readonly sinceMs?: number;
+  /** Also lists the alerts acknowledged since this time. Default: only open ones. */
+  readonly acknowledgedSinceMs?: number;
+}
+
+export class AlertLister {
+  readonly #connection: Connection;
+  readonly #records: Records;
+  readonly #sharing: Sharing;
+  /** Cached results, by hex record id. */
+  readonly #results = new Map<string, readonly ScoredResult[]>();
+  /** The originals of the cached records that were copied from a merged duplicate. */
+  readonly #originals = new Map<string, Uint8Array>();
+
+  constructor(parts: { connection: Connection; records: Records; sharing: Sharing }) {
+    this.#connection = parts.connection;
+    this.#records = parts.records;
+    this.#sharing = parts.sharing;
+  }
+
+  async list(query: AlertSource & AlertQuery, options: CallOptions): Promise<AlertList> {
+    const { sinceMs = 0, acknowledgedSinceMs = Number.POSITIVE_INFINITY } = query;
+    const found = await this.search(query, { anyOf: [ALERT_KEYWORD], sinceMs }, options);
+    const acknowledgements = await this.acknowledgements(
+      found.hits.map(({ recordId }) => recordId),
+      options,
+    );
+    const isWanted = ({ acknowledgement }: Pick<Alert, 'acknowledgement'>): boolean =>
+      acknowledgement === null || acknowledgement.timeMs >= acknowledgedSinceMs;
+    const listed = found.hits
+      .map((hit, i) => ({ hit, acknowledgement: acknowledgements[i] ?? null }))
+      .filter(isWanted)
+      .toSorted((a, b) => a.hit.timeMs - b.hit.timeMs);
+    await this.#open(
+      query,
+      listed.map(({ hit }) => hit),
+      options,
+    );
+    await Promise.all(
+      listed.map(async (one) => {
+        const original = this.#originals.get(toHex(one.hit.recordId));
+        const [earlier] = await this.acknowledgements(original ? [original] : [], options);
+        if (earlier && earlier.timeMs < (one.acknowledgement?.timeMs ?? Infinity))
+          one.acknowledgement = earlier;
+      }),
+    );
+    const results = listed
+      .filter(isWanted)
+      .flatMap((one) =>
+        (this.#results.get(toHex(one.hit.recordId)) ?? []).map((result) => ({ ...one, ...result })),
+      );
+    // Group corrected values separately, so that one never represents a run of values that are still current.
+    const runs = Map.groupBy(
+      joinNews2(results),
+      ({ run, hit, acknowledgement }) => `${run}/${isReplaced(hit)}/${acknowledgement?.timeMs}`,
+    );
+    const alerts = [...runs.values()].map((run): Alert => {
+      const { resource, timeMs, hit, acknowledgement } = run.reduce((a, b) =>
+        b.severity >= a.severity ? b : a,
+      );
+      const hits = [...new Set(run.map((one) => one.hit))];
+      return { resource, timeMs: timeMs ?? hit.timeMs, hit, hits, acknowledgement };
+    });
+    const { complete, gap } = found;
+    return { alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs), complete, ...(gap && { gap }) };
+  }
+
+  search(
+    source: AlertSource,
+    query: { anyOf: string[]; sinceMs: number; categories?: readonly string[]; isByPeople?: boolean },
+    options: CallOptions,
+  ): Promise<SearchResult> {
+    const wanted = { ...query, keywords: '*' };
+    return 'grant' in source
+      ? this.#sharing.search({ ...wanted, grant: source.grant }, options)
+      : this.#records.search({ categories: CATEGORIES, ...wanted, patient: source.patient }, options);
+  }
+
+  async acknowledgements(
+    records: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<(Acknowledgement | null)[]> {
+    if (records.length === 0) return [];
+    const { get } = await this.#connection.state.read(records.map(stateKeys.acknowledgement), options);
+    return records.map((record) => readAcknowledgement(get, record) ?? null);
+  }
+
+  /** A record that fails to open is still listed, and does not hide the others. */
+  async #open(source: AlertSource, hits: readonly Hit[], options: CallOptions): Promise<void> {
+    if (this.#results.size > RESULTS_KEPT_MAX)
+      for (const cache of [this.#results, this.#originals]) cache.clear();
+    const fresh = hits.filter(({ recordId }) => !this.#results.has(toHex(recordId)));
+    if (fresh.length === 0) return;
+    try {
+      const opened =
+        'grant' in source
+          ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
+          : await this.#records.openAll(fresh, options);
+      for (const record of opened) this.#results.set(toHex(record.hit.recordId), resultsOf(record));
+      for (const { hit, origin } of opened)
+        if (origin?.copy) this.#originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      for (const hit of fresh) {
+        if (fresh.length === 1) this.#results.set(toHex(hit.recordId), [UNREADABLE]);
+        else await this.#open(source, [hit], options);
+      }
+    }
+  }
+}
+
+function resultsOf(record: OpenedRecord): ScoredResult[] {
+  const resource = tryParseResource(record);
+  const keywords = record.keywords.map(({ keyword }) => keyword);
+  return resource === undefined
+    ? [UNREADABLE]
+    : urgentResults(resource, keywords).map((one) => ({ ...one, news2: storedNews2(record) }));
+}

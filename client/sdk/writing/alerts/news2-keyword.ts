@@ -1,0 +1,85 @@
+/** The keyword in which a writer stores a set's NEWS2, and the one alert that a reader makes of an urgent set. */
+import { toHex } from '#crypto';
+import {
+  GLUCOSE,
+  objectsOf,
+  vitalSignOf,
+  type JsonObject,
+  type News2Score,
+  type UrgentResult,
+} from '#client/clinical';
+import { isReplaced } from '../../records/store/versions.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Hit } from '../../records/search/search.ts';
+
+/** A score as it was when its set was written. */
+export interface StoredNews2 extends News2Score {
+  readonly isUrgent: boolean;
+  /** The time of the set's first observation. With the writer, it identifies the set. */
+  readonly timeMs: number;
+}
+
+export const news2Keyword = ({ timeMs, total, saturationScale, isComplete, isUrgent }: StoredNews2): string =>
+  `alert:news2/${[timeMs, total, saturationScale, isComplete, isUrgent].map(Number).join('/')}`;
+
+export function storedNews2({ keywords }: Pick<OpenedRecord, 'keywords'>): StoredNews2 | undefined {
+  const found = keywords.find(({ keyword }) =>
+    /^alert:news2\/\d{1,14}\/\d\d?\/[12]\/[01]\/[01]$/.test(keyword),
+  );
+  if (found === undefined) return undefined;
+  const [, timeMs = 0, total = 0, scale, complete, urgent] = found.keyword.split('/').map(Number);
+  return {
+    timeMs,
+    total,
+    saturationScale: scale === 2 ? 2 : 1,
+    isComplete: complete === 1,
+    isUrgent: urgent === 1,
+  };
+}
+
+export interface ScoredResult extends UrgentResult {
+  readonly news2?: StoredNews2 | undefined;
+}
+
+/**
+ * Makes the results of each urgent set one run, shown as its total with the values that scored. If one of them was
+ * corrected, the total no longer holds, and they stay separate.
+ */
+export function joinNews2<T extends ScoredResult & { readonly hit: Hit }>(results: readonly T[]): T[] {
+  const sets = Map.groupBy(
+    results,
+    ({ hit, news2, timeMs }) => `${toHex(hit.writer)}/${news2?.timeMs ?? timeMs}`,
+  );
+  return [...sets.values()].flatMap((set) => {
+    const [score] = set
+      .flatMap(({ news2 }) => (news2?.isUrgent ? news2 : []))
+      .toSorted((a, b) => b.total - a.total || Number(b.isComplete) - Number(a.isComplete));
+    if (score === undefined || set.some(({ hit }) => isReplaced(hit))) return set;
+    // Another urgent result of that moment, such as a glucose, is not part of the score.
+    const { members = [], others = [] } = Object.groupBy(set, ({ news2, run }) =>
+      news2 || isSignRun(run) ? 'members' : 'others',
+    );
+    const { total, isComplete, timeMs } = score;
+    const resource = {
+      resourceType: 'Observation',
+      status: 'final',
+      code: { coding: [{ system: 'http://snomed.info/sct', code: '1104051000000101' }], text: 'NEWS2' },
+      effectiveDateTime: new Date(timeMs).toISOString(),
+      valueQuantity: { value: total, ...(!isComplete && { comparator: '>=' }) },
+      interpretation: [{ coding: [{ code: 'HH' }] }],
+      component: members.flatMap((one) => valuesIn(one.resource)),
+    };
+    return [
+      ...members.map((one) => ({ ...one, run: 'news2', severity: total, resource, timeMs })),
+      ...others,
+    ];
+  });
+}
+
+/** A set that was sent one resource at a time has no keyword on its first. */
+const isSignRun = (run: string): boolean => (vitalSignOf(run.split('/')[0] ?? '') ?? GLUCOSE) !== GLUCOSE;
+
+const valuesIn = (observation: JsonObject): JsonObject[] =>
+  [observation, ...objectsOf(observation['component'])]
+    .map((part) => Object.entries(part).filter(([name]) => /^(code$|value)/.test(name)))
+    .flatMap((members) => (members.length > 1 ? [Object.fromEntries(members)] : []));

@@ -1,0 +1,29 @@
+/**
+ * Releases up to 0.4.0 dropped open work after a week. Listing all of that again would bury the new items, so the worklist
+ * starts a week before the update. The vote for rules version 6 dates the update for every device alike.
+ */
+import { DAY_MS } from '#base';
+import { readRuleChange, RULES, rulesAt } from '#consensus/ledger';
+import type { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
+import type { ProvenValues } from '../../network/ledger/proven-state.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
+
+const WEEK_MS = 7 * DAY_MS;
+
+/**
+ * The time from which open work is listed. Before the vote it moves with the newest block, so keep the earliest answer. It
+ * is 0 if the vote cannot be dated, because a backlog is safer than a gap.
+ * @param proven includes the entry `rules`
+ */
+export async function readWorkStart(
+  blocks: Pick<CertifiedBlocks, 'block'>,
+  { get, height, header }: ProvenValues,
+  options: CallOptions,
+): Promise<number> {
+  const { before, fromHeight } = readRuleChange(get);
+  if (rulesAt(get, height) < RULES.withholding) return Math.max(0, (header?.time ?? 0) - WEEK_MS);
+  if (fromHeight === 1 || before >= RULES.withholding) return 0;
+  const block = await blocks.block(fromHeight - 1, options).catch(tolerateFailure(options));
+  return block === undefined ? 0 : block.header.time - WEEK_MS;
+}

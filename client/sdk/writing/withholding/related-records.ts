@@ -1,0 +1,257 @@
+/** Finds the records that are withheld together with an entry. Some of them may be part of an upload, and not stored yet. */
+import { toHex } from '#crypto';
+import {
+  categoryOf,
+  createRecordContext,
+  findEnded,
+  findVersions,
+  isDirective,
+  isDocument,
+  isGloballyUnique,
+  isListEntry,
+  isSameFile,
+  mayEnd,
+  objectsOf,
+  textOf,
+  topicOf,
+  versionKeyOf,
+  withholdingOf,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import type { FoundCopy } from '../../reading/entries/copies.ts';
+import { attachmentsOf, CopyFinder } from '../../reading/entries/copy-finder.ts';
+import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
+import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import type { Hit } from '../../records/search/search.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { isWithheld, type Marks } from '../../records/marks/marks.ts';
+
+export const idOf = ({ hit }: Pick<OpenedRecord, 'hit'>): string => toHex(hit.recordId);
+
+const NO_RESOURCE: Resource = { resourceType: '' };
+export const resourceOf = (record: OpenedRecord): Resource => parseRecordResource(record) ?? NO_RESOURCE;
+
+export const ofType = (type: string, records: readonly OpenedRecord[]): OpenedRecord[] =>
+  records.filter((one) => resourceOf(one).resourceType === type);
+
+export const contextOf = (records: readonly OpenedRecord[]): RecordContext =>
+  createRecordContext(records.map(resourceOf), { nowMs: Date.now() });
+
+export const isEvidence = (record: OpenedRecord): boolean =>
+  (withholdingOf(resourceOf(record)) ?? 'restricted') !== 'restricted';
+
+/** Whether one record corrects the other, or both have the same id at their source. */
+export function areVersions(a: OpenedRecord, b: OpenedRecord): boolean {
+  const corrects = ({ hit }: OpenedRecord, earlier: OpenedRecord): boolean =>
+    hit.previous !== null && toHex(hit.previous) === idOf(earlier);
+  if (corrects(a, b) || corrects(b, a)) return true;
+  const [first, second] = [resourceOf(a), resourceOf(b)];
+  const key = versionKeyOf(first);
+  if (key === undefined || key !== versionKeyOf(second)) return false;
+  const { superseded, corrections, clashing } = findVersions([first, second]);
+  // A chart shows both if their server is unknown, but the later one must not give away the earlier.
+  const isAlike = topicOf(first) === topicOf(second) || a.origin?.file === b.origin?.file;
+  return superseded.size + corrections.size > 0 || (clashing.size > 0 && isAlike);
+}
+
+const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
+  members
+    .flatMap((member) => objectsOf(resourceOf(record)[member]))
+    .flatMap(({ reference }) => textOf(reference) ?? [])
+    .filter((url) => !url.startsWith('#'));
+const resultsOf = (record: OpenedRecord): string[] => referencesAt(record, 'result', 'hasMember');
+const drugsOf = (record: OpenedRecord): string[] => referencesAt(record, 'medicationReference');
+const filesOf = (record: OpenedRecord): string[] => attachmentsOf(record).map(({ url }) => url);
+
+/** Returns a function that finds an entry's files, results and Medication among these records. */
+export function partFinder(among: readonly OpenedRecord[]): (entry: OpenedRecord) => OpenedRecord[] {
+  const context = contextOf(among);
+  const byResource = new Map(among.map((record) => [resourceOf(record), record]));
+  const byId = new Map(among.map((record) => [idOf(record), record]));
+  return (entry) =>
+    [...filesOf(entry), ...resultsOf(entry), ...drugsOf(entry)].flatMap(
+      (url) =>
+        // The FHIR server identifies a resource by its record id.
+        byId.get(url.slice(url.lastIndexOf('/') + 1)) ??
+        context
+          .candidatesFor(url, resourceOf(entry))
+          .flatMap((resource) => byResource.get(resource) ?? [])
+          .filter((part) => isGloballyUnique(url) || mayShareSource(entry, part)),
+    );
+}
+
+/** An id such as `Binary/1` can come from several sources. */
+function mayShareSource({ origin: a = {} }: OpenedRecord, { origin: b = {} }: OpenedRecord): boolean {
+  const folderOf = (file = ''): string => file.slice(0, file.lastIndexOf('/') + 1);
+  return isSameFile(a, b) || (a.server === b.server && folderOf(a.file) === folderOf(b.file));
+}
+
+/** The records that belong to some entries. */
+export interface Related {
+  readonly records: readonly OpenedRecord[];
+  /** The stored Binaries and parts of files, which are not opened. */
+  readonly files: readonly FoundCopy[];
+}
+
+export interface Reach {
+  /** More records that go with these, such as `RelatedRecords.ended`. */
+  readonly also: (records: readonly OpenedRecord[]) => Promise<readonly OpenedRecord[]>;
+  /** Includes a Medication that shared entries use too. */
+  readonly isLifting?: boolean;
+  /** Whether a part goes with its entry. Default: all do. */
+  readonly takesPart?: (entry: OpenedRecord, part: OpenedRecord, all: readonly OpenedRecord[]) => boolean;
+}
+
+export class RelatedRecords {
+  readonly finder: CopyFinder;
+  readonly marks: Marks;
+  readonly #chart: ChartRecords;
+  readonly #unstored: readonly OpenedRecord[];
+  readonly #options: CallOptions;
+  #listing: Promise<readonly Hit[]> | undefined;
+  #keyRecords: Promise<readonly OpenedRecord[]> | undefined;
+
+  constructor(
+    chart: ChartRecords,
+    marks: Marks,
+    options: CallOptions,
+    unstored: readonly OpenedRecord[] = [],
+  ) {
+    this.finder = new CopyFinder(chart, options);
+    this.marks = marks;
+    this.#chart = chart;
+    this.#unstored = unstored;
+    this.#options = options;
+  }
+
+  /** Collects all versions of these entries, a report's results, their files and their Medications. */
+  async collect(
+    entries: readonly OpenedRecord[],
+    { also, isLifting = false, takesPart }: Reach,
+  ): Promise<Related> {
+    const found = new Map<string, OpenedRecord>();
+    const isNew = (record: OpenedRecord): boolean => !found.has(idOf(record));
+    const isShared = (record: OpenedRecord): boolean =>
+      !isLifting && isNew(record) && !isWithheld(this.marks, record.hit.recordId);
+    for (let next = entries; next.length > 0;) {
+      for (const record of next) found.set(idOf(record), record);
+      next = [
+        ...(await this.#versions(next)),
+        ...(await this.parts(next, takesPart)),
+        ...(await also(next)),
+      ].filter(isNew);
+      // Whether a Medication has other users is known only when all entries are.
+      if (next.length === 0) next = (await this.#drugs([...found.values()], isShared)).filter(isNew);
+    }
+    const records = [...found.values()];
+    const uploadedFilesOf = partFinder(ofType('Binary', this.#unstored));
+    const files = await this.finder.files(
+      records.filter((one) => uploadedFilesOf(one).length < filesOf(one).length),
+    );
+    return { records, files };
+  }
+
+  /** What these entries stop or revoke. */
+  async ended(entries: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const own = contextOf(entries);
+    const endings = entries.filter((entry) => mayEnd(resourceOf(entry), own));
+    if (endings.length === 0) return [];
+    const { current, context } = await this.#keyInformation();
+    const ids = new Set(endings.map(idOf));
+    const ended = new Set(
+      current.filter((one) => ids.has(idOf(one))).flatMap((one) => findEnded(resourceOf(one), context)),
+    );
+    return current.filter((one) => ended.has(resourceOf(one)));
+  }
+
+  /** The withheld entries that stop or revoke one of these. */
+  async endings(entries: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    if (!entries.map(resourceOf).some((one) => isDirective(one) || isDocument(one) || isListEntry(one)))
+      return [];
+    const { current, context } = await this.#keyInformation();
+    const ids = new Set(entries.map(idOf));
+    const open = new Set(current.filter((one) => ids.has(idOf(one))).map(resourceOf));
+    return current.filter(
+      (one) =>
+        isWithheld(this.marks, one.hit.recordId) &&
+        findEnded(resourceOf(one), context).some((ended) => open.has(ended)),
+    );
+  }
+
+  /** Opens the records of people that have these hex ids. */
+  async open(isWanted: (id: string) => boolean): Promise<readonly OpenedRecord[]> {
+    const hits = await (this.#listing ??= this.finder.find({ isByPeople: true }));
+    return await this.finder.open(hits.filter((hit) => isWanted(idOf({ hit }))));
+  }
+
+  async #keyInformation(): Promise<{ current: OpenedRecord[]; context: RecordContext }> {
+    this.#keyRecords ??= readKeyRecords(this.#chart, { isWhole: true }, this.#options).then(
+      ({ records, missing }) => {
+        this.finder.gaps.push(...missing);
+        return records;
+      },
+    );
+    const current = currentRecords([...(await this.#keyRecords), ...this.#unstored]);
+    return { current, context: buildDisplayContext(current, undefined) };
+  }
+
+  async #versions(records: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const linked = new Set(
+      records.flatMap(({ hit }) => [hit.previous, hit.amendedBy].flatMap((id) => (id ? toHex(id) : []))),
+    );
+    const versions = linked.size === 0 ? [] : [...(await this.open((id) => linked.has(id)))];
+    const identified = records.filter((one) => versionKeyOf(resourceOf(one)) !== undefined);
+    for (const [type, same] of Map.groupBy(identified, (one) => resourceOf(one).resourceType)) {
+      if (type === 'Binary') continue;
+      const byKey = Map.groupBy(same, (one) => versionKeyOf(resourceOf(one)));
+      for (const other of await this.#candidates(type, same))
+        if (byKey.get(versionKeyOf(resourceOf(other)))?.some((one) => areVersions(one, other)))
+          versions.push(other);
+    }
+    return versions;
+  }
+
+  /** The records of a type. A chart has too many Observations to open, so these need the month or the test of one of `near`. */
+  async #candidates(type: string, near: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const query = { keywords: [`type:${type}`], isByPeople: true };
+    const months = [...new Set([...near.map(({ hit }) => hit.compartment.period), 'all'])];
+    const tests = near.filter((one) => categoryOf(resourceOf(one)) !== 'vital-signs');
+    const anyOf = tests.flatMap(
+      ({ keywords }) => keywords.find(({ keyword }) => keyword.startsWith('loinc:'))?.keyword ?? [],
+    );
+    const scopes = type === 'Observation' ? [{ months }, ...(anyOf.length > 0 ? [{ anyOf }] : [])] : [{}];
+    const candidates = ofType(type, this.#unstored);
+    for (const scope of scopes)
+      for (const record of await this.finder.open(await this.finder.find({ ...query, ...scope })))
+        candidates.push(record);
+    return candidates;
+  }
+
+  /** The results of reports, and the files that are being uploaded. */
+  async parts(
+    entries: readonly OpenedRecord[],
+    takesPart: Reach['takesPart'] = () => true,
+  ): Promise<OpenedRecord[]> {
+    const reports = entries.filter((one) => resultsOf(one).length > 0);
+    const results = reports.length === 0 ? [] : await this.#candidates('Observation', reports);
+    const partsOf = partFinder([...results, ...ofType('Binary', this.#unstored)]);
+    return entries.flatMap((entry) => partsOf(entry).filter((part, _, all) => takesPart(entry, part, all)));
+  }
+
+  async #drugs(
+    entries: readonly OpenedRecord[],
+    isShared: (entry: OpenedRecord) => boolean,
+  ): Promise<OpenedRecord[]> {
+    if (entries.every((one) => drugsOf(one).length === 0)) return [];
+    const stored = await this.finder.open(
+      await this.finder.find({ categories: ['medication'], isByPeople: true }),
+    );
+    const all = [...stored, ...this.#unstored];
+    const drugsIn = partFinder(ofType('Medication', all));
+    const needed = new Set(all.filter(isShared).flatMap(drugsIn));
+    return entries.flatMap(drugsIn).filter((drug) => !needed.has(drug));
+  }
+}

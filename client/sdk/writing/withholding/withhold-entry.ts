@@ -1,0 +1,161 @@
+/** A person's decision to keep an entry out of shares, or to let it back in. Loaded on demand. */
+import { fromHex, toHex } from '#crypto';
+import { STATE, stateKeys, withholds } from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import { patientToChange, type ChartContext } from '../../reading/entries/context.ts';
+import { entriesOf, type ChartEntry } from '../../reading/entries/entry.ts';
+import { readChains } from '../../reading/entries/copies.ts';
+import { completenessOf, type Completeness } from '../../reading/entries/gaps.ts';
+import { currentRecords } from '../../records/store/versions.ts';
+import { updateExtracts } from '../../reading/extracts/update-extracts.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { isWithheld, setMarks } from '../../records/marks/marks.ts';
+import { markSummaries, withholdQuotes } from './quotes.ts';
+import { idOf, isEvidence, RelatedRecords, type Related } from './related-records.ts';
+import { markEvidence } from './repair.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
+import { ProvenView } from '../../network/ledger/proven-view.ts';
+
+/** The options of `chart.withhold` and `chart.stopWithholding`. */
+export interface WithholdOptions extends Omit<CallOptions, 'known'> {
+  /** Changes nothing, and returns what the call would do. */
+  readonly dryRun?: boolean;
+}
+
+/** What `chart.withhold` or `chart.stopWithholding` applied to. Unless it is `complete`, a copy may have been missed. */
+export interface WithholdResult extends Completeness {
+  /** The entry and those that go with it, such as a report's results or the prescription that a stop ends. */
+  readonly entries: readonly ChartEntry[];
+  /** The ids of all their versions and files. @internal */
+  readonly records: readonly Uint8Array[];
+}
+
+/** The number of times that marking is repeated for corrections that were written meanwhile. */
+const ATTEMPTS_MAX = 4;
+
+/** See `Chart.withhold`. */
+export async function markEntry(
+  context: ChartContext,
+  id: Uint8Array,
+  mark: 'chosen' | 'lifted',
+  { dryRun = false, ...given }: WithholdOptions,
+): Promise<WithholdResult> {
+  // Each mark empties this view, so the searches that follow it see every earlier write.
+  const options: CallOptions = { ...given, known: new ProvenView() };
+  const { client, records: chart } = context;
+  const patient = await patientToChange(context, options);
+  const [marks, { acts, grounds }] = await Promise.all([
+    client.records.marks({ patient }, options),
+    client.care.standing(patient, options),
+  ]);
+  if (!marks.isInForce) throw errorFor('withholding-needs-vote');
+  if (!acts.has('share'))
+    throw errorFor('not-permitted', { what: 'only the patient, a guardian or a doctor can do this' });
+  const isPatient = grounds.includes('patient') || grounds.includes('guardian');
+  const related = new RelatedRecords(chart, marks, options);
+  const entry = await chart.get(id, options);
+  const { records, files, originals } = await collect(related, entry, mark === 'lifted');
+  const ids = [...files.map((file) => file.id), ...records.map(({ hit }) => hit.recordId)];
+  const survey = (some: readonly Uint8Array[]): Promise<Survey> =>
+    surveyMarks(context, { patient, ids: some, mark, isPatient }, options);
+  let found = await survey(ids);
+  const isLiftedByDoctor = mark === 'lifted' && !isPatient;
+  if (found.isReserved || (isLiftedByDoctor && (await wasReserved(context, records, options))))
+    throw errorFor('withheld-by-patient');
+  if (!dryRun) {
+    for (let attempt = 0; found.due.length > 0; attempt += 1) {
+      if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'marks' });
+      await setMarks(client, { patient, records: found.due, mark }, options);
+      found = await survey(ids);
+    }
+    if (mark === 'chosen') {
+      await markEvidence(client, marks, originals, options);
+      await withholdQuotes(context, records, options);
+    } else {
+      const summaries = await survey(await markSummaries(context, options));
+      if (!summaries.isReserved) await setMarks(client, { patient, records: summaries.due, mark }, options);
+    }
+    await updateExtracts(context, unlogged(options));
+  }
+  const entries = await entriesOf(context, currentRecords(records), options);
+  return { entries: [...entries.values()], records: found.all, ...completenessOf(related.finder.gaps) };
+}
+
+/** Adds the HL7 reports that repeat the entry. Their other results stay as they are, and so do the original messages. */
+async function collect(
+  related: RelatedRecords,
+  entry: OpenedRecord,
+  isLifting: boolean,
+): Promise<Related & { originals: OpenedRecord[] }> {
+  const { finder, marks } = related;
+  const own = await related.collect([entry], {
+    isLifting,
+    also: (some) => (isLifting ? related.endings(some) : related.ended(some)),
+  });
+  const ids = new Set(own.records.map(idOf));
+  const copies = new Set((await finder.originals(own.records, true)).map(({ id }) => toHex(id)));
+  const opened = copies.size === 0 ? [] : await related.open((id) => copies.has(id) && !ids.has(id));
+  const reports: OpenedRecord[] = [];
+  for (const report of opened.filter((one) => !isEvidence(one))) {
+    const results = isLifting ? await related.parts([report]) : [];
+    if (results.every((one) => ids.has(idOf(one)) || !isWithheld(marks, one.hit.recordId)))
+      reports.push(report);
+  }
+  return {
+    records: [...own.records, ...reports],
+    files: [...own.files, ...(await finder.files(reports))],
+    originals: opened.filter(isEvidence),
+  };
+}
+
+/** Whether the patient withheld the original of a copy. The ledger knows the copy's mark only as the merging doctor's. */
+const wasReserved = (
+  { client }: ChartContext,
+  records: readonly OpenedRecord[],
+  options: CallOptions,
+): Promise<boolean> =>
+  followState(
+    client,
+    (get) =>
+      records
+        .flatMap(({ origin }) => origin?.copy ?? [])
+        .some(
+          ({ patient, record }) =>
+            STATE.mark.read(get, fromHex(patient), fromHex(patient), fromHex(record))?.isByPatient,
+        ),
+    options,
+  );
+
+interface Survey {
+  /** The records with all their versions on the ledger. */
+  readonly all: readonly Uint8Array[];
+  /** Those that do not have the mark yet. */
+  readonly due: readonly Uint8Array[];
+  /** Whether only the patient or a guardian can lift one of the marks. */
+  readonly isReserved: boolean;
+}
+
+async function surveyMarks(
+  { client }: ChartContext,
+  init: { patient: Uint8Array; ids: readonly Uint8Array[]; mark: 'chosen' | 'lifted'; isPatient: boolean },
+  options: CallOptions,
+): Promise<Survey> {
+  const { patient, mark, isPatient } = init;
+  const all = (await readChains(client, init.ids, options)).flatMap(({ id, erasedHeight }) =>
+    erasedHeight === null ? [id] : [],
+  );
+  const { get } = await client.read(
+    all.map((id) => stateKeys.mark(patient, patient, id)),
+    options,
+  );
+  const stored = all.map((id) => ({ id, ...STATE.mark.read(get, patient, patient, id) }));
+  const due = stored.filter((one) =>
+    mark === 'lifted' ? withholds(one.mark) : one.mark !== mark || (isPatient && !one.isByPatient),
+  );
+  return {
+    all,
+    due: due.map(({ id }) => id),
+    isReserved: !isPatient && due.some(({ isByPatient }) => isByPatient),
+  };
+}
