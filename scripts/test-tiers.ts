@@ -1,7 +1,7 @@
 /** Which test files each command runs. */
 
-/** `npm run check`, `npm test`, `npm run test:slow`, `npm run test:extended` and `npm run test:long`. */
-export type Tier = 'quick' | 'standard' | 'slow' | 'extended' | 'long';
+/** `npm run check`, `npm test`, `npm run test:slow` and `npm run test:long`. */
+export type Tier = 'quick' | 'standard' | 'slow' | 'long';
 
 /** The slower files that `npm test` runs. None of them may need a browser, a download or root. */
 export const CHOSEN_FILES: readonly string[] = [
@@ -25,10 +25,10 @@ export const CHOSEN_FILES: readonly string[] = [
 ];
 
 /**
- * The long files that CI runs, with small matrices and in this order, as far as they fit into its 55 minutes. A gate
- * checks that CI's files include a test of every claim in tests/claims.json.
+ * The long files that `npm run test:slow` runs too, with small matrices. They keep their names, which give the memory
+ * tests a process of their own. A gate checks that CI runs a test of every claim in tests/claims.json.
  */
-export const EXTENDED_FILES: readonly string[] = [
+export const LONG_FILES_IN_CI: readonly string[] = [
   // Tests of claims that no faster tier tests.
   'tests/e2e/dashboard/xss.long.test.ts',
   'tests/e2e/dashboard/journeys/network-outage.long.test.ts',
@@ -44,27 +44,21 @@ export const EXTENDED_FILES: readonly string[] = [
   'tests/unit/sdk/account/identity-matching.long.test.ts',
   'tests/unit/sdk/consortium/resharing.long.test.ts',
   'tests/unit/sdk/privacy/distinguishers.long.test.ts',
-  // The main browser journeys, the most important first.
+  // The paper's story in a browser.
   'tests/e2e/dashboard/journeys/doctor-away.long.test.ts',
-  'tests/e2e/dashboard/journeys/connect-app.long.test.ts',
-  'tests/e2e/dashboard/journeys/emergency.long.test.ts',
-  'tests/e2e/dashboard/journeys/registration-to-revocation.long.test.ts',
-  'tests/e2e/dashboard/journeys/urgent-night.long.test.ts',
-  'tests/e2e/dashboard/journeys/card-patient-story.long.test.ts',
 ];
 
-/** The tiers whose files each command runs. CI runs the middle three commands, so they do not overlap. */
+/** The tiers whose files each command runs. CI runs the middle two commands, so they do not overlap. */
 const INCLUDED: Record<Tier, readonly Tier[]> = {
   quick: ['quick'],
   standard: ['quick', 'standard'],
   slow: ['slow'],
-  extended: ['extended'],
-  long: ['quick', 'standard', 'slow', 'extended', 'long'],
+  long: ['quick', 'standard', 'slow', 'long'],
 };
 
 export function tierOf(file: string): Tier {
   if (CHOSEN_FILES.includes(file)) return 'standard';
-  if (EXTENDED_FILES.includes(file)) return 'extended';
+  if (LONG_FILES_IN_CI.includes(file)) return 'slow';
   if (file.endsWith('.long.test.ts')) return 'long';
   if (file.endsWith('.slow.test.ts')) return 'slow';
   if (file.startsWith('tests/gates/')) return 'standard';
@@ -75,9 +69,8 @@ export function filesOfTier(tier: Tier, files: readonly string[]): string[] {
   return files.filter((file) => INCLUDED[tier].includes(tierOf(file)));
 }
 
-/** Takes `--quick`, `--slow`, `--extended` or `--long` out of the arguments of the test command. */
+/** Takes `--quick`, `--slow` or `--long` out of the arguments of the test command. */
 export function parseTierArgument(args: readonly string[]): { tier: Tier; rest: string[] } {
-  const tier =
-    (['long', 'extended', 'slow', 'quick'] as const).find((name) => args.includes(`--${name}`)) ?? 'standard';
+  const tier = (['long', 'slow', 'quick'] as const).find((name) => args.includes(`--${name}`)) ?? 'standard';
   return { tier, rest: args.filter((arg) => arg !== `--${tier}`) };
 }

@@ -1,5 +1,5 @@
 /**
- * The test commands: `npm run check` (`--quick`), `npm test`, and `npm run test:slow`, `test:extended` and `test:long`,
+ * The test commands: `npm run check` (`--quick`), `npm test`, and `npm run test:slow` and `test:long`,
  * which pass a flag of the same name. Each runs the files of its tier, prints the slowest files and the failures, and ends
  * with `N passed, N failed`. Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`.
  * `--date 2028-02-29` moves the clock of the tests.
@@ -12,7 +12,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { DAY_MS } from '#base';
 import { ensureBuilt } from '#dashboard/build';
-import { findChromium, requireBrowsers } from './browser.ts';
+import { requireBrowsers } from './browser.ts';
 import { environmentForDate, futureTestDays, parseDateArgument } from './test-dates.ts';
 import {
   addTallies,
@@ -22,7 +22,7 @@ import {
   withExitCode,
   type TestTally,
 } from './test-report.ts';
-import { CHOSEN_FILES, EXTENDED_FILES, filesOfTier, parseTierArgument, type Tier } from './test-tiers.ts';
+import { CHOSEN_FILES, filesOfTier, LONG_FILES_IN_CI, parseTierArgument, type Tier } from './test-tiers.ts';
 import { findWycheproof } from './wycheproof.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -50,7 +50,6 @@ const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 const say = (line: string): void => console.log(line);
 const failure = (reason: string): TestTally => ({ ...EMPTY_TALLY, failed: 1, failures: [reason] });
 const hasBrowsers = (tier: Tier): boolean => tier !== 'quick' && tier !== 'standard';
-const hasStaticChecks = (tier: Tier): boolean => tier !== 'slow' && tier !== 'extended';
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
 /** Runs a program with its output streamed through, and resolves with the exit code. */
@@ -124,27 +123,10 @@ async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS
   };
 }
 
-/** Runs the extended files in their listed order, and starts none after `PHR_START_BY` (Unix seconds). */
-async function runExtended(environment: NodeJS.ProcessEnv): Promise<TestTally> {
-  const startByMs = 1000 * Number(environment['PHR_START_BY'] ?? Infinity);
-  const inTurn = async (hasBrowser: boolean): Promise<TestTally> => {
-    let tally = EMPTY_TALLY;
-    for (const file of EXTENDED_FILES.filter((one) => BROWSER.test(one) === hasBrowser)) {
-      // The first file always runs, so that the command never passes without a test.
-      const isLate = Date.now() > startByMs && tally !== EMPTY_TALLY;
-      if (isLate) say(`skipped for lack of time: ${file}`);
-      tally = addTallies(tally, isLate ? { ...EMPTY_TALLY, skipped: 1 } : await vitest([file], environment));
-    }
-    return tally;
-  };
-  return (await Promise.all([inTurn(true), inTurn(false)])).reduce(addTallies);
-}
-
 async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: boolean): Promise<TestTally> {
   const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
-  const missing = [...CHOSEN_FILES, ...EXTENDED_FILES].find((file) => !all.includes(file));
+  const missing = [...CHOSEN_FILES, ...LONG_FILES_IN_CI].find((file) => !all.includes(file));
   if (missing !== undefined) return failure(`scripts/test-tiers.ts lists ${missing}, which does not exist.`);
-  if (tier === 'extended') return await runExtended(environment);
   const files = filesOfTier(tier, all);
   const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
@@ -168,9 +150,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
   const { asked, date, rest } = parseDateArgument(others);
   if (asked && date === undefined) return failure('--date takes a day, such as 2028-02-29.');
   const isWholeTier = rest.length === 0;
-  if (isWholeTier && tier === 'extended') {
-    findChromium();
-  } else if (isWholeTier && hasBrowsers(tier)) {
+  if (isWholeTier && hasBrowsers(tier)) {
     requireBrowsers();
     findWycheproof();
   }
@@ -184,7 +164,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
   };
-  const checks = isWholeTier && hasStaticChecks(tier) ? await staticChecks(base) : EMPTY_TALLY;
+  const checks = isWholeTier && tier !== 'slow' ? await staticChecks(base) : EMPTY_TALLY;
   if (checks.failed > 0) return checks;
   const today = { ...base, ...(await build(tier, base)) };
   const environment = date === undefined ? today : environmentForDate(date, today, Date.now());

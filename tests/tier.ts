@@ -3,9 +3,8 @@
  * CI.
  */
 
-const TIER = process.env['PHR_TEST_TIER'];
-export const IS_LONG = TIER === 'long';
-const IS_UNATTENDED = IS_LONG || TIER === 'extended' || process.env['CI'] !== undefined;
+export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
+const IS_UNATTENDED = IS_LONG || process.env['CI'] !== undefined;
 
 /** The size of a matrix or the number of random cases: full in `npm run test:long`, and small otherwise. */
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
