@@ -21,6 +21,7 @@ import {
   type InstalledRelease,
   type ReleasedSdk,
 } from '../support/released-programs.ts';
+import { byTier } from '../tier.ts';
 import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
 
@@ -31,6 +32,8 @@ const CARDS: Record<InstalledRelease, string> = {
     'PHR10ZCGE9ZJ70S2NM4E2D84Z4N4FYW4ZBVRMQESSAEWMBRSZP0C2PXCYRWAS7XJ08H9Z3F72ABBCRE9RWRJSG475F7HK1GAA3D2W9D8VRWJ83GXJR5G',
   '0.4.0':
     'PHR1DSX1D4N6YG60H0VR12V7CR1XE9AB4M5HME8MJA0X9C9748G5D9WQW81AQ47W1MMF5XP3ZMSY9MR5CZRMDGK1F0M0TWSVMVK6CQX3B9S57S60KB81',
+  '0.5.0':
+    'PHR1P5D4NRF9B165APMBC0003YGFG5N4X3P92TTQ4DHEYDBSWDEFYWR2EVPSKVY4K8FVSKEEFJC49V1E8ZAG7PH6N1BN403HZ404M7537VCF0QM6FB6E',
 };
 const NODE = { north: 0, east: 1, south: 2, west: 3 };
 
@@ -83,6 +86,9 @@ async function useNewKinds(): Promise<void> {
 describe.each(INSTALLED_RELEASES)(
   'a network with the newest rules and the programs of release %s',
   (release) => {
+    // Every tier tests the SDK, `phr` and gateway of each release. Further cases matter most for the oldest.
+    const isInDepth = byTier(release === INSTALLED_RELEASES[0], true);
+
     beforeAll(async () => {
       network = new ReleasedNetwork(release);
       genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
@@ -122,29 +128,35 @@ describe.each(INSTALLED_RELEASES)(
       expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
     });
 
-    it("lets a team member admit a patient, and write and read the patient's records", async () => {
-      const consultant = await signIn('noor-jansen', NODE.south);
-      const [team] = await consultant.teams.mine();
-      const admitted = await consultant.carePeriods.admit({ card: CARDS[release], team: team!.id });
-      await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
+    it.runIf(isInDepth)(
+      "lets a team member admit a patient, and write and read the patient's records",
+      async () => {
+        const consultant = await signIn('noor-jansen', NODE.south);
+        const [team] = await consultant.teams.mine();
+        const admitted = await consultant.carePeriods.admit({ card: CARDS[release], team: team!.id });
+        await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
 
-      const doctor = await signIn('elena-petrova', NODE.west);
-      await reaches(doctor, (await consultant.head()).height);
-      const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
-      expect(found.complete).toBe(true);
-      expect(JSON.stringify(found.resources)).toContain('Latex');
-    });
+        const doctor = await signIn('elena-petrova', NODE.west);
+        await reaches(doctor, (await consultant.head()).height);
+        const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
+        expect(found.complete).toBe(true);
+        expect(JSON.stringify(found.resources)).toContain('Latex');
+      },
+    );
 
-    it("lists a patient who was enrolled for one stay, and lets a team member write to that patient's record", async () => {
-      const consultant = await signIn('noor-jansen', NODE.south);
-      const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
-      expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
-      await consultant.createResource(allergy('Iodine'), { patient: stay });
-      expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
-        resources: [allergy('Iodine')],
-        complete: true,
-      });
-    });
+    it.runIf(isInDepth)(
+      "lists a patient who was enrolled for one stay, and lets a team member write to that patient's record",
+      async () => {
+        const consultant = await signIn('noor-jansen', NODE.south);
+        const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
+        expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
+        await consultant.createResource(allergy('Iodine'), { patient: stay });
+        expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
+          resources: [allergy('Iodine')],
+          complete: true,
+        });
+      },
+    );
 
     it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
       expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
@@ -160,25 +172,28 @@ describe.each(INSTALLED_RELEASES)(
       expect(verified).toContain(toHex(patient.keys.id));
     });
 
-    it('lets phr upload a file, and lets a delegate list and open it through a share', async () => {
-      writeFileSync(file('letter.txt'), 'Dear colleague');
-      await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
-      const delegate = await network.signIn('elena-petrova', NODE.west, 'keys');
-      const { grant, height } = await patient.sharing.grant({
-        patient: patient.keys.id,
-        delegate: delegate.keys.id,
-        categories: ['document'],
-        includeNew: true,
-        expiresAtMs: Date.now() + 3_600_000,
-      });
-      await reaches(delegate, height);
+    it.runIf(isInDepth)(
+      'lets phr upload a file, and lets a delegate list and open it through a share',
+      async () => {
+        writeFileSync(file('letter.txt'), 'Dear colleague');
+        await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
+        const delegate = await network.signIn('elena-petrova', NODE.west, 'keys');
+        const { grant, height } = await patient.sharing.grant({
+          patient: patient.keys.id,
+          delegate: delegate.keys.id,
+          categories: ['document'],
+          includeNew: true,
+          expiresAtMs: Date.now() + 3_600_000,
+        });
+        await reaches(delegate, height);
 
-      const shared = ['--grant', toHex(grant), ...signedInAs('elena-petrova', NODE.west)];
-      const listed = (await phr('open', ...shared)).split('\n').find((line) => line.includes('letter.txt'));
-      const [id] = /[0-9a-f]{32,}/.exec(listed!)!;
-      await phr('open', id, '--out', file('opened.txt'), ...shared);
-      expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
-    });
+        const shared = ['--grant', toHex(grant), ...signedInAs('elena-petrova', NODE.west)];
+        const listed = (await phr('open', ...shared)).split('\n').find((line) => line.includes('letter.txt'));
+        const [id] = /[0-9a-f]{32,}/.exec(listed!)!;
+        await phr('open', id, '--out', file('opened.txt'), ...shared);
+        expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
+      },
+    );
 
     it('lets a gateway enrol and store a reading', async () => {
       const account = signedInAs(PATIENT, NODE.south);

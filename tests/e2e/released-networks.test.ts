@@ -33,7 +33,7 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-describe.each(['0.2.0', '0.3.0'] as const)('the network stored by release %s', (release) => {
+describe.each(['0.2.0', '0.3.0', '0.4.0'] as const)('the network stored by release %s', (release) => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
     network = new ReleasedNetwork(release);

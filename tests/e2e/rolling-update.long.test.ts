@@ -1,4 +1,4 @@
-/** Networks of the first and the latest release keep working while their nodes are updated one at a time. */
+/** Networks of the first and the last two releases keep working while their nodes are updated one at a time. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RULES_KNOWN } from '#consensus/ledger';
@@ -100,9 +100,12 @@ describe('a network of release 0.1.0', () => {
   });
 });
 
-describe('a network of release 0.4.0', () => {
-  const network = new ReleasedNetwork('0.4.0');
-  const oldPhr = unpackReleasedPhr('0.4.0', join(network.scratch, 'installed'));
+describe.each([
+  { release: '0.4.0', rules: 5 },
+  { release: '0.5.0', rules: 6 },
+] as const)('a network of release $release', ({ release, rules }) => {
+  const network = new ReleasedNetwork(release);
+  const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));
   const knownRules = async () =>
     (await inspectNodes(network.dataDir)).map((view) => view.answers && view.status.rules?.known);
 
@@ -110,15 +113,15 @@ describe('a network of release 0.4.0', () => {
   afterAll(() => network.stop());
 
   it('commits blocks that need votes from both releases, and the old program reads everything', async () => {
-    expect(await knownRules()).toEqual([5, 5, 5, 5]);
+    expect(await knownRules()).toEqual([rules, rules, rules, rules]);
     const doctor = await network.signIn('elena-petrova', 3, 'keys');
     await update(network, 'east', doctor, ['mei-tanaka', 'tomasz-nowak']);
     await update(network, 'south', doctor, ['grace-okafor', 'johnnie-hermiston']);
-    expect(await knownRules()).toEqual([5, RULES_KNOWN, RULES_KNOWN, 5]);
+    expect(await knownRules()).toEqual([rules, RULES_KNOWN, RULES_KNOWN, rules]);
     await expectProgramOutput(network);
   });
 
-  it('votes for the newest rules once every node is updated, and keeps working', async () => {
+  it('runs the newest rules once every node is updated, and keeps working', async () => {
     const other = await network.signIn('noor-jansen', 2, 'keys');
     await update(network, 'north', other, ['amal-haddad', 'luna-mccullough']);
     await update(network, 'west', other, ['grace-okafor', 'johnnie-hermiston']);

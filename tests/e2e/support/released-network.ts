@@ -37,7 +37,7 @@ export class ReleasedNetwork {
   #portLock: Server | undefined;
 
   /** Unpacks the network of a release into a temporary directory. */
-  constructor(release: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0') {
+  constructor(release: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0') {
     this.#fixture = join(FIXTURES, release);
     mkdirSync(this.dataDir);
     const input = zstdDecompressSync(readFileSync(this.file('network.tar.zst')));
@@ -117,7 +117,7 @@ export class ReleasedNetwork {
 /**
  * A stored network cannot move to other ports, because its genesis contains the nodes' addresses. Test files that start
  * the same network therefore take turns. The lock is the spare port that `findFreeBasePort` reserves until its process
- * ends, so no other test may search for ports between 12,000 and 15,000.
+ * ends, so no other test may search for ports between 12,000 and 16,000.
  */
 async function lockPorts(basePort: number): Promise<Server> {
   const port = basePort + PORTS_PER_NODE - 1;

@@ -5,7 +5,7 @@ import { ReleasedNetwork } from '../../e2e/support/released-network.ts';
 import { fingerprintFiles } from '../../support/file-damage.ts';
 import { phr } from './run-phr.ts';
 
-it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const)(
+it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const)(
   'phr check verifies a node of release %s and changes no file',
   async (release) => {
     const network = new ReleasedNetwork(release);

@@ -78,7 +78,10 @@ describe('a withheld entry', () => {
     await alice.createResource(allergy('zqrash'), { patient, amends: hits[0] });
     expect(await everyWord(shared)).toBe('zqaspirin');
     expect((await world.read(bob, { grant, categories: ['medication'] })).tokens).toEqual(['zqaspirin']);
-    await expect(bob.searchResources({ grant })).rejects.toMatchObject({ code: 'refused' });
+    // Releases that do not know withholding are refused a search that matches a withheld record.
+    expect(await bob.searchResources({ grant }).catch((error) => error)).toMatchObject(
+      release === '0.5.0' ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
+    );
     expect(await (await releasedClient(release, world, 'pat')).audit.export(patient)).toBeInstanceOf(
       Uint8Array,
     );
