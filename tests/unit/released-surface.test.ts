@@ -18,6 +18,8 @@ import * as records from '#node/records';
 import { Chart } from '../../client/sdk/chart/chart.ts';
 import { ChartExport } from '../../client/sdk/chart/export/chart-export.ts';
 import * as sdk from '../../client/index.ts';
+import * as nodeSdk from '../../client/node.ts';
+import * as testing from '../../testing/index.ts';
 import { DEVNET_COMMAND_LINE } from '../../scripts/devnet/commands/index.ts';
 import { FakeServices } from './dashboard/fake-services.ts';
 import { ManualClock, recordingLogger } from './dashboard/harness.ts';
@@ -41,6 +43,8 @@ const MODULES = new Map<string, object>([
   ['#node/records', records],
   ['phr-mesh', sdk],
   ['phr-mesh/native', native],
+  ['phr-mesh/node', nodeSdk],
+  ['phr-mesh/testing', testing],
 ]);
 /** The classes of what `client.chart()` and `chart.export()` return, under the names that the lists give them. */
 const CLIENT_RESULTS = { 'chart()': Chart, exported: ChartExport };

@@ -65,7 +65,10 @@ it.each(INSTALLED_RELEASES)(
     const { entries } = await own.search({ type: 'Observation' });
     const biopsy = entries.find(({ resource }) => at(resource, 'valueString') === 'Invasive carcinoma.')!;
     const fields = await alsoSentOn(alice, { patient: toHex(patient) }, biopsy.id);
-    expect(fields.map(({ text }) => text)).toEqual(['Breast', 'Left']);
+    // Release 0.5.0 converts the site, so it is in the entry itself.
+    const isConverted = release === '0.5.0';
+    expect(fields.map(({ text }) => text)).toEqual(isConverted ? [] : ['Breast', 'Left']);
+    expect(JSON.stringify(biopsy.resource).includes('Breast')).toBe(isConverted);
 
     await own.erase(biopsy);
     expect((await (await world.fresh('alice')).chart({ patient }).import(FILE)).stored).toBe(0);
