@@ -1,5 +1,4 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
-import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
 import type { Backend } from './backend/backend.ts';
 import { concatBytes, equalBytes, wipe } from './bytes.ts';
 import { CryptoError } from './crypto-error.ts';
@@ -8,6 +7,7 @@ import { frame, hash, kdf } from './hash.ts';
 import { isSealPublicKey } from './keys/key-shape.ts';
 import type { SealKeyPair } from './keys/person.ts';
 import { signTagged } from './signed.ts';
+import { xWing } from './x-wing.ts';
 
 const BOX_VERSION = 1;
 const KEM_BYTES = 1120;
@@ -39,10 +39,7 @@ export interface OpenBoxInit {
 }
 
 export interface UnsealBoxInit extends Omit<OpenBoxInit, 'senderPublicKey'> {
-  /**
-   * The capsule's 32-byte shared secret, if the platform has computed it. Otherwise it is computed in
-   * JavaScript.
-   */
+  /** The capsule's 32-byte shared secret, if Web Crypto has already computed it. */
   readonly shared?: Uint8Array | undefined;
 }
 

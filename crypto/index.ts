@@ -275,3 +275,4 @@ export {
 } from './sharing/sub-dealing.ts';
 export { signTagged, verifyTagged } from './signed.ts';
 export { useSha256 } from './digest.ts';
+export { usePrimitives } from './backend/use-primitives.ts';

@@ -10,6 +10,7 @@ import {
   signTagged,
   toBase64Url,
   toHex,
+  usePrimitives,
   verifyTagged,
   type Backend,
   type CID,
@@ -155,6 +156,8 @@ export class FakeNetwork {
     const { name = 'test', startMs = NETWORK_START_MS, peers = [] } = founding;
     this.timeMs = this.#blockMs = startMs;
     this.backend = backend;
+    // In the package, the nodes of `phr-mesh/testing` have their own copy of the cryptography.
+    usePrimitives(backend);
     this.nodes = Array.from({ length: size }, (_, i) => deriveNodeKeys(backend, fakeNodeRoot(i)));
     this.administrators = this.nodes.map((_, i) =>
       [0, 1].map((k) => keysFromName(backend, `administrator ${i} ${k}`)),

@@ -65,6 +65,31 @@ export interface Bodies {
   sha256(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
+/**
+ * X-Wing (SCHEME 2): a secret key of 32 bytes, a public key of 1216, a capsule of 1120 and a shared secret of 32.
+ * Every method throws for a wrong length, and the last two also for an X25519 point of low order.
+ */
+export interface XWing {
+  keygen(seed: Uint8Array): { publicKey: Uint8Array; secretKey: Uint8Array };
+  /** Takes 64 bytes of randomness. */
+  encapsulate(publicKey: Uint8Array, coins: Uint8Array): { cipherText: Uint8Array; sharedSecret: Uint8Array };
+  decapsulate(cipherText: Uint8Array, secretKey: Uint8Array): Uint8Array;
+}
+
+/** Argon2id (RFC 9106) with noble's parameters: memory in KiB, passes, lanes, output bytes, secret, associated data. */
+export type Argon2id = (
+  password: Uint8Array,
+  salt: Uint8Array,
+  parameters: {
+    m: number;
+    t: number;
+    p: number;
+    dkLen: number;
+    key?: Uint8Array;
+    personalization?: Uint8Array;
+  },
+) => Promise<Uint8Array>;
+
 export interface Backend {
   readonly name: string;
   readonly group: Group;
@@ -73,6 +98,10 @@ export interface Backend {
   readonly bodies?: Bodies;
   /** The platform's SHA-256. The first client with this backend installs it for the whole SDK. */
   readonly sha256?: (bytes: Uint8Array) => Uint8Array;
+  /** @internal An X-Wing with the platform's X25519, installed like `sha256`. */
+  readonly xWing?: XWing;
+  /** @internal The platform's Argon2id, installed like `sha256`. */
+  readonly argon2id?: Argon2id | undefined;
   /** Bytes from the system's random number generator. */
   random(length: number): Uint8Array;
 }

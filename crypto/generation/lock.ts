@@ -4,12 +4,12 @@
  * everybody who has the secret can verify a box. That is safe only for a random secret: never use this format
  * for anything guessable.
  */
-import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
 import { openedCapsule } from '../backend/platform-capsule.ts';
 import { concatBytes, xorBytes } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { kdf } from '../hash.ts';
 import type { SealKeyPair } from '../keys/person.ts';
+import { xWing } from '../x-wing.ts';
 import { OWNER_MARK_BYTES, ownerMark } from './owner-mark.ts';
 
 export const SALT_BYTES = 16;

@@ -1,4 +1,3 @@
-import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
 import type { Backend, SignatureKeyPair } from '../backend/backend.ts';
 import { isAcceptablePublicKey } from '../backend/ed25519-strict.ts';
 import { ROOT_BYTES } from '../bounds.ts';
@@ -6,6 +5,7 @@ import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { frame, hash, hashToScalar, kdf } from '../hash.ts';
 import { prove, verifyProof } from '../schnorr.ts';
+import { xWing } from '../x-wing.ts';
 import { isSealPublicKey } from './key-shape.ts';
 
 /** The public keys that a person or device registers on the ledger. */

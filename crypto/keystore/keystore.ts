@@ -1,4 +1,5 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
+import type { Argon2id } from '../backend/backend.ts';
 import { systemRandom } from '../backend/random.ts';
 import { equalBytes, utf8, wipe } from '../bytes.ts';
 import { CryptoError } from '../crypto-error.ts';
@@ -19,13 +20,23 @@ const SCRYPT = { N: 2 ** 17, r: 8, p: 1, dkLen: 32 } as const;
 
 type Stretch = (password: Uint8Array, salt: Uint8Array) => Promise<Uint8Array>;
 
+let platformArgon2id: Argon2id | undefined;
+
+/**
+ * Installs another Argon2id (RFC 9106) for the whole process; undefined restores noble's. The 19 MiB and the other
+ * parameters stay the same. Never throws.
+ */
+export function useArgon2id(implementation: Argon2id | undefined): void {
+  platformArgon2id = implementation;
+}
+
 /**
  * Loaded on demand, because only passphrases need these functions and a worker that opens records does not.
  */
 export async function loadKdf(name: PassphraseKdf): Promise<Stretch> {
   if (name === 'argon2id') {
-    const { argon2idAsync } = await import('@noble/hashes/argon2.js');
-    return (password, salt) => argon2idAsync(password, salt, ARGON2ID);
+    const argon2id = platformArgon2id ?? (await import('@noble/hashes/argon2.js')).argon2idAsync;
+    return (password, salt) => argon2id(password, salt, ARGON2ID);
   }
   const { scryptAsync } = await import('@noble/hashes/scrypt.js');
   return (password, salt) => scryptAsync(password, salt, SCRYPT);
@@ -62,7 +73,7 @@ export interface WrapRootInit {
 
 /**
  * Wraps a 32-byte root under a passphrase (SCHEME 7): Argon2id (19 MiB, t=2, p=1; RFC 9106) or scrypt
- * (N=2^17, r=8, p=1), then XChaCha20-Poly1305 with a key commitment. It takes about a second of CPU time, and
+ * (N=2^17, r=8, p=1), then XChaCha20-Poly1305 with a key commitment. It takes up to a second of CPU time, and
  * the result has at most 512 bytes. Throws CryptoError('key-invalid' | 'input-invalid').
  */
 export async function wrapRoot(init: WrapRootInit): Promise<Uint8Array> {

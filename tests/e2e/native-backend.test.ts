@@ -34,6 +34,24 @@ it('hashes with OpenSSL in the SDK once a client has the native backend', async 
   expect(run(program, genesis)).toBe('noble false\nnative true\n');
 });
 
+it("uses the native backend's Argon2id and X-Wing in the SDK, from the first sign-in", () => {
+  const program = `
+    import { derivePersonKeys, unlockAccount } from 'phr-mesh';
+    import { createNativeBackend } from 'phr-mesh/native';
+    const native = await createNativeBackend();
+    const backend = {
+      ...native,
+      argon2id: (...args) => (console.log('Argon2id'), native.argon2id(...args)),
+      xWing: { ...native.xWing, keygen: (seed) => (console.log('X-Wing'), native.xWing.keygen(seed)) },
+    };
+    const id = new Uint8Array(32);
+    const fetch = async () => new Response('', { status: 400 });
+    const node = { baseUrl: 'http://node.test', chainId: id, nodeId: id, backend, fetch };
+    await unlockAccount(node, { kind: 'passphrase', name: 'maria', passphrase: 'invented' }).catch(() => {});
+    derivePersonKeys(backend, id);`;
+  expect(run(program)).toBe('Argon2id\nX-Wing\n');
+});
+
 it("throws the SDK's CryptoError from the native backend", () => {
   const program = `
     import { CryptoError } from 'phr-mesh';

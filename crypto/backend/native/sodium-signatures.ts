@@ -4,12 +4,8 @@ import { equalBytes } from '../../bytes.ts';
 import { CryptoError } from '../../crypto-error.ts';
 import type { Signatures } from '../backend.ts';
 import { hasStrictEncoding } from '../ed25519-strict.ts';
+import { view } from './buffer-view.ts';
 import { nodeSha256 } from './node-digest.ts';
-
-/** Returns a Buffer view, not a copy, because the binding requires Buffers. */
-function view(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
 
 /** libsodium keeps seed and public key together as its 64-byte secret key; callers hold the 32-byte seed only. */
 function expand(seed: Uint8Array): { publicKey: Buffer; expanded: Buffer } {

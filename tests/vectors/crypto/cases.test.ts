@@ -2,6 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { CRYPTO_ERROR_CODES } from '#crypto';
 import { backends } from '../../unit/crypto/fixtures.ts';
+import { withPrimitivesOf } from '../../unit/crypto/with-primitives.ts';
 import { AREAS, buildCases } from './build/all.ts';
 import { OPERATION_NAMES, runCase, type VectorCase } from './operations/run.ts';
 
@@ -13,16 +14,14 @@ const frozen = new Map(await Promise.all(files.map(async (name) => [name, await 
 const all = [...frozen.values()].flat();
 
 describe.each(backends)('frozen cases on $name', (backend) => {
-  // Passphrase stretching takes a second and does not depend on the backend, so run those cases on one
-  // backend only.
-  const stretching = ['keystore.json', 'account.json'];
-  const here = files.filter((name) => backend.name === 'native' || !stretching.includes(name));
-  it.each(here)('%s', async (name) => {
+  it.each(files)('%s', async (name) => {
     const wrong: string[] = [];
-    for (const one of frozen.get(name)!) {
-      const { id, op: _op, in: _in, ...expected } = one;
-      if (JSON.stringify(await runCase(backend, one)) !== JSON.stringify(expected)) wrong.push(id);
-    }
+    await withPrimitivesOf(backend, async () => {
+      for (const one of frozen.get(name)!) {
+        const { id, op: _op, in: _in, ...expected } = one;
+        if (JSON.stringify(await runCase(backend, one)) !== JSON.stringify(expected)) wrong.push(id);
+      }
+    });
     expect(wrong).toEqual([]);
   });
 });

@@ -1,7 +1,8 @@
-import { argon2id } from '@noble/hashes/argon2.js';
+import { argon2idAsync } from '@noble/hashes/argon2.js';
 import { scrypt } from '@noble/hashes/scrypt.js';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
+import { nativeBackend } from '../../unit/crypto/fixtures.ts';
 
 describe('RFC 7914, 12: scrypt', () => {
   it.each([
@@ -34,13 +35,16 @@ describe('RFC 7914, 12: scrypt', () => {
   });
 });
 
-describe('RFC 9106, 5.3: Argon2id', () => {
-  const cost = { t: 3, m: 32, p: 4, dkLen: 32, version: 0x13 };
+describe.each([
+  ['noble', argon2idAsync],
+  ['native', nativeBackend.argon2id!],
+])('RFC 9106, 5.3: Argon2id on %s', (_, argon2id) => {
+  const cost = { t: 3, m: 32, p: 4, dkLen: 32 };
   const [password, salt] = [new Uint8Array(32).fill(1), new Uint8Array(16).fill(2)];
   const bound = { key: new Uint8Array(8).fill(3), personalization: new Uint8Array(12).fill(4) };
 
-  it("produces the RFC's tag from password, salt, secret and associated data", () => {
-    expect(toHex(argon2id(password, salt, { ...cost, ...bound }))).toBe(
+  it("produces the RFC's tag from password, salt, secret and associated data", async () => {
+    expect(toHex(await argon2id(password, salt, { ...cost, ...bound }))).toBe(
       '0d640df58d78766c08c037a34a8b53c9d01ef0452d75b65eb52520e96b01e659',
     );
   });

@@ -7,6 +7,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import { fromHex, isSealPublicKey, nobleBackend, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
+import { sodiumX25519 } from '../../../crypto/backend/native/sodium-x-wing.ts';
 import { Fields } from './operations/fields.ts';
 
 /** Returns whether the result matches the vector. An exception counts as a refusal. */
@@ -62,15 +63,25 @@ const eddsa: Check = (test, group) => {
   return ours === true;
 };
 
+/** A vector that is merely "acceptable" may be refused, but only by both implementations. */
+const exchange: Check = (test) => {
+  const [secretKey, publicKey] = [test.bytes('private'), test.bytes('public')];
+  const [ours, theirs] = [x25519, sodiumX25519].map((curve) => {
+    try {
+      return toHex(curve.getSharedSecret(secretKey, publicKey));
+    } catch {
+      return undefined;
+    }
+  });
+  if (ours !== theirs) throw new TypeError('secret: expected the same from both backends');
+  if (ours === undefined) throw new RangeError('refused');
+  return ours === test.text('shared');
+};
+
 /** The suites of all primitives that the scheme relies on. */
 export const SUITES: Readonly<Record<string, Suite>> = {
   Ed25519: { file: 'ed25519_test.json', least: 140, check: eddsa },
-  X25519: {
-    file: 'x25519_test.json',
-    least: 500,
-    check: (test) =>
-      toHex(x25519.getSharedSecret(test.bytes('private'), test.bytes('public'))) === test.text('shared'),
-  },
+  X25519: { file: 'x25519_test.json', least: 500, check: exchange },
   'ChaCha20-Poly1305': { file: 'chacha20_poly1305_test.json', least: 300, check: aead(chacha20poly1305) },
   'XChaCha20-Poly1305': { file: 'xchacha20_poly1305_test.json', least: 280, check: aead(xchacha20poly1305) },
   'AES-256-GCM': {

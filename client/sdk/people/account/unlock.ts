@@ -11,6 +11,7 @@ import {
   secretsFromRoot,
   toHex,
   unwrapAccount,
+  usePrimitives,
   wipe,
   type AccountPlace,
   type AccountRoot,
@@ -70,7 +71,7 @@ export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock):
 }
 
 /**
- * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes about a
+ * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes up to a
  * second of CPU time.
  * @throws CryptoError `open-failed` if the credential unlocks no account at this node,
  * `recovery-code-invalid`; ClientError when the node fails
@@ -80,6 +81,8 @@ export async function unlockAccount(
   unlock: Unlock,
   options: CallOptions = {},
 ): Promise<PersonKeys> {
+  // No client exists yet to install the backend's Argon2id.
+  usePrimitives(node.backend);
   const secrets = await deriveAccountSecrets(node, unlock);
   const api = new NodeHttpClient(node.baseUrl, node.fetch);
   try {
