@@ -71,7 +71,7 @@ export async function deriveAccountSecrets(place: AccountPlace, unlock: Unlock):
 }
 
 /**
- * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes up to a
+ * Returns the keys that a credential unlocks. `connect` calls this automatically. A passphrase takes about a
  * second of CPU time.
  * @throws CryptoError `open-failed` if the credential unlocks no account at this node,
  * `recovery-code-invalid`; ClientError when the node fails
