@@ -148,10 +148,9 @@ describe.each(Object.entries(WRITERS))('written through %s', (name, { ask, answe
 });
 
 it('the last release, the FHIR server and phr read what the current front ends wrote', async () => {
-  const [all, current] = [
-    Object.keys(WRITERS).length,
-    Object.keys(WRITERS).length - INSTALLED_RELEASES.length,
-  ];
+  const all = Object.keys(WRITERS).length;
+  // Releases before 0.5.0 do not add the keywords of messages and referrals.
+  const current = Object.keys(WRITERS).filter((name) => !['0.3.0', '0.4.0'].includes(name)).length;
   expect(await releasedTexts(`message:${toHex(gp.keys.id)}`)).toHaveLength(2 * current);
   const referrals = await releasedTexts(`referral:${toHex(team)}`);
   expect(referrals.filter((text) => text.includes('"priority":"urgent"'))).toHaveLength(current);
