@@ -21,7 +21,6 @@ import {
   type InstalledRelease,
   type ReleasedSdk,
 } from '../support/released-programs.ts';
-import { byTier } from '../tier.ts';
 import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
 
@@ -86,9 +85,6 @@ async function useNewKinds(): Promise<void> {
 describe.each(INSTALLED_RELEASES)(
   'a network with the newest rules and the programs of release %s',
   (release) => {
-    // Every tier tests the SDK, `phr` and gateway of each release. Further cases matter most for the oldest.
-    const isInDepth = byTier(release === INSTALLED_RELEASES[0], true);
-
     beforeAll(async () => {
       network = new ReleasedNetwork(release);
       genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
@@ -128,35 +124,29 @@ describe.each(INSTALLED_RELEASES)(
       expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
     });
 
-    it.runIf(isInDepth)(
-      "lets a team member admit a patient, and write and read the patient's records",
-      async () => {
-        const consultant = await signIn('noor-jansen', NODE.south);
-        const [team] = await consultant.teams.mine();
-        const admitted = await consultant.carePeriods.admit({ card: CARDS[release], team: team!.id });
-        await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
+    it("lets a team member admit a patient, and write and read the patient's records", async () => {
+      const consultant = await signIn('noor-jansen', NODE.south);
+      const [team] = await consultant.teams.mine();
+      const admitted = await consultant.carePeriods.admit({ card: CARDS[release], team: team!.id });
+      await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
 
-        const doctor = await signIn('elena-petrova', NODE.west);
-        await reaches(doctor, (await consultant.head()).height);
-        const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
-        expect(found.complete).toBe(true);
-        expect(JSON.stringify(found.resources)).toContain('Latex');
-      },
-    );
+      const doctor = await signIn('elena-petrova', NODE.west);
+      await reaches(doctor, (await consultant.head()).height);
+      const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
+      expect(found.complete).toBe(true);
+      expect(JSON.stringify(found.resources)).toContain('Latex');
+    });
 
-    it.runIf(isInDepth)(
-      "lists a patient who was enrolled for one stay, and lets a team member write to that patient's record",
-      async () => {
-        const consultant = await signIn('noor-jansen', NODE.south);
-        const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
-        expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
-        await consultant.createResource(allergy('Iodine'), { patient: stay });
-        expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
-          resources: [allergy('Iodine')],
-          complete: true,
-        });
-      },
-    );
+    it("lists a patient who was enrolled for one stay, and lets a team member write to that patient's record", async () => {
+      const consultant = await signIn('noor-jansen', NODE.south);
+      const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
+      expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
+      await consultant.createResource(allergy('Iodine'), { patient: stay });
+      expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
+        resources: [allergy('Iodine')],
+        complete: true,
+      });
+    });
 
     it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
       expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
@@ -172,28 +162,25 @@ describe.each(INSTALLED_RELEASES)(
       expect(verified).toContain(toHex(patient.keys.id));
     });
 
-    it.runIf(isInDepth)(
-      'lets phr upload a file, and lets a delegate list and open it through a share',
-      async () => {
-        writeFileSync(file('letter.txt'), 'Dear colleague');
-        await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
-        const delegate = await network.signIn('elena-petrova', NODE.west, 'keys');
-        const { grant, height } = await patient.sharing.grant({
-          patient: patient.keys.id,
-          delegate: delegate.keys.id,
-          categories: ['document'],
-          includeNew: true,
-          expiresAtMs: Date.now() + 3_600_000,
-        });
-        await reaches(delegate, height);
+    it('lets phr upload a file, and lets a delegate list and open it through a share', async () => {
+      writeFileSync(file('letter.txt'), 'Dear colleague');
+      await phr('upload', file('letter.txt'), ...signedInAs(PATIENT, NODE.south));
+      const delegate = await network.signIn('elena-petrova', NODE.west, 'keys');
+      const { grant, height } = await patient.sharing.grant({
+        patient: patient.keys.id,
+        delegate: delegate.keys.id,
+        categories: ['document'],
+        includeNew: true,
+        expiresAtMs: Date.now() + 3_600_000,
+      });
+      await reaches(delegate, height);
 
-        const shared = ['--grant', toHex(grant), ...signedInAs('elena-petrova', NODE.west)];
-        const listed = (await phr('open', ...shared)).split('\n').find((line) => line.includes('letter.txt'));
-        const [id] = /[0-9a-f]{32,}/.exec(listed!)!;
-        await phr('open', id, '--out', file('opened.txt'), ...shared);
-        expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
-      },
-    );
+      const shared = ['--grant', toHex(grant), ...signedInAs('elena-petrova', NODE.west)];
+      const listed = (await phr('open', ...shared)).split('\n').find((line) => line.includes('letter.txt'));
+      const [id] = /[0-9a-f]{32,}/.exec(listed!)!;
+      await phr('open', id, '--out', file('opened.txt'), ...shared);
+      expect(readFileSync(file('opened.txt'), 'utf8')).toBe('Dear colleague');
+    });
 
     it('lets a gateway enrol and store a reading', async () => {
       const account = signedInAs(PATIENT, NODE.south);
