@@ -22,7 +22,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
-import { PATIENT_OPTION } from '../filter-options.ts';
+import { gapWarning, PATIENT_OPTION } from '../filter-options.ts';
 
 const MINUTES_DEFAULT = 120;
 const MINUTES_MAX = 72 * 60;
@@ -166,6 +166,7 @@ const open: Subcommand = async (client, { options, io }) => {
   for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released an invalid key share\n`);
   const { complete, summary, isLive } = opened;
   if (!complete) io.err(`warning: ${isLive ? LIVE : GAPS[summary]}\n`);
+  if (opened.unavailable.length > 0) io.err(gapWarning('unavailable'));
   const report = {
     records: records.size,
     receipts: opened.receipts.length,

@@ -103,7 +103,8 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
       ? jsonLine({ format, patient: toHex(patient), ...report, gap: report.gaps[0], ms })
       : reportText(report),
   );
-  return EXIT.ok;
+  // The rest has been written, but a script must know to try again later.
+  return report.gaps.includes('unavailable') ? EXIT.unavailable : EXIT.ok;
 }
 
 function reportText(report: ExportReport): string {

@@ -33,7 +33,8 @@ export interface FhirAccount {
   patients(asker: FhirCaller): Promise<readonly string[]>;
   /**
    * The records of these patients, keyed by patient id. Writes no audit line; see `report`.
-   * @param onFailure if given, a record that fails to load is left out instead of failing the call
+   * @param onFailure if given, a patient whose record fails to load is left out instead of failing the call, and so is
+   * an unavailable entry
    */
   views(
     patients: readonly string[],

@@ -51,6 +51,8 @@ export interface ChartView extends Indexed {
   readonly isComplete: boolean;
   /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
   readonly lacksKeys?: boolean;
+  /** The records that the node could not fetch. Such a view is never reused, and no write is decided from it. */
+  readonly unavailable?: readonly Hit[];
   /** The view lacks nothing but what a device still writes to a merged duplicate. */
   readonly lacksOnlyReadings?: boolean;
   /** The caller's scopes cover only some categories, so an answer must not claim to be complete. */
@@ -74,6 +76,11 @@ export interface ChartPart {
   readonly patient: string;
   readonly afterHeight: number;
   readonly types: readonly string[];
+}
+
+export interface ViewOptions extends CallOptions {
+  /** Leaves out a record that the node cannot fetch, instead of failing. */
+  readonly isTolerant?: boolean;
 }
 
 /** Records opened per batch, so that a long chart is not held in memory twice. */
@@ -144,14 +151,14 @@ export class ChartCache {
   }
 
   /** The current view, or one that is at most `ageMs` old. @throws ClientError */
-  view(scope: ChartScope, options: CallOptions, ageMs = 0): Promise<ChartView> {
+  view(scope: ChartScope, options: ViewOptions, ageMs = 0): Promise<ChartView> {
     const known = this.#known.get(scope);
     if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.chart);
     return this.#refreshes.run(() => this.#refresh(scope, options));
   }
 
   /** Like `view`, but opens only a part of the record. It is complete if nothing of that part is missing. */
-  part(part: ChartPart, options: CallOptions): Promise<ChartView> {
+  part(part: ChartPart, options: ViewOptions): Promise<ChartView> {
     return this.#refreshes.run(() => this.#refresh('all', options, part));
   }
 
@@ -175,7 +182,11 @@ export class ChartCache {
     this.#writes += 1;
   }
 
-  async #refresh(scope: ChartScope, options: CallOptions, part?: ChartPart): Promise<ChartView> {
+  async #refresh(
+    scope: ChartScope,
+    { isTolerant = false, ...options }: ViewOptions,
+    part?: ChartPart,
+  ): Promise<ChartView> {
     const slot = part ? 'part' : scope;
     const [startMs, writes] = [performance.now(), this.#writes];
     await this.#forgetErased(options);
@@ -202,9 +213,13 @@ export class ChartCache {
     const erased = this.#client.records.knownErasures();
     for (const id of this.#opened.keys()) if (erased.has(id)) this.#forget(id);
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
-    const isOpen = await this.#open(fresh, options);
+    // After a network restart, every copy of some records may be lost, and their senders must be able to repeat them.
+    const isRestarted = this.#term !== undefined;
+    const lacking = await this.#open(fresh, isTolerant || isRestarted, options);
+    const [isOpen, unavailable] = [lacking.length === 0, isRestarted ? [] : lacking];
     const complete = isListed && isOpen;
-    const kept = groupVersions(hits, this.#opened, await this.#client.records.writerRoles(hits, options));
+    const roles = await this.#client.records.writerRoles(hits, options);
+    const kept = groupVersions(hits, this.#opened, roles, new Set(unavailable));
     for (const [i, one] of kept.entries())
       if (hasDeskNumber(one)) kept[i] = await this.#deskNumbers.qualify(one, options);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
@@ -215,10 +230,12 @@ export class ChartCache {
       height,
       isComplete: complete,
       lacksKeys: gap !== undefined,
+      ...(unavailable.length > 0 && { unavailable }),
       lacksOnlyReadings: hasEntries && isOpen,
       erased: this.#erased,
     };
-    this.#known.set(slot, { chart, mark: isOpen ? mark : '', atMs: seenMs() });
+    if (unavailable.length > 0) this.#known.delete(slot);
+    else this.#known.set(slot, { chart, mark: isOpen ? mark : '', atMs: seenMs() });
     return chart;
   }
 
@@ -250,21 +267,20 @@ export class ChartCache {
     this.#known.clear();
   }
 
-  /** @returns false if every copy of some records was lost; the rest of the chart stays readable */
-  async #open(hits: readonly Hit[], options: CallOptions): Promise<boolean> {
+  /** @returns the records that the node cannot fetch */
+  async #open(hits: readonly Hit[], isTolerant: boolean, options: CallOptions): Promise<Hit[]> {
     const { records } = this.#client;
-    let isWhole = true;
+    const unavailable: Hit[] = [];
     for (let i = 0; i < hits.length; i += OPENED_TOGETHER) {
       const some = hits.slice(i, i + OPENED_TOGETHER);
-      const part =
-        this.#term === undefined
-          ? { records: await records.openAll(some, options), unavailable: [] }
-          : await records.openAvailable(some, options);
+      const part = isTolerant
+        ? await records.openAvailable(some, options)
+        : { records: await records.openAll(some, options), unavailable: [] };
       for (const record of part.records)
         this.#opened.set(toHex(record.hit.recordId), resourcesOf(record, this.#client.keys.id));
-      isWhole &&= part.unavailable.length === 0;
+      unavailable.push(...part.unavailable);
     }
-    return isWhole;
+    return unavailable;
   }
 
   async #noteErasures({ all, byKey }: Indexed, options: CallOptions): Promise<void> {
@@ -396,6 +412,7 @@ function groupVersions(
   hits: readonly Hit[],
   opened: ReadonlyMap<string, readonly Resource[]>,
   roles: ReadonlyMap<string, OpenedRecord['writerRole']>,
+  unavailable: ReadonlySet<Hit>,
 ): StoredResource[] {
   return correctionChains(hits)
     .flatMap(splitAtUpheld)
@@ -407,9 +424,13 @@ function groupVersions(
       });
       const [first, last] = [versions[0], versions.at(-1)];
       if (first === undefined || last === undefined || isReplaced(last.hit)) return [];
+      // An unavailable earlier version changes neither the resource's id nor its version number.
+      const lacking = chain.filter((hit) => unavailable.has(hit));
+      const [oldest = first.hit] = chain.filter((hit) => hit === first.hit || unavailable.has(hit));
       // A non-FHIR document yields two resources: its description and its bytes.
       return last.resources.map((_, part) => ({
-        id: first.id,
+        id: toHex(oldest.recordId),
+        ...(lacking.length > 0 && { unavailableVersions: lacking.length }),
         versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {
           const resource = resources[part];
           if (resource === undefined) return [];

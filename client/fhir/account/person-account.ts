@@ -69,7 +69,7 @@ export class PersonAccount extends ClientAccount {
     onFailure?: OnChartFailure,
   ): Promise<ChartViews> {
     const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
-    const unreported = { ...options, reports: 'on-disclosure' } as const;
+    const unreported = { ...options, reports: 'on-disclosure', isTolerant: onFailure !== undefined } as const;
     const load = (patient: string): Promise<ChartView> =>
       this.charts.get(patient).view(scope, unreported, ageMs);
     return await this.loadEach(patients, load, onFailure);

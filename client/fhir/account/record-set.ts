@@ -20,6 +20,7 @@ import {
 import { singlePatient } from './patient-matching.ts';
 import {
   isRecordOwner,
+  mayReplace,
   NO_PATIENT,
   patientAliases,
   withoutCopies,
@@ -47,6 +48,9 @@ export interface FhirRepository {
   /** Identifier systems in which a value belongs to one patient only. No other identifier selects a patient. */
   readonly numberSystems?: readonly string[] | undefined;
 }
+
+/** How a `RecordSet` loads records: all of them, or those that it can. */
+type Loading = 'charts' | 'listed';
 
 /** A search, with aliases resolved, and the records that it runs on. */
 interface SearchSelection {
@@ -156,7 +160,9 @@ export class RecordSet {
     const { account, shared } = this.repository;
     this.turn?.read(patients);
     const loaded = this.#loaded[scope];
-    const missing = patients.filter((patient) => LEDGER_ID.test(patient) && !loaded.has(patient));
+    const isLoaded = (patient: string): boolean =>
+      loaded.has(patient) && (onFailure !== undefined || loaded.get(patient)?.unavailable === undefined);
+    const missing = patients.filter((patient) => LEDGER_ID.test(patient) && !isLoaded(patient));
     for (const [patient, chart] of await account.views(missing, scope, this.caller, onFailure))
       loaded.set(patient, chart);
     return new Map(
@@ -169,7 +175,7 @@ export class RecordSet {
 
   /**
    * Like `charts`, for a response that lists several patients: a record that fails to load is empty and
-   * incomplete. Never decide a write from it, because a missing record may hold the match.
+   * incomplete, and an unavailable entry is left out. Never decide a write from it, because a missing record may hold the match.
    * @throws the first failure if no record loads
    */
   async listed(patients: readonly string[], scope?: ChartScope): Promise<ChartViews> {
@@ -249,9 +255,10 @@ export class RecordSet {
   }
 
   /** A visible resource, even a deleted one. @throws FhirError 410 if it was erased, 409 if its id is ambiguous */
-  async find(type: string, id: string): Promise<ResourceView | undefined> {
+  async find(type: string, id: string, load: Loading = 'charts'): Promise<ResourceView | undefined> {
     const patient = type === 'Patient' ? await this.patientId(id) : undefined;
-    if (patient !== undefined) return (await this.chart(patient))?.byKey.get(`Patient/${patient}`);
+    if (patient !== undefined)
+      return (await this[load]([patient])).get(patient)?.byKey.get(`Patient/${patient}`);
     const key = `${type}/${id}`;
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
@@ -270,6 +277,7 @@ export class RecordSet {
     const copies = await this.copies(
       key,
       among.filter((one) => this.isVisible(one) && one !== erasedBy),
+      load,
     );
     if (copies.length === 0 && erasedBy !== undefined) throw fhirError(410, 'deleted', `${key} was erased`);
     const found = withoutCopies(copies);
@@ -284,12 +292,24 @@ export class RecordSet {
     return current[0] ?? found[0];
   }
 
+  /** Like `find`, for a read. An unavailable record fails it only if that may be the resource, or a newer version of it. */
+  async findToRead(type: string, id: string): Promise<ResourceView | undefined> {
+    try {
+      return await this.find(type, id);
+    } catch (error) {
+      const view = await this.find(type, id, 'listed');
+      const unavailable = view && (await this.listed([view.patient])).get(view.patient)?.unavailable;
+      if (!view || !unavailable || unavailable.some((hit) => mayReplace(hit, view))) throw error;
+      return view;
+    }
+  }
+
   /**
    * Finds every copy of the resource with this key. By default, it also searches records that the caller
    * cannot see.
    */
-  async copies(key: string, among?: readonly string[]): Promise<ResourceView[]> {
-    const charts = await this.charts(among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]);
+  async copies(key: string, among?: readonly string[], load: Loading = 'charts'): Promise<ResourceView[]> {
+    const charts = await this[load](among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]);
     return [...charts.values()].flatMap(({ byKey }) => byKey.get(key) ?? []);
   }
 
@@ -304,11 +324,7 @@ export class RecordSet {
    * @param within the patient whose compartment is searched
    * @param load `charts` for the condition of a write, which needs every record
    */
-  async select(
-    asked: FhirSearchQuery,
-    within?: string,
-    load: 'listed' | 'charts' = 'listed',
-  ): Promise<SearchSelection> {
+  async select(asked: FhirSearchQuery, within?: string, load: Loading = 'listed'): Promise<SearchSelection> {
     const query = await this.resolve(asked, within);
     const { type, filters, includes, reverse, patients: named } = query;
     const isLinked =

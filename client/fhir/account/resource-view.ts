@@ -1,5 +1,6 @@
 import {
   authorshipOf,
+  categoryOf,
   createRecordContext,
   isObject,
   isSamePerson,
@@ -41,6 +42,8 @@ export interface StoredResource {
   /** The id of its first record, which stays the same when the resource changes. */
   readonly id: string;
   readonly versions: readonly StoredResourceVersion[];
+  /** The number of earlier versions that are missing from `versions` for now. */
+  readonly unavailableVersions?: number;
 }
 
 /** A resource as callers see it: with the server's id, version and references. */
@@ -107,7 +110,10 @@ export function buildResourceView(
   const { patient, key, kept, link = (stored) => stored } = init;
   const { resource: stored, timeMs } = newestVersion(kept);
   const { resourceType, id: _, meta, ...rest } = withoutServerTags(link(stored));
-  const version = { versionId: String(kept.versions.length), lastUpdated: new Date(timeMs).toISOString() };
+  const version = {
+    versionId: String(kept.versions.length + (kept.unavailableVersions ?? 0)),
+    lastUpdated: new Date(timeMs).toISOString(),
+  };
   return {
     key,
     resource: {
@@ -143,6 +149,15 @@ export const newestResource = (kept: StoredResource): Resource => newestVersion(
 
 /** Whether the server generated this Patient, because the record has none that it can read. */
 export const isPlaceholder = (view: ResourceView): boolean => view.createdMs === 0;
+
+/** Whether an unopened record may be a newer version of a resource, such as a later import. */
+export function mayReplace(
+  { compartment, timeMs }: Hit,
+  { kept, resource, updatedMs }: ResourceView,
+): boolean {
+  const category = newestVersion(kept).hit?.compartment.category ?? categoryOf(resource);
+  return compartment.category === category && timeMs >= updatedMs;
+}
 
 /** A record can also hold the Patient of a relative. */
 export const isRecordOwner = ({ key, patient }: ResourceView): boolean => key === `Patient/${patient}`;

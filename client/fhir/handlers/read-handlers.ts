@@ -50,7 +50,7 @@ export async function read(
   // An app with the `fhirUser` scope may read the resource of the user who approved it.
   if (!isHolder || user !== undefined || !request.access.knowsUser) request.access.require(type, 'r');
   if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
-  const found = await records.find(type, id);
+  const found = await (version === undefined ? records.findToRead(type, id) : records.find(type, id));
   const wanted =
     version === undefined ? found : found && versionViews(found).find((_, i) => String(i + 1) === version);
   const view = requireCurrent(wanted, request.path);

@@ -41,7 +41,13 @@ export function searchBundle(
     diagnostics: `the search parameter ${name.slice(0, 64)} was ignored`,
     expression: name,
   }));
-  if (!charts.every(({ isComplete }) => isComplete))
+  if (charts.some(({ unavailable }) => unavailable))
+    notes.push({
+      severity: 'warning',
+      code: 'incomplete',
+      diagnostics: 'some records are unavailable now, so results may be missing or outdated',
+    });
+  else if (!charts.every(({ isComplete }) => isComplete))
     notes.push({
       severity: 'warning',
       code: 'processing',

@@ -181,8 +181,10 @@ export class Indexer {
     const before = index.patients.get(patient);
     if (before === undefined || (await this.#indexAdditions(patient, before))) return;
     const cache = charts.get(patient);
-    const chart = await cache.view('all', this.#options);
-    const isPersonKnown = chart.isComplete || (await cache.view('person', this.#options)).isComplete;
+    // A patient who is not indexed yet cannot be read at all, so her available entries are better than none.
+    const options = { ...this.#options, isTolerant: before.coverage === undefined };
+    const chart = await cache.view('all', options);
+    const isPersonKnown = chart.isComplete || (await cache.view('person', options)).isComplete;
     const entry = index.patients.get(patient);
     if (entry === undefined || hasFullScope(entry.periods) !== hasFullScope(before.periods))
       return charts.drop(patient);
@@ -191,7 +193,7 @@ export class Indexer {
       (last, { updatedMs }) => Math.max(last, updatedMs),
       entry.changedMs,
     );
-    const isStale = entry !== before;
+    const isStale = entry !== before || chart.unavailable !== undefined;
     const mustReread = isStale && entry.mustReread === true;
     index.putRecord(
       patient,
@@ -199,6 +201,7 @@ export class Indexer {
       chart,
       cache.erasures,
     );
+    if (chart.unavailable) throw indexBehind('some records are unavailable');
     this.#failures.delete(patient);
   }
 

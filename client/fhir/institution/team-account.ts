@@ -142,7 +142,11 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     await this.#indexer.settle(patients);
     if (scope === 'person') return new Map(patients.map((patient) => [patient, this.#people(patient)]));
     this.requireFew(patients.length);
-    return await this.loadEach(patients, (patient) => this.#chart(patient, caller), onFailure);
+    return await this.loadEach(
+      patients,
+      (patient) => this.#chart(patient, caller, onFailure !== undefined),
+      onFailure,
+    );
   }
 
   override async close(): Promise<void> {
@@ -156,22 +160,31 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     return this.#indexer.failed.has(patient) ? { ...people, isComplete: false } : people;
   }
 
-  async #chart(patient: string, caller: FhirCaller): Promise<ChartView> {
+  async #chart(patient: string, caller: FhirCaller, isTolerant: boolean): Promise<ChartView> {
     // A patient can be discharged during a long request, such as an export.
     if (!this.#index.patients.has(patient)) return EMPTY_CHART;
     // A number or condition may have been looked up in this patient's outdated terms, so the request must not
     // proceed to a write.
     if (this.#indexer.failed.has(patient)) {
       this.#indexer.enqueue([patient]);
-      throw indexBehind("the latest changes to a patient's record could not be read yet");
+      if (!isTolerant) throw indexBehind("the latest changes to a patient's record could not be read yet");
     }
-    const [cache, options] = [this.charts.get(patient), { ...caller, reports: 'on-disclosure' } as const];
+    const [cache, options] = [
+      this.charts.get(patient),
+      { ...caller, reports: 'on-disclosure', isTolerant } as const,
+    ];
     const part = caller.part?.patient === patient ? await cache.part(caller.part, options) : undefined;
     const chart = part && this.#index.hasSameOwner(patient, part) ? part : await cache.view('all', options);
     if (this.scopeOf(patient, caller) !== 'summary') return chart;
     // The account may hold the whole record through a team that the caller is not in.
     const summary = indexResources([...chart.byKey.values()].filter(isInSummary));
-    return { ...summary, height: chart.height, isComplete: false, lacksKeys: true };
+    return {
+      ...summary,
+      height: chart.height,
+      isComplete: false,
+      lacksKeys: true,
+      ...(chart.unavailable && { unavailable: chart.unavailable }),
+    };
   }
 
   /** The care periods that give the caller access to a patient. */

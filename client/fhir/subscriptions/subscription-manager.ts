@@ -266,7 +266,11 @@ export class SubscriptionManager {
       const chart = charts?.get(patient);
       // Skip an incomplete view. Its missing records would be older than the delivery cursor when they
       // arrive, and would never be delivered.
-      if (charts === undefined || !(chart?.isComplete === true || chart?.lacksKeys === true)) {
+      if (
+        charts === undefined ||
+        chart?.unavailable ||
+        !(chart?.isComplete === true || chart?.lacksKeys === true)
+      ) {
         isCaughtUp = false;
         continue;
       }

@@ -15,6 +15,7 @@ import {
   type ExportFile,
   type Resource,
 } from '#client/clinical';
+import { ClientError } from '#node/api';
 import { chunks } from '../../network/collections.ts';
 import {
   listAttachedFiles,
@@ -117,9 +118,20 @@ export class ChartExport implements Completeness {
     return this.#unresolved;
   }
 
-  /** Returns an International Patient Summary as JSON. It is incomplete too if a share lacks key information. */
+  /**
+   * Returns an International Patient Summary as JSON. It is incomplete too if a share lacks key information.
+   * @throws ClientError if key information is unavailable, because the summary would read as if there were none
+   */
   async summary(): Promise<Completeness & { readonly bytes: Uint8Array }> {
     const [{ client, records }, timeMs, options] = [this.#context, this.#timeMs, this.#options];
+    const lacking = this.missing
+      .flatMap((gap) => (gap.reason === 'unavailable' && !records.share ? gap.records : []))
+      .filter(({ compartment }) => KEY_INFORMATION_CATEGORIES.some((name) => name === compartment.category));
+    if (lacking.length > 0) {
+      // Opening them again gives the node's error.
+      await records.open(lacking, options);
+      throw new ClientError('contended', { what: 'export' });
+    }
     const collector = new SummaryCollector<Hit>((hit) => resourcesOf(this.#selection.load(hit)), timeMs);
     for await (const record of this.records()) collector.add(record.hit, resourcesOf(record));
     const patient = await records.source.patient(options);

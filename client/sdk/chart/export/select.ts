@@ -38,7 +38,7 @@ export async function selectCurrent(
 ): Promise<Selection> {
   // A resumed export searches again too, so that it leaves out what was erased or corrected meanwhile.
   const found = await chart.source.search(scope, options);
-  const [readable, unreadable]: [Hit[], Hit[]] = [[], []];
+  const [readable, unreadable, unavailable]: [Hit[], Hit[], Hit[]] = [[], [], []];
   const listTypes = new Set<string>();
   const byResourceKey = new Map<string, Hit[]>();
   const index = (record: RecordContent): void => {
@@ -53,7 +53,7 @@ export async function selectCurrent(
       else byResourceKey.set(name, [hit]);
     }
   };
-  for await (const record of openUnreplaced(chart, found.hits, spool, options)) {
+  for await (const record of openUnreplaced(chart, found.hits, { spool, unavailable }, options)) {
     const isBroken = record.mediaType === 'application/fhir+json' && !parseRecordResource(record);
     (isBroken ? unreadable : readable).push(record.hit);
     index(record);
@@ -63,7 +63,7 @@ export async function selectCurrent(
     const inside = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
     const { hits } = await chart.find({ anyOf: [...listTypes], isByPeople: true }, options);
     const outside = hits.filter(({ recordId }) => !inside.has(toHex(recordId)));
-    for await (const record of openUnreplaced(chart, outside, spool, options)) index(record);
+    for await (const record of openUnreplaced(chart, outside, { spool, unavailable }, options)) index(record);
   }
   const spooled = loaderOf(spool);
   const roles = await chart.writerRoles([...readable, ...[...byResourceKey.values()].flat()], options);
@@ -87,6 +87,7 @@ export async function selectCurrent(
     ...completenessOf(
       searchGaps(found),
       (await chart.share?.gapsFor(scope, options)) ?? [],
+      recordGaps('unavailable', unavailable),
       recordGaps('unreadable', unreadable),
       await chart.replacedOutOfReach(found.hits, options),
     ),
@@ -118,11 +119,11 @@ function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {
   };
 }
 
-/** Opens records into the spool instead of the chart's cache, and skips erased ones. */
+/** Opens records into the spool instead of the chart's cache, and skips erased and unavailable ones. */
 async function* openUnreplaced(
   { source }: ChartRecords,
   hits: readonly Hit[],
-  spool: ExportSpool,
+  { spool, unavailable }: { readonly spool: ExportSpool; readonly unavailable: Hit[] },
   options: CallOptions,
 ): AsyncGenerator<RecordContent> {
   const wanted = withoutRepeatedHits(hits).filter((hit) => !isReplaced(hit));
@@ -135,8 +136,11 @@ async function* openUnreplaced(
         step.what === 'opened' ? { ...step, done: before + step.done, total: wanted.length } : step,
       );
     if (fresh.length === 0) onProgress({ what: 'opened', done: 0, total: 0 });
-    const opened =
-      fresh.length === 0 ? [] : (await source.open(fresh, { ...options, onProgress }, false)).records;
+    const { records: opened, unavailable: lacking } =
+      fresh.length === 0
+        ? { records: [], unavailable: [] }
+        : await source.open(fresh, { ...options, onProgress }, true);
+    unavailable.push(...lacking);
     spool.save(opened);
     await allowAbort(options);
     const byId = new Map(opened.map((record) => [toHex(record.hit.recordId), record]));

@@ -4,6 +4,7 @@ import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
+import type { Hit } from '../../records/search/search.ts';
 import type { Uploader } from '../../records/store/seal-and-upload.ts';
 import type { FalseRelease } from '../../keys/threshold/collect-releases.ts';
 import type { SummaryStatus } from './summary-status.ts';
@@ -15,7 +16,12 @@ export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as
 export interface EmergencyOpening {
   /** The newest version of each record that the emergency opens. */
   readonly records: readonly OpenedRecord[];
-  /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
+  /** The records that the node cannot fetch now. */
+  readonly unavailable: readonly Hit[];
+  /**
+   * True when the summary is `current`, every record opened, and no keyword narrowed the search. Otherwise an allergy may
+   * be missing.
+   */
   readonly complete: boolean;
   readonly summary: SummaryStatus;
   /**

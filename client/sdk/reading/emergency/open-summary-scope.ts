@@ -15,7 +15,7 @@ import { uniqueBy } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
-import type { SearchResult } from '../../records/search/search.ts';
+import type { Hit, SearchResult } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
 import { hasOtherFormat, isSummary, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
@@ -32,7 +32,7 @@ interface Parts {
 
 /**
  * Opens the stored summary, which also quotes entries outside the scope, such as a blood group or an implant.
- * If it is behind or has another format, everything inside the scope is read from the chart instead.
+ * If it is behind, unavailable or in another format, everything inside the scope is read from the chart instead.
  */
 export async function openSummaryScope(
   parts: Parts,
@@ -56,16 +56,18 @@ export async function openSummaryScope(
     (hit) =>
       !isReplaced(hit) && (!isAll || hit.compartment.category === category || hit.height >= coveredHeight),
   );
-  const stored = await chart.open(hits, options);
-  const summary = hasOtherFormat(stored) || found.gap === 'duplicate' ? 'behind' : status;
+  const { records: stored, unavailable } = await chart.openAvailable(hits, options);
+  const isBehind = hasOtherFormat(stored) || found.gap === 'duplicate' || unavailable.length > 0;
+  const summary = isBehind ? 'behind' : status;
   const isCurrent =
     summary === 'current' ||
     (summary === 'devices' && hits.every(({ compartment }) => compartment.category === category));
-  const { entries, isLive } =
-    isAll && !isCurrent ? await readLive(chart, options) : { entries: [], isLive: false };
+  const { entries, lacking, isLive } =
+    isAll && !isCurrent ? await readLive(chart, options) : { entries: [], lacking: [], isLive: false };
   const all = withCorrectionsMarked(uniqueBy([...entries, ...stored], ({ hit }) => idOf(hit)));
   return {
     records: all.map((record) => (isLive && isSummary(record) ? summaryRemainder(record, all) : record)),
+    unavailable: uniqueBy([...unavailable, ...lacking], idOf),
     complete: summary === 'current' && found.complete && isAll,
     summary,
     isLive,
@@ -79,7 +81,7 @@ export async function openSummaryScope(
 async function readLive(
   chart: ChartRecords,
   options: CallOptions,
-): Promise<{ entries: OpenedRecord[]; isLive: boolean }> {
+): Promise<{ entries: OpenedRecord[]; lacking: readonly Hit[]; isLive: boolean }> {
   const { records, missing, checkpoint } = await readKeyPart(chart, { part: 'key' }, options);
   // The reading always lacks the keys outside the scope, so only a search inside it shows whether others are missing.
   const scope = { categories: SUMMARY_SOURCE_CATEGORIES, isByPeople: true };
@@ -91,6 +93,7 @@ async function readLive(
     entries: records.filter(
       (record) => !isQuoted(record) && scopeOfCategory(record.hit.compartment.category) === 'summary',
     ),
+    lacking: missing.find(({ reason }) => reason === 'unavailable')?.records ?? [],
     isLive:
       (complete || gap === 'duplicate') &&
       missing.every(({ reason }) => reason === 'keys-missing' || reason === 'duplicate'),

@@ -52,6 +52,12 @@ export interface OpenOptions extends CallOptions {
   readonly onUnavailable?: (hit: Hit) => void;
 }
 
+/** Options with which an opening leaves out the records that the node cannot get, and adds them to `unavailable`. */
+export const skippingUnavailable = (options: CallOptions, unavailable: Hit[] = []): OpenOptions => ({
+  ...options,
+  onUnavailable: (hit) => void unavailable.push(hit),
+});
+
 export interface AnchoredHeader {
   readonly hit: Hit;
   readonly header: RecordHeader;

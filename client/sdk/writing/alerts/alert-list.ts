@@ -5,7 +5,7 @@ import { ALERT_KEYWORD, CATEGORIES, urgentResults, type Resource, type UrgentRes
 import { ClientError } from '#node/api';
 import { isReplaced } from '../../records/store/versions.ts';
 import type { Connection } from '../../network/connection.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { skippingUnavailable, type OpenedRecord } from '../../records/store/open-record.ts';
 import type { Records } from '../../records/store/records.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit, SearchResult } from '../../records/search/search.ts';
@@ -15,6 +15,8 @@ import { joinNews2, storedNews2, type ScoredResult } from './news2-keyword.ts';
 
 /** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
 const RESULTS_KEPT_MAX = 10_000;
+/** The categories in which a withheld entry may be a result. */
+const RESULT_CATEGORIES = ['laboratory', 'vital-signs', 'imaging', 'survey', 'document', 'other'];
 const UNREADABLE: UrgentResult = {
   run: '',
   resource: { resourceType: 'Observation' },
@@ -45,6 +47,8 @@ export interface Alert {
 /** A list of alerts, newest first. An empty one means "none" only if it is `complete`. */
 export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
   readonly alerts: readonly Alert[];
+  /** Urgent records that the node cannot fetch now. They are among the alerts, without a code. @internal */
+  readonly unavailable?: readonly Hit[];
 }
 
 /** Filters for `alerts.list`. */
@@ -83,11 +87,15 @@ export class AlertLister {
       .map((hit, i) => ({ hit, acknowledgement: acknowledgements[i] ?? null }))
       .filter(isWanted)
       .toSorted((a, b) => a.hit.timeMs - b.hit.timeMs);
+    const unavailable: Hit[] = [];
     await this.#open(
       query,
       listed.map(({ hit }) => hit),
-      options,
+      skippingUnavailable(options, unavailable),
     );
+    const resultsIn = (hit: Hit): readonly ScoredResult[] =>
+      this.#results.get(toHex(hit.recordId)) ??
+      (unavailable.includes(hit) ? [{ ...UNREADABLE, run: toHex(hit.recordId) }] : []);
     await Promise.all(
       listed.map(async (one) => {
         const original = this.#originals.get(toHex(one.hit.recordId));
@@ -98,9 +106,7 @@ export class AlertLister {
     );
     const results = listed
       .filter(isWanted)
-      .flatMap((one) =>
-        (this.#results.get(toHex(one.hit.recordId)) ?? []).map((result) => ({ ...one, ...result })),
-      );
+      .flatMap((one) => resultsIn(one.hit).map((result) => ({ ...one, ...result })));
     // Group corrected values separately, so that one never represents a run of values that are still current.
     const runs = Map.groupBy(
       joinNews2(results),
@@ -114,18 +120,39 @@ export class AlertLister {
       return { resource, timeMs: timeMs ?? hit.timeMs, hit, hits, acknowledgement };
     });
     const { complete, gap } = found;
-    return { alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs), complete, ...(gap && { gap }) };
+    return {
+      alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs),
+      complete: complete && unavailable.length === 0,
+      ...(gap && { gap }),
+      ...(unavailable.length > 0 && { unavailable }),
+    };
   }
 
-  search(
+  async search(
     source: AlertSource,
     query: { anyOf: string[]; sinceMs: number; categories?: readonly string[]; isByPeople?: boolean },
     options: CallOptions,
   ): Promise<SearchResult> {
     const wanted = { ...query, keywords: '*' };
-    return 'grant' in source
-      ? this.#sharing.search({ ...wanted, grant: source.grant }, options)
-      : this.#records.search({ categories: CATEGORIES, ...wanted, patient: source.patient }, options);
+    if (!('grant' in source))
+      return await this.#records.search(
+        { categories: CATEGORIES, ...wanted, patient: source.patient },
+        options,
+      );
+    const shared = { ...wanted, grant: source.grant };
+    const found = await this.#sharing.search(shared, options);
+    if (found.gap !== 'withheld' || (await this.#mayHideResults(shared, options))) return found;
+    const { gap: _withheld, ...rest } = found;
+    return { ...rest, complete: true };
+  }
+
+  /** A withheld medicine or diagnosis leaves a share's results complete. */
+  async #mayHideResults(query: Parameters<Sharing['search']>[0], options: CallOptions): Promise<boolean> {
+    const { terms } = await this.#sharing.open(query.grant, options);
+    const categories = RESULT_CATEGORIES.filter((name) =>
+      terms.compartments.some(({ compartment }) => compartment.name.category === name),
+    );
+    return categories.length > 0 && !(await this.#sharing.search({ ...query, categories }, options)).complete;
   }
 
   async acknowledgements(

@@ -20,6 +20,7 @@ import {
 import {
   fetchVerifiedHeaders,
   openUnlessErased,
+  skippingUnavailable,
   type OpenedRecord,
 } from '../../../records/store/open-record.ts';
 import type { HolderInstitution } from '../../../keys/threshold/verify-conversion.ts';
@@ -78,9 +79,14 @@ export async function openDeposit(
   const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
   const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
   const batches: OpenedBatch[] = [{ ...index, records: [] }];
+  const unavailable: Hit[] = [];
+  const tolerant = skippingUnavailable(options, unavailable);
   for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
     const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
-    batches.push(await openBatch(connection, emergencyContext, { compartment, hits: batch }, options));
+    const opened = await openBatch(connection, emergencyContext, { compartment, hits: batch }, tolerant);
+    if (opened) batches.push(opened);
+    else if (!batch.some((hit) => unavailable.includes(hit)))
+      throw new ClientError('not-found', { what: 'erased record' });
     options.onProgress?.({
       what: 'opened',
       done: Math.min(i + batch.length, hits.length),
@@ -89,9 +95,10 @@ export async function openDeposit(
   }
   const falseAnswers = batches.flatMap(({ releases }) => releases.lies);
   const records = batches.flatMap((batch) => batch.records);
-  const status = hasOtherFormat(records) || isElsewhere ? 'behind' : summary;
+  const status = hasOtherFormat(records) || isElsewhere || unavailable.length > 0 ? 'behind' : summary;
   return {
     records,
+    unavailable,
     complete: status === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
     summary: status,
     isLive: false,
@@ -131,15 +138,16 @@ interface ReleaseBasis {
   readonly proof: EmergencyProof;
 }
 
+/** Undefined if each of the records is erased or unavailable. */
 async function openBatch(
   connection: Connection,
   emergencyContext: EmergencyContext,
   { compartment, hits }: { readonly compartment: DelegateCompartment; readonly hits: readonly Hit[] },
   options: CallOptions,
-): Promise<OpenedBatch> {
+): Promise<OpenedBatch | undefined> {
   const { backend } = connection;
   const anchored = await fetchVerifiedHeaders(connection, hits, options);
-  if (anchored.length === 0) throw new ClientError('not-found', { what: 'erased record' });
+  if (anchored.length === 0) return undefined;
   const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
   if (wanted.some(({ slot }) => slot < 0))
     throw errorFor('compartment-locked', { what: 'the record has no slot of this compartment' });
