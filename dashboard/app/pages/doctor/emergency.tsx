@@ -227,6 +227,9 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
       {gap === null ? null : (
         <Notice tone={gap === 'behind' ? 'halt' : 'wait'} {...titleAndText(`doctor.emergency.${gap}`)} />
       )}
+      {opened.unavailable === 0 ? null : (
+        <Notice tone="halt" {...titleAndText('doctor.emergency.unavailable')} />
+      )}
       {livePatient === null ? null : (
         <p class="no-print">
           <a href={`/doctor/patients/${livePatient}`}>{t('doctor.emergency.chart')}</a>

@@ -146,6 +146,8 @@ export interface EmergencyOpened extends OpeningReceipts {
    * (`live`), or only device readings (`devices`). Null if it is complete.
    */
   gap: 'behind' | 'live' | 'devices' | null;
+  /** The number of records that the node cannot fetch now. */
+  unavailable: number;
   /** `read` is null for a record that is not a FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
   /** The patient's id, if the chart can also be opened with the summary scope. */
@@ -193,6 +195,7 @@ export async function openEmergencyAsDoctor(
         };
       }),
     count: current.length,
+    unavailable: opened.unavailable.length,
     height,
     threshold: setting?.threshold ?? 0,
     livePatient: found && setting?.kind === 'live' ? toHex(found.patient) : null,
