@@ -49,7 +49,8 @@ export function markStaffEntry(stored: Uint8Array): Uint8Array {
     : bytes;
 }
 
-function withMember(bytes: Uint8Array, name: string, value: unknown): Uint8Array {
+/** Sets one member of a JSON object, and keeps all other bytes. */
+export function withMember(bytes: Uint8Array, name: string, value: unknown): Uint8Array {
   const splice = (start: number, end: number, text: string): Uint8Array =>
     concatBytes(bytes.subarray(0, start), utf8(text), bytes.subarray(end));
   try {

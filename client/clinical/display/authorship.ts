@@ -3,6 +3,7 @@ import { changeOf } from '../identity/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
 import type { JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
+import { mayBeOtherPatient } from '../identity/undone-merge.ts';
 
 /** One author of a line. The name is filled in only if the reader may open the author's profile. */
 export interface LineAuthor extends Pick<Authorship, 'kind' | 'writer' | 'isImported'> {
@@ -34,12 +35,17 @@ export const authorsPhrase = (authors: readonly LineAuthor[] = []): Phrase =>
     ),
   );
 
+/** Warns about the copy of a merge that was undone. Returns '' for any other entry. */
+export const otherPatientPhrase = (resource: unknown): Phrase =>
+  mayBeOtherPatient(resource) ? keyedPhrase('other-patient') : '';
+
 /** Names who copied or refiled an entry, e.g. `refiled by the patient`. Returns '' if its author's own record was read. */
 export function refilingPhrase(resource: JsonObject): Phrase {
   const { copiedBy, refiledBy } = authorshipOf(resource) ?? {};
   const copied = copiedBy ? keyedPhrase('copied-by', { who: authorNamePhrase({ kind: copiedBy }) }) : '';
-  if (refiledBy === undefined) return copied;
-  return joinPhrases([copied, keyedPhrase('refiled-by', { who: authorNamePhrase({ kind: refiledBy }) })]);
+  const warned = mayBeOtherPatient(resource) ? joinPhrases([otherPatientPhrase(resource), copied]) : copied;
+  if (refiledBy === undefined) return warned;
+  return joinPhrases([warned, keyedPhrase('refiled-by', { who: authorNamePhrase({ kind: refiledBy }) })]);
 }
 
 /**

@@ -24,6 +24,8 @@ export interface Authorship {
   readonly refiledBy?: AuthorKind;
   /** The clinician who copied the writer's record from a merged duplicate. Only she vouches for its content. */
   readonly copiedBy?: AuthorKind;
+  /** See `Origin.duplicate`. @internal */
+  readonly duplicate?: string;
 }
 
 /** The property key for authorship. A symbol survives `{ ...resource }` but is not serialised to JSON. */
@@ -102,14 +104,19 @@ export function readEntryAuthorship({ extension }: JsonObject): Authorship | und
   }
   if (!isObject(value)) return undefined;
   const kind = AUTHOR_KINDS.find((one) => one === value['kind']);
-  const [writer, record, previous, corrects] = ['writer', 'record', 'previous', 'corrects'].map(
-    (name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0],
-  );
+  const [writer, record, previous, corrects, duplicate] = [
+    'writer',
+    'record',
+    'previous',
+    'corrects',
+    'duplicate',
+  ].map((name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0]);
   const timeMs = new Date(Number(value['timeMs'])).getTime();
   if (!kind || !writer || !record || Number.isNaN(timeMs)) return undefined;
   const copiedBy = AUTHOR_KINDS.find((one) => one === value['copiedBy']);
   const links = {
     ...(copiedBy && { copiedBy }),
+    ...(duplicate && { duplicate }),
     ...(previous && { previous }),
     ...(corrects && { corrects }),
   };

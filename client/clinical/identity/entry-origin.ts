@@ -28,7 +28,11 @@ export interface ExportNote {
 export const exportDigestOf = (resource: Uint8Array): string => digestHex(digest64(compactJson(resource)));
 
 /** The value of `Bundle.entry.extension`. */
-export function originExtension({ copy: _copy, ...values }: Origin & ExportNote): JsonObject[] {
+export function originExtension({
+  copy: _copy,
+  duplicate: _duplicate,
+  ...values
+}: Origin & ExportNote): JsonObject[] {
   const members = Object.entries(values).map(([url, valueString]) => ({ url, valueString }));
   return [
     { url: EXTENSION_URL, ...(members.length === 0 ? { valueString: 'unknown' } : { extension: members }) },

@@ -13,6 +13,7 @@ import { decimalOf } from '../datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
+import { isForeignTo } from './undone-merge.ts';
 
 /**
  * Maximum number of later resources with the same id that a resource is compared with. It keeps the time
@@ -36,6 +37,7 @@ export function findVersions(all: readonly Resource[]): Versions {
   const [superseded, clashing] = [new Set<Resource>(), new Set<Resource>()];
   const links = ledgerCorrections(all);
   const supersede = (older: Resource, newer: Resource): void => {
+    if (isForeignTo(newer, older)) return;
     if (standsBeside(newer, older)) links.push([newer, older]);
     else if (!isLinked(older, newer) && !outlasts(older, newer)) superseded.add(older);
   };

@@ -28,6 +28,7 @@ import { convertObservation } from './measurements.ts';
 import { convertMedicine } from './medicines.ts';
 import type { OmissionReason } from './tables.ts';
 import { textDoubts } from './text-doubts.ts';
+import { mayBeOtherPatient } from '../identity/undone-merge.ts';
 
 /** The current version of an entry. Ids are hex. */
 export interface SourceEntry {
@@ -214,7 +215,8 @@ function exclusionOf(resource: Resource, { chart, facts }: Survey): OmissionReas
   if (chart.isSuperseded(resource)) return 'replaced';
   const isListedOther =
     originOf(resource).about !== 'patient' && facts.others?.includes(digestOf(subjectKey(resource)));
-  if (isListedOther || otherSubject(resource, chart) !== null) return 'other-person';
+  if (isListedOther || mayBeOtherPatient(resource) || otherSubject(resource, chart) !== null)
+    return 'other-person';
   const isNegated = isDoNotPerform(resource) && resource.resourceType !== 'MedicationRequest';
   if (isNegated || !hasOnlyKnownModifiers(resource)) return 'not-understood';
   return absenceStatement(resource) && 'absence';

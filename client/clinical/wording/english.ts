@@ -359,6 +359,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'patient-correction': 'patient’s correction, not confirmed by a clinician',
   'guardian-correction': 'guardian’s correction, not confirmed by a clinician',
   'stated-by': 'stated by {who}',
+  'other-patient': 'may belong to another patient',
   'copied-by': 'copied from a duplicate record by {who}',
   'refiled-by': 'refiled by {who}',
   'imported-by': 'imported by {who}',

@@ -116,6 +116,8 @@ export class ChartCache {
   readonly #deskNumbers: DeskNumbers;
   readonly #opened = new Map<string, readonly Resource[]>();
   readonly #known = new Map<ChartScope | 'part', Known>();
+  /** The `merges` of the cached records that have any, by hex id. */
+  readonly #merges = new Map<string, readonly string[]>();
   #keys: ErasureMemory['keys'];
   #erased: readonly ResourceView[];
   readonly #refreshes = new SerialQueue();
@@ -190,6 +192,8 @@ export class ChartCache {
     const slot = part ? 'part' : scope;
     const [startMs, writes] = [performance.now(), this.#writes];
     await this.#forgetErased(options);
+    if (await this.#client.records.hasMergeChanged(new Set([...this.#merges.values()].flat()), options))
+      for (const id of this.#merges.keys()) this.#forget(id);
     const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
     const {
       hits: listed,
@@ -276,8 +280,11 @@ export class ChartCache {
       const part = isTolerant
         ? await records.openAvailable(some, options)
         : { records: await records.openAll(some, options), unavailable: [] };
-      for (const record of part.records)
-        this.#opened.set(toHex(record.hit.recordId), resourcesOf(record, this.#client.keys.id));
+      for (const record of part.records) {
+        const id = toHex(record.hit.recordId);
+        this.#opened.set(id, resourcesOf(record, this.#client.keys.id));
+        if (record.merges) this.#merges.set(id, record.merges);
+      }
       unavailable.push(...part.unavailable);
     }
     return unavailable;
@@ -313,6 +320,7 @@ export class ChartCache {
 
   #forget(id: string): void {
     this.#opened.delete(id);
+    this.#merges.delete(id);
     this.#known.clear();
   }
 }

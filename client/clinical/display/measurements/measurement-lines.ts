@@ -56,7 +56,11 @@ function readingsPhrase(
       ? '–'
       : boundedText(decimalText(Number((reading.value * factor).toFixed(places))), reading.bound),
   );
-  return joinPhrases([joinPhrases(numbers, between), unit], ' ');
+  const isDoubted = readings.some((reading) => reading?.mayBeOtherPatient);
+  return withAsides(
+    joinPhrases([joinPhrases(numbers, between), unit], ' '),
+    isDoubted ? keyedPhrase('other-patient') : '',
+  );
 }
 
 /** Formats the latest value of a vital sign, e.g. `120/80 mmHg`. */

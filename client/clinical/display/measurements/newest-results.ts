@@ -12,6 +12,7 @@ import type { ResourceDisplay } from '../types.ts';
 import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf, testIdentity } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
+import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
 export interface DatedResult {
@@ -30,6 +31,7 @@ export function datedResult(resource: Resource, written: string | null | undefin
 
 const isSettled = ({ resource }: DatedResult, context: RecordContext): boolean =>
   !hasRejectedSpecimen(resource, context) &&
+  !mayBeOtherPatient(resource) &&
   !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
   resource['dataAbsentReason'] === undefined;
 

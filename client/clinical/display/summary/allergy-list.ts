@@ -20,6 +20,7 @@ import {
   type Listing,
   type SourceNamer,
 } from './entry.ts';
+import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
 const isCurrent = ({ display }: Entry): boolean => display.standing === 'current';
 const isAllergyResource = ({ resource }: Entry): boolean => resource.resourceType === 'AllergyIntolerance';
@@ -33,6 +34,7 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
     (a, b) =>
       Number(isCurrent(b)) - Number(isCurrent(a)) ||
       allergyRiskRank(b.resource) - allergyRiskRank(a.resource) ||
+      Number(mayBeOtherPatient(a.resource)) - Number(mayBeOtherPatient(b.resource)) ||
       newestFirst(a, b),
   );
   const substances = groupByName(sorted, ({ resource }) => resource['code']);
@@ -48,7 +50,9 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
       ]);
       return i === 0 ? entry : keyedPhrase('another-entry', { entry });
     });
-    const warning = same.every(isCurrent) ? '' : keyedPhrase('entries-disagree');
+    const warning = same.every((one) => isCurrent(one) || mayBeOtherPatient(one.resource))
+      ? ''
+      : keyedPhrase('entries-disagree');
     return [{ ...main, entries: same, text: joinPhrases([...parts, warning], '; ') }];
   });
   const omitted = substances.filter((same) => !same.some(isCurrent)).flat();
@@ -57,7 +61,7 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
 
 /** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reaction. */
 export function shortAllergyPhrase(main: Item, language: string): Phrase {
-  const entries = ownEntries(main);
+  const entries = ownEntries(main).filter((entry) => isCurrent(entry) || !mayBeOtherPatient(entry.resource));
   const current = entries.filter(isCurrent);
   const name = main.display.statement;
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';
@@ -70,6 +74,7 @@ export function shortAllergyPhrase(main: Item, language: string): Phrase {
   const has = (member: string, code: RegExp) => (entry: Entry) =>
     conceptCodes(entry.resource[member]).some((one) => code.test(one));
   const risk = joinPhrases([
+    current.every(({ resource }) => mayBeOtherPatient(resource)) ? keyedPhrase('other-patient') : '',
     current.some(has('criticality', /^(high|crith)$/i)) ? keyedPhrase('high-risk') : '',
     current.every(has('verificationStatus', /^(unconfirmed|presumed)$/)) ? keyedPhrase('unconfirmed') : '',
     disputed,

@@ -13,6 +13,7 @@ import { displayResource } from '../display-resource.ts';
 import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } from './document-sections.ts';
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
 import { buildGroups, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
+import { mayBeOtherPatient, OTHER_PATIENT_TAG } from '../../identity/undone-merge.ts';
 
 export interface Extract {
   readonly section: ExtractSection;
@@ -77,9 +78,13 @@ export function extractResource(
   { section, sources, date, parts }: Extract,
   ids: readonly string[],
 ): Resource {
+  const tag = [
+    ...(authorshipOf(sources[0])?.isImported ? [IMPORTED_TAG] : []),
+    ...(mayBeOtherPatient(sources[0]) ? [OTHER_PATIENT_TAG] : []),
+  ];
   return {
     resourceType: 'Composition',
-    meta: authorshipOf(sources[0])?.isImported ? { tag: [IMPORTED_TAG] } : undefined,
+    meta: tag.length > 0 ? { tag } : undefined,
     status: 'final',
     type: { coding: [{ system: EXTRACT_SYSTEM, code: section }] },
     date,

@@ -16,6 +16,7 @@ import {
   authorsOf,
   authorsPhrase,
   dayOf,
+  otherPatientPhrase,
   refilingPhrase,
   type LineAuthor,
 } from '../authorship.ts';
@@ -61,6 +62,7 @@ import {
 } from '../../meaning/sections.ts';
 import { notesPhrase } from '../../datatypes/value.ts';
 import { isNarrowTitle } from '../../meaning/section-title.ts';
+import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
 /** A text that is shown as it was written. */
 export interface Quote extends Entry {
@@ -276,14 +278,21 @@ function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Mat
     else if (absence === undefined && isCodedUnknown(resource))
       quotesFor(section, materials).push({
         ...entry,
-        source: '',
+        source: otherPatientPhrase(resource),
         text: keyedPhrase('quoted', { text: joinPhrases([display.statement, note], '; ') }),
         kind: 'note',
       });
     else if (absence === undefined) entries.push(section === own ? entry : withPlace(entry));
+    else if (mayBeOtherPatient(resource) && isEmptyPhrase(note)) omitted.push(omit(entry, 'absence'));
     else if (isEmptyPhrase(note)) absences.push(statedAbsence(entry, absence));
     // The note may qualify the "none", so both are quoted as written.
-    else quotes.push({ ...entry, source: '', text: [absence.text, '; ', note], kind: 'text' });
+    else
+      quotes.push({
+        ...entry,
+        source: otherPatientPhrase(resource),
+        text: [absence.text, '; ', note],
+        kind: 'text',
+      });
   }
 }
 
@@ -319,6 +328,7 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
     else if (display.standing === 'ended' || (part.section === 'pregnancy' && ageMs >= PREGNANCY_MS))
       omitted.push(omit(entry, 'earlier'));
     else if (part.kind === 'not-shared') omitted.push(omit(entry, part.kind));
+    else if (part.kind === 'absence' && mayBeOtherPatient(resource)) omitted.push(omit(entry, 'absence'));
     else if (part.kind === 'absence') absences.push(statedAbsence(entry, part.absence, part.asOf));
     else if (part.kind !== 'listed') {
       const { kind, text, rest } = part;

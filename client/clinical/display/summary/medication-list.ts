@@ -34,6 +34,7 @@ import { substancesIn } from '../../meaning/same-drug.ts';
 import { briefNotePhrase } from './medicine-line.ts';
 import { medicationEntry, type MedicationEntry, type MedicationState } from './medication-state.ts';
 import type { MedicationSectionId, OmissionReason } from '../../meaning/sections.ts';
+import { isForeignTo, mayBeOtherPatient } from '../../identity/undone-merge.ts';
 
 interface MedicationList {
   readonly items: readonly (Item & { readonly section: MedicationSectionId })[];
@@ -105,7 +106,9 @@ export function buildMedicationList(
   const replaced = new Set(
     read.flatMap(({ resource, state }) =>
       REPLACING.has(state)
-        ? linksOf(resource, ['priorPrescription']).filter((prior) => !yieldsTo(resource, prior))
+        ? linksOf(resource, ['priorPrescription']).filter(
+            (prior) => !yieldsTo(resource, prior) && !isForeignTo(resource, prior),
+          )
         : [],
     ),
   );
@@ -184,6 +187,7 @@ const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
  * show otherwise.
  */
 function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: LinkReader): boolean {
+  if (isForeignTo(stop.resource, open.resource)) return false;
   if (linksOf(stop.resource, BASES).includes(open.resource)) return true;
   // A change of dose or a renewal closes the old prescription and writes the new one at the same time.
   const stopsAnother = linksOf(stop.resource, ['priorPrescription', 'basedOn']).length > 0;
@@ -287,8 +291,10 @@ export function isStoppedByName(
   const own = read.filter(({ resource }) => open.includes(resource));
   return read
     .filter(
-      ({ display: { statement } }) =>
-        !isEmptyPhrase(statement) && (isSaidIn(statement, name) || isSaidIn(name, statement)),
+      ({ resource, display: { statement } }) =>
+        !mayBeOtherPatient(resource) &&
+        !isEmptyPhrase(statement) &&
+        (isSaidIn(statement, name) || isSaidIn(name, statement)),
     )
     .some((entry) =>
       entry.state === 'stopped'
@@ -304,24 +310,35 @@ type DrugItem = MedicationList['items'][number];
 /** The line for one name, from its entries, newest first; undefined if all of them are closed. */
 function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugItem | undefined {
   const { linksOf, replaced } = reader;
+  const rankOf = ({ resource }: Entry): number =>
+    2 * Number(mayBeOtherPatient(resource)) + Number(replaced.has(resource));
   const having = (...states: MedicationState[]): MedicationEntry[] =>
     states
       .flatMap((state) => drug.filter((entry) => entry.state === state))
-      .toSorted((a, b) => Number(replaced.has(a.resource)) - Number(replaced.has(b.resource)));
+      .toSorted((a, b) => rankOf(a) - rankOf(b));
   // A supply request is listed only if no other entry describes how the drug is used.
   const [state, section] = SECTION_BY_STATE.find(([one]) => having(one).length > 0) ?? [
     'supply',
     'drugs-planned',
   ];
   const [main] = having(state);
-  if (main === undefined || (state === 'supply' && having('stopped', 'over').length > 0)) return undefined;
+  if (main === undefined) return undefined;
+  const isForeign = ({ resource }: Entry): boolean => isForeignTo(resource, main.resource);
+  if (state === 'supply' && !having('stopped', 'over').every(isForeign)) return undefined;
   const stops = (state === 'paused' ? having('stopped') : having('stopped', 'paused')).filter((stop) =>
     contradicts(stop, main, linksOf),
   );
   const isDisputed = stops.length > 0 && (state === 'taken' || state === 'paused');
   const open = state === 'supply' ? having('supply') : having('taken', 'paused', 'planned');
   // An earlier stop is history, but its reason may still matter: "stopped after a bleed".
-  const entries = [...new Set([main, ...open, ...stops, ...having('stopped').filter(hasReason)])];
+  const entries = [
+    ...new Set([
+      main,
+      ...open,
+      ...stops,
+      ...having('stopped').filter((stop) => hasReason(stop) || isForeign(stop)),
+    ]),
+  ];
   const doses = having('taken')
     .filter(({ resource }) => !replaced.has(resource))
     .map(({ display }) => valuePhrase({ ...display, note: '' }));

@@ -6,6 +6,8 @@ import { decimalOf } from '../../datatypes/decimal.ts';
 import { joinPhrases, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
+import { otherPatientPhrase } from '../authorship.ts';
 
 /** An upcoming appointment. */
 export interface UpcomingAppointment {
@@ -38,7 +40,7 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
   if (standing === 'void' || standing === 'ended') return undefined;
   return {
     resource,
-    what: statement,
+    what: mayBeOtherPatient(resource) ? [statement, ' (', otherPatientPhrase(resource), ')'] : statement,
     aside: valuePhrase(display),
     status: joinPhrases(labels),
     isOff: standing === 'not-done',

@@ -1,7 +1,13 @@
 /** Entries as a chart returns them: a resource with its author and time. */
 import { fromHex, toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { authorshipOf, withholdingOf, type AuthorKind, type Resource } from '#client/clinical';
+import {
+  authorshipOf,
+  mayBeOtherPatient,
+  withholdingOf,
+  type AuthorKind,
+  type Resource,
+} from '#client/clinical';
 import { uniqueIds } from '../../network/collections.ts';
 import { readableProfile } from '../../people/registration/readable-profile.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -51,6 +57,11 @@ export interface ChartEntry {
    * `timeMs`, but only this clinician vouches that it had this content.
    */
   readonly copiedBy?: ChartAuthor;
+  /**
+   * Set if the entry came from a duplicate whose merge was undone. A doctor keeps it with `chart.update`, or marks it as
+   * entered in error.
+   */
+  readonly mayBeOtherPatient?: true;
   /** When the network committed it. */
   readonly timeMs: number;
   /** The underlying record, for the methods of `client.records` and `client.files`. */
@@ -123,6 +134,7 @@ export async function entriesOf(
         ...(corrects && { corrects }),
         ...(refiledBy && { refiledBy }),
         ...(copiedBy && { copiedBy }),
+        ...(mayBeOtherPatient(resource) && { mayBeOtherPatient: true }),
         timeMs: authored.timeMs,
         hit,
       };

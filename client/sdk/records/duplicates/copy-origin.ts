@@ -9,9 +9,6 @@ import type { OpenedRecord } from '../store/open-record.ts';
 import { originalOf } from '../store/refiled.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
-/** The `file` in a copy's origin, whose `fileId` is the duplicate's id. Earlier releases show such a record as imported. */
-export const DUPLICATE_ORIGIN = 'duplicate record';
-
 const idSchema = z.string().check(z.regex(/^[0-9a-f]{64}$/));
 const claimSchema = z.object({
   id: idSchema,

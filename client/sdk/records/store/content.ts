@@ -17,7 +17,7 @@ import { appendOrigin, splitOrigin } from './stored-origin.ts';
 export interface RecordContent {
   /** Media type of `resource`. */
   readonly mediaType: string;
-  /** Exactly the bytes that the writer was given, except that a prescription by staff is marked as such when it is opened. */
+  /** Exactly the bytes that the writer was given, except that a prescription by staff and the copy of an undone merge are tagged when they are opened. */
   readonly resource: Uint8Array;
   /**
    * The keywords, each with its position in the writer's lane, so that a reader can detect a gap (SCHEME 6).

@@ -31,6 +31,7 @@ import { throwIfAborted, type CallOptions } from '../../network/transport/call-o
 import type { Hit } from '../search/search.ts';
 import { withoutView } from '../../network/ledger/proven-view.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 
 /**
  * Shorter blocks may be lists of links, which stay in use until the body is read, so they are not released
@@ -82,6 +83,8 @@ export interface OpenedRecord extends RecordContent {
   readonly hit: Hit;
   /** The writer's role on the ledger. */
   readonly writerRole?: Person['role'] | undefined;
+  /** The state of the merges that its content came from, when it was opened; see `Records.hasMergeChanged`. @internal */
+  readonly merges?: readonly string[];
 }
 
 /**
@@ -176,18 +179,24 @@ export async function openUnlessErased(
     openContent({ backend: connection.backend, blocks }, header, key, options);
   const content = await unlessErased(connection, hit, options, open);
   if (content === undefined) return undefined;
-  const { claim, ...opened } = content;
-  const copies =
-    claim === undefined ? undefined : await import('../duplicates/copy-origin.ts').catch(throwUnreachable);
-  const copy = await copies?.verifyCopy(connection.state, { hit, writerRole }, claim, options);
-  return {
-    ...opened,
-    ...(copy && { origin: { ...opened.origin, copy } }),
+  const record = {
+    ...content,
     hit,
     writerRole,
     ...(writerRole === 'staff' && { resource: markStaffEntry(content.resource) }),
   };
+  return mayHoldCopy(record)
+    ? await (await loadCopyCheck()).checkCopies(connection.state, record, options)
+    : record;
 }
+
+/** Only a chart that was merged loads this code. */
+export const loadCopyCheck = () => import('../duplicates/undone.ts').catch(throwUnreachable);
+
+const mayHoldCopy = ({ origin, keywords, resource }: RecordContent): boolean =>
+  origin?.duplicate !== undefined ||
+  (keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD) &&
+    new TextDecoder().decode(resource).includes('duplicate'));
 
 /**
  * Runs `open`. Returns undefined if its blocks are missing because the record was erased after the ledger was

@@ -3,12 +3,21 @@
  * field, so the origin is stored as the last entries of the keyword list, which they accept. These entries
  * have no search tags.
  */
-import { isObject, parseOrigin, type Origin } from '#client/clinical';
+import { at, isObject, parseOrigin, type Origin } from '#client/clinical';
 
 interface KeywordEntry {
   readonly keyword: string;
   readonly n: number;
 }
+
+/** The `file` in a copy's origin, whose `fileId` is the duplicate's id. Earlier releases show such a record as imported. */
+export const DUPLICATE_ORIGIN = 'duplicate record';
+
+const hexIdOf = (value: unknown): string | undefined =>
+  typeof value === 'string' && /^[0-9a-f]{64}$/.test(value) ? value : undefined;
+
+export const duplicateNamedBy = ({ file, fileId }: Origin): string | undefined =>
+  file === DUPLICATE_ORIGIN ? hexIdOf(fileId) : undefined;
 
 /** No real keyword can begin with this prefix, because `normaliseKeyword` converts to lower case. */
 const PREFIX = 'ORIGIN ';
@@ -20,10 +29,11 @@ const PIECE_LENGTH = 240;
  * necessary.
  */
 export function appendOrigin(keywords: readonly KeywordEntry[], origin: Origin, max: number): KeywordEntry[] {
-  const text = JSON.stringify({ ...parseOrigin(origin), copy: origin.copy }).replaceAll(
-    /[^ -~]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  const text = JSON.stringify({
+    ...parseOrigin(origin),
+    copy: origin.copy,
+    duplicate: origin.duplicate,
+  }).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
   const pieces = Array.from({ length: Math.ceil(text.length / PIECE_LENGTH) }, (_, n) => ({
     keyword: PREFIX + text.slice(n * PIECE_LENGTH, (n + 1) * PIECE_LENGTH),
     n,
@@ -44,7 +54,14 @@ export function splitOrigin(entries: readonly KeywordEntry[]): {
   try {
     const value: unknown = JSON.parse(pieces.join(''));
     if (!isObject(value)) return { keywords };
-    return { keywords, origin: parseOrigin(value), ...('copy' in value && { claim: value['copy'] }) };
+    const origin = parseOrigin(value);
+    const duplicate =
+      hexIdOf(value['duplicate']) ?? duplicateNamedBy(origin) ?? hexIdOf(at(value, 'copy', 'patient'));
+    return {
+      keywords,
+      origin: { ...origin, ...(duplicate && { duplicate }) },
+      ...('copy' in value && { claim: value['copy'] }),
+    };
   } catch {
     return { keywords };
   }

@@ -82,6 +82,7 @@ export function recordAuthorship(
       timeMs: copy.timeMs,
       copiedBy: kind,
     }),
+    ...(origin?.duplicate && { duplicate: origin.duplicate }),
     ...(!equalBytes(writer, hit.writer) && { refiledBy: authorKindOf(hit, writerRole) }),
     ...(previous && { previous: toHex(previous) }),
     ...(corrects && { corrects: toHex(corrects) }),

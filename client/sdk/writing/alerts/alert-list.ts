@@ -1,7 +1,14 @@
 /** Builds a patient's alerts from the records that their writers marked as urgent, and the ledger's acknowledgements. */
 import { fromHex, toHex } from '#crypto';
 import { readAcknowledgement, stateKeys, type Acknowledgement } from '#consensus/ledger';
-import { ALERT_KEYWORD, CATEGORIES, urgentResults, type Resource, type UrgentResult } from '#client/clinical';
+import {
+  ALERT_KEYWORD,
+  CATEGORIES,
+  mayBeOtherPatient,
+  urgentResults,
+  type Resource,
+  type UrgentResult,
+} from '#client/clinical';
 import { ClientError } from '#node/api';
 import { isReplaced } from '../../records/store/versions.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -49,6 +56,8 @@ export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
   readonly alerts: readonly Alert[];
   /** Urgent records that the node cannot fetch now. They are among the alerts, without a code. @internal */
   readonly unavailable?: readonly Hit[];
+  /** Set if an alert came from a duplicate, so that undoing the merge changes it. @internal */
+  readonly hasCopies?: true;
 }
 
 /** Filters for `alerts.list`. */
@@ -67,6 +76,8 @@ export class AlertLister {
   readonly #results = new Map<string, readonly ScoredResult[]>();
   /** The originals of the cached records that were copied from a merged duplicate. */
   readonly #originals = new Map<string, Uint8Array>();
+  /** The `merges` of the cached records that have any. */
+  readonly #merges = new Map<string, readonly string[]>();
 
   constructor(parts: { connection: Connection; records: Records; sharing: Sharing }) {
     this.#connection = parts.connection;
@@ -87,10 +98,20 @@ export class AlertLister {
       .map((hit, i) => ({ hit, acknowledgement: acknowledgements[i] ?? null }))
       .filter(isWanted)
       .toSorted((a, b) => a.hit.timeMs - b.hit.timeMs);
+    if (this.#results.size > RESULTS_KEPT_MAX)
+      for (const cache of [this.#results, this.#originals, this.#merges]) cache.clear();
+    const ids = listed.map(({ hit }) => toHex(hit.recordId));
+    const merges = new Set(ids.flatMap((id) => this.#merges.get(id) ?? []));
+    const isOutdated = await this.#records.hasMergeChanged(merges, options);
     const unavailable: Hit[] = [];
     await this.#open(
       query,
-      listed.map(({ hit }) => hit),
+      listed
+        .map(({ hit }) => hit)
+        .filter(
+          ({ recordId }) =>
+            !this.#results.has(toHex(recordId)) || (isOutdated && this.#merges.has(toHex(recordId))),
+        ),
       skippingUnavailable(options, unavailable),
     );
     const resultsIn = (hit: Hit): readonly ScoredResult[] =>
@@ -125,6 +146,7 @@ export class AlertLister {
       complete: complete && unavailable.length === 0,
       ...(gap && { gap }),
       ...(unavailable.length > 0 && { unavailable }),
+      ...(ids.some((id) => this.#merges.has(id)) && { hasCopies: true }),
     };
   }
 
@@ -165,10 +187,7 @@ export class AlertLister {
   }
 
   /** A record that fails to open is still listed, and does not hide the others. */
-  async #open(source: AlertSource, hits: readonly Hit[], options: CallOptions): Promise<void> {
-    if (this.#results.size > RESULTS_KEPT_MAX)
-      for (const cache of [this.#results, this.#originals]) cache.clear();
-    const fresh = hits.filter(({ recordId }) => !this.#results.has(toHex(recordId)));
+  async #open(source: AlertSource, fresh: readonly Hit[], options: CallOptions): Promise<void> {
     if (fresh.length === 0) return;
     try {
       const opened =
@@ -176,8 +195,10 @@ export class AlertLister {
           ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
           : await this.#records.openAll(fresh, options);
       for (const record of opened) this.#results.set(toHex(record.hit.recordId), resultsOf(record));
-      for (const { hit, origin } of opened)
+      for (const { hit, origin, merges } of opened) {
         if (origin?.copy) this.#originals.set(toHex(hit.recordId), fromHex(origin.copy.record));
+        if (merges) this.#merges.set(toHex(hit.recordId), merges);
+      }
     } catch (error) {
       if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
       for (const hit of fresh) {
@@ -191,7 +212,14 @@ export class AlertLister {
 function resultsOf(record: OpenedRecord): ScoredResult[] {
   const resource = tryParseResource(record);
   const keywords = record.keywords.map(({ keyword }) => keyword);
-  return resource === undefined
-    ? [UNREADABLE]
-    : urgentResults(resource, keywords).map((one) => ({ ...one, news2: storedNews2(record) }));
+  if (resource === undefined) return [UNREADABLE];
+  const results = urgentResults(resource, keywords);
+  // Another patient's value keeps its tag, and never represents a run of her own values.
+  return mayBeOtherPatient(resource)
+    ? results.map((one) => ({
+        ...one,
+        run: `copy/${one.run}`,
+        resource: { ...one.resource, meta: resource['meta'] },
+      }))
+    : results.map((one) => ({ ...one, news2: storedNews2(record) }));
 }

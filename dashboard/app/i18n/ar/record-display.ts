@@ -328,6 +328,7 @@ export const recordDisplayAr: DisplayMessages = {
   'patient-correction': 'تصحيح من المريض، لم يؤكده أحد من الطاقم الطبي',
   'guardian-correction': 'تصحيح من الوصي، لم يؤكده أحد من الطاقم الطبي',
   'stated-by': 'أفاد به {who}',
+  'other-patient': 'قد يخص مريضا آخر',
   'copied-by': 'نسخه {who} من سجل مكرر',
   'refiled-by': 'أعاد تصنيفه {who}',
   'imported-by': 'استورده {who}',

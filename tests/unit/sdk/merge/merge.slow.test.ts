@@ -121,6 +121,30 @@ it("names a copy's author only with the clinician who vouches for it, and only a
     ]);
 });
 
+it('copies once when two distant doctors resume a merge together, after an interrupted attempt', async () => {
+  using scene = await openScene();
+  const { world, patient, twin, gp, write } = scene;
+  await write('chief', 'allergy', 'zqpenicillin');
+  await scene.close();
+  const race = async () => {
+    const doctors = [await world.fresh('gp'), await world.fresh('partner')];
+    world.network.conditions = { roundTripMs: 50, otherBlocksPerSecond: 0 };
+    await Promise.all(doctors.map((doctor) => doctor.cards.merge(twin)));
+  };
+  await race();
+
+  // A late entry is copied, and the connection breaks before the receipts are written.
+  await write(await releasedClient('0.4.0', world, 'chief'), 'allergy', 'zqlate');
+  const stop = new AbortController();
+  const onProgress = ({ what }) => (world.wire.intercept = what === 'opened' ? abortAtCommit : undefined);
+  const abortAtCommit = (path, send) => send().finally(() => path === '/transactions' && stop.abort());
+  await expect(gp.cards.merge(twin, { signal: stop.signal, onProgress })).rejects.toThrow('aborted');
+  await race();
+
+  const { resources } = await world.read('gp', { patient, type: 'AllergyIntolerance' });
+  expect(resources.map(({ code }) => code.text).toSorted()).toEqual(['zqlate', 'zqpenicillin']);
+});
+
 it.each(['before', 'after'])(
   "a doctor's client merges by itself if it starts %s the closure",
   async (when) => {
