@@ -38,6 +38,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   const kind = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
   const form = kind && mayUseForm(CHART_FORMS[kind], props.chart, rights.writable) ? kind : undefined;
   const isClinician = writesAsClinician(props.chart);
+  const isDoubted = read.mayBeOtherPatient === true && isClinician && !isStaff();
   const scope = { ...rights, chart: props.chart };
   const name = resourceTitleText(read);
   if (read.corrects !== undefined && isClinician)
@@ -55,7 +56,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   );
   if (reader === 'colleague' && (!isTreated || type === 'Appointment')) return null;
   // A team with the summary scope can correct only its own entries.
-  if (!(rights.canCorrect || isOwn) || !STRUCK.has(type)) return null;
+  if (!(rights.canCorrect || isOwn) || !(STRUCK.has(type) || isDoubted)) return null;
   if (isStaff() && type.startsWith('Medication')) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
   const locator = { ...chartRef, record };
@@ -63,6 +64,9 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
     !isClinician && isClinicianKind(writerRole) && type !== 'Appointment' && type !== 'RelatedPerson';
   return (
     <div class="actions no-print">
+      {isDoubted ? (
+        <RecordAction call="entry.keepCopy" words="entry.keep-copy" locator={locator} onDone={setHeight} />
+      ) : null}
       {read.entryKind && <ChangeLinks {...{ scope, record, name }} kind={read.entryKind} isButton />}
       {form === undefined ? null : (
         <Link kind="secondary" to={formPath(base, form, record)}>
@@ -90,8 +94,8 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
 
 /** An action that needs confirmation, because it changes what every reader sees. */
 function RecordAction(props: {
-  call: 'entry.markEnteredInError' | 'entry.cancelAppointment';
-  words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';
+  call: 'entry.markEnteredInError' | 'entry.cancelAppointment' | 'entry.keepCopy';
+  words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off' | 'entry.keep-copy';
   locator: InputOf<'entry.markEnteredInError'>;
   /** The user's version will be attached to a clinician's entry as a correction. */
   standsBeside?: boolean;
@@ -110,7 +114,7 @@ function RecordAction(props: {
           call={call}
           input={locator}
           action={t(words)}
-          closeLabel={t('entry.keep')}
+          {...(call === 'entry.keepCopy' ? { kind: 'primary' } : { closeLabel: t('entry.keep') })}
           onClose={() => setAsked(false)}
           onDone={({ height }) => onDone(height)}
         >

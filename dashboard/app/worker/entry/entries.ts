@@ -165,6 +165,13 @@ export async function markEnteredInError(context: WorkerContext, input: RecordLo
   );
 }
 
+/** Keeps the copy of an undone merge as the patient's own. Any new version by a doctor does that. */
+export async function keepCopy(context: WorkerContext, input: RecordLocator): Promise<WriteResult> {
+  const chart = await requireFormAccess(context, input);
+  const before = await recordById(chart, input.record);
+  return replaceRecord(chart, before, openedResource(before));
+}
+
 export async function replaceRecord(
   chart: ChartAccess,
   before: OpenedRecord,

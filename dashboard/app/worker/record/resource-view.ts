@@ -16,6 +16,7 @@ import {
   type ResourceDisplay,
   headPhrase,
   isObject,
+  mayBeOtherPatient,
   performerOf,
   textOf,
   timePhrase,
@@ -69,6 +70,8 @@ export interface ResourceDisplayView {
   /** The author according to the ledger. */
   author?: LineAuthor;
   entryKind?: EntryKind;
+  /** Set if a merge that was undone copied it. */
+  mayBeOtherPatient?: true;
   /** For the patient's or a guardian's correction: the hex id of the clinician's entry. */
   corrects?: string;
   /** For a clinician's entry: the hex id of a correction attached to it. */
@@ -127,6 +130,7 @@ export function resourceDisplayView(
   return {
     ...(author && { author: { kind: author.kind, writer: author.writer, isImported: author.isImported } }),
     ...(entryKind && { entryKind }),
+    ...(mayBeOtherPatient(resource) && { mayBeOtherPatient: true }),
     ...(corrects && { corrects }),
     ...(correction && { correction }),
     type: display.type,

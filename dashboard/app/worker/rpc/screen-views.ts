@@ -27,6 +27,7 @@ const SAVES: ReadonlySet<string> = new Set<CallName>([
   'entry.answerCorrection',
   'entry.changeEntry',
   'entry.confirmMedication',
+  'entry.keepCopy',
   'entry.markEnteredInError',
   'entry.saveEntry',
   'patient.addObservations',

@@ -3,6 +3,7 @@ import './observation-table.css';
 import { Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { clockText, dateText, numberText } from '../../../i18n/format.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { currentLocale } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import type {
@@ -96,6 +97,7 @@ function Cell({ value, base }: { value: ObservationValue | undefined; base: stri
       </a>{' '}
       <ResultFlags flags={value.flags} />
       <UncheckedNote reason={value.unchecked} />
+      {value.mayBeOtherPatient && <div class="small">{formatPhrase({ word: 'other-patient' })}</div>}
     </td>
   );
 }

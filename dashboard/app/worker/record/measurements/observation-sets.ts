@@ -25,6 +25,7 @@ export interface ObservationValue {
   numbers: (Pick<SeriesReading, 'value' | 'bound'> | null)[];
   flags: ResultFlag[];
   unchecked?: UncheckedReason;
+  mayBeOtherPatient?: true;
 }
 
 export interface ObservationSet {
@@ -81,5 +82,6 @@ function valueOf(parts: readonly SignReading[]): ObservationValue {
     ),
     flags: [...new Set(parts.flatMap(({ outside }) => outside))],
     ...(unchecked && { unchecked }),
+    ...(first.mayBeOtherPatient && { mayBeOtherPatient: true }),
   };
 }
