@@ -1,6 +1,6 @@
 import { Link, Literal, Loading, Panel, Tag } from '../../design/index.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
-import type { AppointmentView } from '../../worker/entry/appointments.ts';
+import type { AppointmentView, UnavailableAppointment } from '../../worker/entry/appointments.ts';
 import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
@@ -23,7 +23,9 @@ export function UpcomingAppointments({ patient, ...props }: AppointmentsProps & 
   return <AppointmentsPanel {...props} state={useCall('contact.listUpcomingAppointments', { patient })} />;
 }
 
-export function AppointmentsPanel(props: AppointmentsProps & { state: CallState<AppointmentView[]> }) {
+export function AppointmentsPanel(
+  props: AppointmentsProps & { state: CallState<(AppointmentView | UnavailableAppointment)[]> },
+) {
   const { state, base, isComplete, isAlone = false } = props;
   if (state.kind === 'failed' && isAlone) return <CallResult state={state}>{() => null}</CallResult>;
   if (state.kind === 'loading') return <Loading />;
@@ -34,14 +36,16 @@ export function AppointmentsPanel(props: AppointmentsProps & { state: CallState<
       {t('clinical.add')}
     </Link>
   );
-  if (state.value.length === 0)
+  const known = state.value.filter((one) => 'start' in one);
+  const isWhole = known.length === state.value.length;
+  if (known.length === 0)
     return (
       <Panel title={title} icon="appointment" actions={add}>
-        <p class="soft">{t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')}</p>
+        <p class="soft">{t(isComplete && isWhole ? 'clinical.ahead.none' : 'clinical.ahead.unknown')}</p>
       </Panel>
     );
   // Cancelled appointments come last.
-  const rows = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
+  const rows = known.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
   return (
     <Panel title={title} icon="appointment" actions={add}>
       <ul class="lines">
@@ -49,6 +53,7 @@ export function AppointmentsPanel(props: AppointmentsProps & { state: CallState<
           <Appointment key={one.id} one={one} base={base} />
         ))}
       </ul>
+      {isWhole ? null : <p class="soft">{t('clinical.partial')}</p>}
     </Panel>
   );
 }

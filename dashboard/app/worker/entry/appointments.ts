@@ -8,7 +8,7 @@ import {
   type UpcomingAppointment,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { openHits, recordById } from '../record/find-and-open.ts';
+import { recordById } from '../record/find-and-open.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 import { saveForm, type WriteResult } from '../record/write-records.ts';
 import { chartOf, patientReference, readingContext } from '../record/chart-access.ts';
@@ -24,6 +24,12 @@ export interface SaveAppointmentInput extends RecordLocator {
 export interface AppointmentView extends Omit<UpcomingAppointment, 'resource'> {
   /** The record's hex id. */
   id: string;
+}
+
+/** An appointment of the coming months that the node cannot fetch now. */
+export interface UnavailableAppointment {
+  id: string;
+  isUnavailable: true;
 }
 
 export async function readAppointment(
@@ -69,14 +75,20 @@ export async function cancelAppointment(
 export async function listUpcomingAppointments(
   context: WorkerContext,
   input: { patient: string },
-): Promise<AppointmentView[]> {
+): Promise<(AppointmentView | UnavailableAppointment)[]> {
   const chart = await requireWriteAccess(readingContext(context), input.patient);
   const found = await findListed(chartOf(chart).records, 'appointments', chart.options);
   const hits = found.hits.filter((hit) => mayBeUpcoming(hit, Date.now()));
-  const records = await openHits(chart, hits);
+  const { records, unavailable } = await chartOf(chart).records.openAvailable(hits, chart.options);
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
-  return upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(({ resource, ...rest }) => {
-    const id = ids.get(resource);
-    return id === undefined ? [] : [{ id, ...rest }];
-  });
+  const listed = upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(
+    ({ resource, ...rest }) => {
+      const id = ids.get(resource);
+      return id === undefined ? [] : [{ id, ...rest }];
+    },
+  );
+  return [
+    ...listed,
+    ...unavailable.map(({ recordId }) => ({ id: toHex(recordId), isUnavailable: true as const })),
+  ];
 }

@@ -46,7 +46,7 @@ export const recordCalls = {
   'record.recordView': reading(recordView),
   'record.encryptedView': reading(encryptedView),
   /** The earlier results of the tests in one record. */
-  'record.getTrend': reading(getTrend),
+  'record.getTrend': reading((chart, input: { record: string }) => getTrend(allowingGaps(chart), input)),
   /** Works with the patient's keys or with a grant. */
   'record.saveStoredFile': saveStoredFile,
   ...outboxCalls,

@@ -55,7 +55,11 @@ export async function loadOwnLimits(chart: ChartAccess): Promise<PatientLimits |
     const record = openedRecordCache(chart).get(toHex(id)) ?? (await openSharedLimits(chart, id));
     return record && patientLimitsIn([parseRecordResource(record)]);
   } catch (error) {
-    if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+    if (
+      error instanceof ClientError &&
+      (error.code === 'record-invalid' || error.api?.code === 'block-unavailable')
+    )
+      return undefined;
     throw error;
   }
 }

@@ -162,8 +162,12 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
   const { opened } = chartOf(chart).records;
   // One patient's failure fails the shared batch, so the others are then opened by themselves.
   if (hits.some(({ recordId }) => !opened.has(toHex(recordId)))) await openTogether(chart, hits);
-  const records = hits.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
-  if (records.length < hits.length) return 'unread';
+  const cached = hits.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
+  if (cached.length < hits.length) return 'unread';
+  // Opening a copy again checks whether its merge has been undone.
+  const records = cached.some(({ merges }) => merges)
+    ? await chartOf(chart).records.open(hits, chart.options)
+    : cached;
   // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
   const context = await loadDisplayContext(chart, records);
   const vitals = latestVitals(seriesOf(records.map(toSeriesRecord), context));
