@@ -15,6 +15,7 @@ import {
   isObject,
   isOpenMedication,
   isStoppedByName,
+  mayBeOtherPatient,
   ownEntries,
   renderPhraseInline,
   type ChangeAction,
@@ -107,7 +108,9 @@ export async function changeEntry(
           entries.some(({ resource }) => isOpen(resource)),
     );
   const onLine = item ? ownEntries(item).map(({ resource }) => resource) : [own ?? []].flat();
-  const revisions = onLine.filter(isOpen).flatMap((resource) => {
+  // A change to what may be another patient's entry must leave her own entries on that line alone.
+  const meant = mayBeOtherPatient(own) ? onLine.filter(mayBeOtherPatient) : onLine;
+  const revisions = meant.filter(isOpen).flatMap((resource) => {
     const before = resource === own ? opened : recordOf.get(resource);
     return before ? revise(resource, before) : [];
   });
