@@ -34,6 +34,11 @@ it('marks the copies of an undone merge for every reader, until a doctor keeps o
   await gp.createResource(resourceOf('medicine', 'warfarin', world.now - 9e9), { patient });
   await write('chief', 'allergy', 'zqpenicillin');
   await write('chief', 'urgent', 'zqpulse');
+  const start = new Date(world.now + 3e6).toISOString();
+  await chief.createResource(
+    { resourceType: 'Appointment', status: 'booked', description: 'zqvisit', start },
+    { patient: twin },
+  );
   const digoxin = { ...resourceOf('medicine', 'zqdigoxin'), id: 'digoxin' };
   const stop = { ...resourceOf('medicine', 'warfarin'), status: 'stopped' };
   await chief.chart({ patient: twin }).import({ resourceType: 'Bundle', entry: [{ resource: digoxin }] });
@@ -99,7 +104,7 @@ it('marks the copies of an undone merge for every reader, until a doctor keeps o
       colleague: lists,
       emergency: lists,
       search: entries,
-      worklists: [['zqpulse'], ['zqpulse']],
+      worklists: [['zqpulse', 'zqvisit'], ['zqpulse']],
       news: lists,
       export: expect.arrayContaining(entries),
       fhir: expect.arrayContaining(entries),

@@ -60,6 +60,10 @@ it('shows the other entries and a gap to every reader, and the record once it is
   expect(opened.tokens).toContain('zqlatex');
   expect(await workOf(bob)).toEqual({ items: ['urgent-value', 'zqpulse'], unchecked: 1 });
   expect(await workOf(partner)).toEqual({ items: ['appointment', 'urgent-value', 'zqpulse'], unchecked: 1 });
+  // Trying again must not fill her audit log.
+  world.wait(0.001);
+  const { height } = world.network;
+  expect([(await workOf(partner)).unchecked, world.network.height]).toEqual([1, height]);
   const exported = await partner.chart({ patient }).export();
   expect(exported).toMatchObject(gap);
   await expect(exported.summary()).rejects.toMatchObject({ api: { code: 'block-unavailable' } });
