@@ -89,7 +89,8 @@ export async function getLatestObservations(
   const versions = new Map(
     patients.map((id) => {
       const entry = index.find(id);
-      return [id, entry ? recordVersion(entry) : ''];
+      // Undoing a merge writes no record, but changes the revision. Its last part only counts audit lines.
+      return [id, entry ? `${recordVersion(entry)} ${entry.facts.revision.replace(/\/\d+$/, '')}` : ''];
     }),
   );
   const isOutdated = (id: string): boolean =>
