@@ -59,6 +59,7 @@ export const CLIENT_ERROR_REASONS = {
   'range-reversed': ['input-invalid'],
   'entry-erased': ['input-invalid', 'this entry was stored before, and has been erased'],
   'entry-outdated': ['refused', 'a later import has replaced this entry'],
+  'share-ended': ['refused', 'this share was given before, and has ended; to share again, use a new key'],
   'medicine-stopped': ['refused', 'this medicine was stopped or paused; to start it again, add a new entry'],
 
   // Messages and referrals

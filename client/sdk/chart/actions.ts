@@ -24,6 +24,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { ANCHOR_RECORDS_MAX } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import { readKeyRecords } from '../reading/checkpoint/checked-reading.ts';
 import { keyContext } from '../reading/checkpoint/short-reading.ts';
@@ -32,12 +33,21 @@ import { isDate, prepareResource } from '../records/store/resources.ts';
 import type { UploadedRecord } from '../records/store/seal-and-upload.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { isQuoted } from '../reading/entries/emergency-reading.ts';
-import { noteNewVersion, patientToChange, type ChartContext } from '../reading/entries/context.ts';
+import {
+  noteNewVersion,
+  patientToChange,
+  patientToTreat,
+  type ChartContext,
+} from '../reading/entries/context.ts';
 import { readHistory } from '../reading/entries/history.ts';
 import { findCorrections, isReplaced, parseRecordResource } from '../records/store/versions.ts';
+import type { Act, SubmissionKey } from '../network/submission-key.ts';
+import { openVersionToChange } from '../reading/entries/version-to-change.ts';
+import type { ChartClient } from './chart-client.ts';
+import { onlyRecord, writeOnce, type SeenVersion, type Upload } from './write-once.ts';
 
 /** When and why a medicine, condition or allergy changed. */
-export interface ChangeInit {
+export interface ChangeInit extends SubmissionKey {
   /** `YYYY-MM-DD`, or a time with its zone. It cannot be in the future. Default: now. */
   readonly date?: string | undefined;
   readonly reason?: string | undefined;
@@ -66,13 +76,32 @@ interface Revision {
 
 /** See `Chart.stopMedication`. */
 export async function changeEntry(
-  context: ChartContext,
-  target: OpenedRecord | string,
+  context: ChartContext<ChartClient>,
+  target: SeenVersion | string,
   request: ChangeRequest,
   options: CallOptions,
 ): Promise<UploadedRecord[]> {
+  const { key, action, date, reason, dose } = request;
+  const patient = await patientToTreat(context, options);
+  const content = [action, typeof target === 'string' ? { name: target } : target.id, date, reason, dose];
+  const plan = async (): Promise<Revision[]> => {
+    const opened =
+      typeof target === 'string'
+        ? target
+        : await openVersionToChange(context.records, target.id, target.seen, options);
+    return await planChange(context, patient, opened, request, options);
+  };
+  return await write(context, { patient, key, content }, plan, options);
+}
+
+async function planChange(
+  context: ChartContext,
+  patient: Uint8Array,
+  target: OpenedRecord | string,
+  request: ChangeRequest,
+  options: CallOptions,
+): Promise<Revision[]> {
   const change = checkChange(request, context.now());
-  const patient = await context.records.source.patient(options);
   if (typeof target === 'string' && change.action === 'dose') {
     // A name adds an entry, which could restart a medicine whose stop or allergy the colleague cannot see.
     const treatment = await context.records.share?.treatment(options);
@@ -119,15 +148,18 @@ export async function changeEntry(
   if (name !== undefined && revisions.length === 0)
     revisions.push(revise(newMedicine(name, patient, change.action === 'stop' ? now : undefined)));
   // The entry has a newer version. Submit anyway, so that the caller gets the ledger's conflict error.
-  if (opened && own && isReplaced(opened.hit))
-    return await write(context, patient, [revise(own, opened)], options);
+  if (opened && own && isReplaced(opened.hit)) return [revise(own, opened)];
   if (revisions.length === 0)
     throw invalid(
       isAboutMedicine(request)
         ? 'the entry is not a current medicine'
         : 'the entry is not a current condition or allergy',
     );
-  return await write(context, patient, revisions, options);
+  // If the line needs several transactions, the named entry goes last, so that a repetition still finds it current.
+  const isNamed = ({ before }: Revision): number => Number(before === opened);
+  return revisions.length > ANCHOR_RECORDS_MAX
+    ? revisions.toSorted((a, b) => isNamed(a) - isNamed(b))
+    : revisions;
 }
 
 /** Whoever gives a name may be reading an old letter, and may not know of a stop. */
@@ -197,34 +229,33 @@ async function readLists(
   };
 }
 
-/** Writes the revisions. Up to 64 are committed atomically. */
+/** Writes the revisions that `plan` returns, once. Up to 64 are committed atomically. */
 async function write(
-  context: ChartContext,
-  patient: Uint8Array,
-  revisions: readonly Revision[],
+  context: ChartContext<ChartClient>,
+  act: Act,
+  plan: () => Promise<Revision[]>,
   options: CallOptions,
 ): Promise<UploadedRecord[]> {
-  const { client } = context;
-  const prepared = await Promise.all(
-    revisions.map(({ resource, before }) =>
-      prepareResource(client, resource, { ...options, patient, ...(before && { amends: before.hit }) }),
-    ),
-  );
-  const written = await client.records.upload(
-    { patient, records: prepared.flatMap((one) => one.records), through: context.records },
-    options,
-  );
-  for (const [i, record] of written.entries()) {
-    const before = revisions[i]?.before;
-    if (before) await noteNewVersion(context, before.hit, record, options);
-  }
-  return written;
-}
-
-async function writeOne(...args: Parameters<typeof write>): Promise<UploadedRecord> {
-  const [written] = await write(...args);
-  if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
-  return written;
+  const { patient } = act;
+  const store = async (upload: Upload): Promise<UploadedRecord[]> => {
+    const revisions = await plan();
+    const prepared = await Promise.all(
+      revisions.map(({ resource, before }) =>
+        prepareResource(context.client, resource, {
+          ...options,
+          patient,
+          ...(before && { amends: before.hit }),
+        }),
+      ),
+    );
+    const written = await upload(prepared.flatMap((one) => one.records));
+    for (const [i, record] of written.entries()) {
+      const before = revisions[i]?.before;
+      if (before) await noteNewVersion(context, before.hit, record, options);
+    }
+    return written;
+  };
+  return await writeOnce(context, act, store, options);
 }
 
 /**
@@ -241,12 +272,21 @@ async function requireClinician(context: ChartContext, options: CallOptions): Pr
 
 /** See `Chart.acceptCorrection`. */
 export async function answerCorrection(
+  context: ChartContext<ChartClient>,
+  id: Uint8Array,
+  isAccepted: boolean,
+  { key, ...options }: SubmissionKey & CallOptions,
+): Promise<UploadedRecord> {
+  const act = { patient: await requireClinician(context, options), key, content: ['answer', id, isAccepted] };
+  return onlyRecord(await write(context, act, () => planAnswer(context, id, isAccepted, options), options));
+}
+
+async function planAnswer(
   context: ChartContext,
   id: Uint8Array,
   isAccepted: boolean,
   options: CallOptions,
-): Promise<UploadedRecord> {
-  const patient = await requireClinician(context, options);
+): Promise<Revision[]> {
   const { records } = await readHistory(context.records, id, options);
   const [correction, before] =
     [...findCorrections(records)].find(([{ hit }]) => equalBytes(hit.recordId, id)) ?? [];
@@ -258,16 +298,26 @@ export async function answerCorrection(
   const base = before && isBareWithdrawal(content) ? parseRecordResource(before) : undefined;
   const lastUpdated = new Date(context.now()).toISOString();
   const meta = { ...(isObject(content['meta']) && content['meta']), lastUpdated };
-  return await writeOne(context, patient, [{ resource: { ...base, ...content, meta }, before }], options);
+  return [{ resource: { ...base, ...content, meta }, before }];
 }
 
 /** See `Chart.confirmMedication`. */
 export async function confirmMedication(
-  context: ChartContext,
-  seen: readonly Uint8Array[] | undefined,
+  context: ChartContext<ChartClient>,
+  { seen, key }: SubmissionKey & { readonly seen: readonly Uint8Array[] | undefined },
   options: CallOptions,
 ): Promise<UploadedRecord> {
   const patient = await requireClinician(context, options);
+  const plan = (): Promise<Revision[]> => planConfirmation(context, patient, seen, options);
+  return onlyRecord(await write(context, { patient, key, content: ['confirm', seen] }, plan, options));
+}
+
+async function planConfirmation(
+  context: ChartContext,
+  patient: Uint8Array,
+  seen: readonly Uint8Array[] | undefined,
+  options: CallOptions,
+): Promise<Revision[]> {
   const { groups, recordOf, complete } = await readLists(context, patient, undefined, options);
   if (!complete) throw errorFor('list-incomplete');
   const seenIds = new Set(seen?.map((id) => toHex(id)));
@@ -281,5 +331,5 @@ export async function confirmMedication(
   const resource = confirmationResource(entries, { subject: `Patient/${toHex(patient)}`, now });
   // Write it as a new version of the last confirmation, so that readers need to open only one.
   const before = recordOf.get(groups.find(({ confirmation }) => confirmation)?.confirmation?.resource);
-  return await writeOne(context, patient, [{ resource, before }], options);
+  return [{ resource, before }];
 }

@@ -99,13 +99,15 @@ export async function accept(
   };
   const chart = createChartContext(client, { patient }, now);
   const waiting = others.filter((one) => !given.some(({ delegate }) => equalBytes(delegate, one)));
+  // The request identifies the act. Shares that have ended since an earlier answer must be given anew.
+  const key = `${toHex(id)} ${shares.filter((one) => one.state !== 'running' && enrolmentOf(one)?.request === toHex(id)).length}`;
   // The sender's grant closes the request, so it comes last: an interrupted answer stays open and can be repeated.
   for (const party of [
     ...waiting.map((delegate) => ({ delegate })),
     { delegate: request.from, request: id },
   ]) {
     const plan = await planShare(chart, { ...terms, ...party }, options);
-    ({ height } = await client.sharing.grantInParts({ ...plan, enrolment }, options));
+    ({ height } = await client.sharing.grantInParts({ ...plan, enrolment, key, input: party }, options));
   }
   return { height };
 }

@@ -1,7 +1,7 @@
 /** Warns before the last holder of a key loses access. */
 import { equalBytes } from '#crypto';
 import { findMember, readCovers, readPerson, standing, type Get, type Moment } from '#consensus/ledger';
-import { errorFor } from '#node/api';
+import { errorFor, isLedgerRefusal } from '#node/api';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { entitledHolders, reachOf, type Holder } from './holders.ts';
@@ -25,6 +25,12 @@ export interface KeyLossRisk {
   readonly isLastHolder: boolean;
   /** True if the caller is the holder or in the holder's team, and the keys can still be passed on. */
   readonly canHandOver: boolean;
+}
+
+/** Rethrows an error, unless it says that the access has ended already. A repeated call must still renew the keys. */
+export function ignoreEnded(error: unknown): undefined {
+  if (!isLedgerRefusal(error, 'wrong-status', 'cover-unknown', 'not-in-care')) throw error;
+  return undefined;
 }
 
 export function refuseKeyLoss({ isLastHolder, canHandOver }: KeyLossRisk, allowKeyLoss = !canHandOver): void {

@@ -26,6 +26,7 @@ import {
 } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { SubmissionKey } from '../../network/submission-key.ts';
 import { uniqueBy } from '../../network/collections.ts';
 import { noteSenderKeys, openNote, readNoteSender, sealTo, type NoteSender } from '../../keys/sealed-note.ts';
 
@@ -82,20 +83,25 @@ export class Consults {
 
   /**
    * Sends a message, and resolves when both people's institutions have stored it. `after` is the newest message that
-   * the sender has seen. Repeating a call with the same text and `after` does not send it twice.
+   * the sender has seen. Repeating a call with the same text and `key`, or else `after`, does not send it twice.
    * @throws ClientError `input-invalid` for an empty or overlong text; `not-found` as for `read`; `refused` if the
    * grant has ended or the other institution is unreachable
    */
   async send(
-    init: { readonly grant: Uint8Array; readonly text: string; readonly after?: Uint8Array | undefined },
+    init: Pick<SubmissionKey, 'key'> & {
+      readonly grant: Uint8Array;
+      readonly text: string;
+      readonly after?: Uint8Array | undefined;
+    },
     options: CallOptions = {},
   ): Promise<void> {
-    const { grant, text, after = new Uint8Array(0) } = init;
+    const { grant, text, key, after = new Uint8Array(0) } = init;
     if (text === '' || text.length > ADVICE_LENGTH_MAX)
       throw new ClientError('input-invalid', { what: 'message' });
     const { api, keys } = this.#connection;
     const { me, other } = await this.#parties(grant, options);
-    const id = draftSlot(draftKeys(keys.root, keys.id), `advice ${toHex(grant)} ${toHex(after)} ${text}`);
+    const act = key ? JSON.stringify(key) : toHex(after);
+    const id = draftSlot(draftKeys(keys.root, keys.id), `advice ${toHex(grant)} ${act} ${text}`);
     const padding = new Uint8Array(STEP_BYTES - (utf8(text).length % STEP_BYTES));
     const plaintext = encode({ version: 1, text, timeMs: Date.now(), padding });
     const boxFor = (to: Person): string =>

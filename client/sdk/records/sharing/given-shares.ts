@@ -168,6 +168,16 @@ export class GivenShares {
     });
   }
 
+  /** The conditions of those grants whose terms can be read. */
+  async conditionsOf(
+    patient: Uint8Array,
+    grants: readonly Grant[],
+    options: CallOptions,
+  ): Promise<GrantCondition> {
+    await this.#load(patient, grants, options).catch(ignoreUnreadable);
+    return grants.flatMap(({ id }) => this.#terms.get(toHex(id))?.condition ?? []);
+  }
+
   #termsOf(parts: readonly Grant[]): ShareTerms | undefined {
     const known = parts.flatMap(({ id }) => this.#terms.get(toHex(id)) ?? []);
     if (known.length < parts.length) return undefined;

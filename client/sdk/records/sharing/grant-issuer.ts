@@ -4,7 +4,6 @@ import {
   createGrant,
   equalBytes,
   GRANT_KEYWORDS_MAX,
-  GRANT_NONCE_BYTES,
   GRANT_REKEYS_MAX,
   grantIdOf,
   toHex,
@@ -48,7 +47,10 @@ import {
   type GrantCompartments,
 } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
-import { splitScope } from './scope.ts';
+import { expandScope, splitScope } from './scope.ts';
+import { ActGrants, type Place } from './act-grants.ts';
+import type { GivenShares } from './given-shares.ts';
+import { attemptAct } from '../../network/submission-key.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
@@ -63,6 +65,8 @@ export const TREATMENT = 'TREAT';
 const RUNNING_PART_SIZE_MAX = 1536;
 /** The furthest that any time zone is ahead of UTC. */
 const ZONE_AHEAD_MS = 14 * HOUR_MS;
+/** How often a share starts again because another attempt of it has got further. */
+const ROUNDS_MAX = 4;
 
 type Granted = Submitted & { grant: Uint8Array };
 
@@ -87,6 +91,12 @@ interface Plan {
   readonly listed?: GrantCompartments & { readonly serial: number };
 }
 
+/** One grant of a share. */
+interface Part extends Plan {
+  readonly grants: ActGrants;
+  readonly place: Place;
+}
+
 interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
   readonly delegate: Person;
   readonly names: readonly CompartmentName[];
@@ -105,12 +115,18 @@ export class GrantIssuer {
   readonly #keyrings: Keyrings;
   readonly #records: Records;
   readonly #checkConsent: ConsentCheck;
-  /** The completed parts of interrupted shares, by their terms, so that a retry does not issue them twice. */
-  readonly #unfinished = new Map<string, Granted[]>();
+  readonly #given: GivenShares;
   /** The state keys that the last grant's check needed. An extension in parts checks it before each part. */
   #hints = { id: '', keys: new Set<string>() };
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records, checkConsent: ConsentCheck) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    records: Records,
+    given: GivenShares,
+    checkConsent: ConsentCheck,
+  ) {
+    this.#given = given;
     this.#checkConsent = checkConsent;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -119,36 +135,82 @@ export class GrantIssuer {
 
   /** See `Sharing.grant`. */
   async issue(init: CheckedInit, given: CallOptions): Promise<Granted> {
-    const options = await this.#begin(init, given);
-    return await this.#issue(init, await this.#plan(init, options), options);
+    return await this.#once(init, given, (part, _, options) => this.#issue(init, part, options));
   }
 
   /** See `Sharing.grantInParts`. */
-  async issueInParts(init: CheckedInit, given: CallOptions): Promise<Granted> {
-    const options = await this.#begin(init, given);
-    const { patient } = init;
-    const plan = await this.#plan(init, options);
-    const wanted = { patient, condition: plan.condition, serial: this.#keyrings.kitSerial(patient) };
-    const found = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
-    const sizeMax = plan.isRunning ? RUNNING_PART_SIZE_MAX : GRANT_REKEYS_MAX;
-    const [first, ...rest] = splitScope([...found.names, ...found.fallback], sizeMax);
-    const key = JSON.stringify([{ ...init, withheld: [] }, wanted.serial, first, rest]);
-    const done = this.#unfinished.get(key) ?? [];
-    const head = (done[0] ??= await (first === undefined || rest.length === 0
-      ? this.#issue(init, { ...plan, listed: { ...found, serial: wanted.serial } }, options)
-      : this.#issue({ ...init, completeLists: [] }, { ...plan, condition: first }, options)));
-    this.#unfinished.set(key, done);
-    const { request: _, ...later } = { ...init, letter: { partOf: toHex(head.grant) } };
-    for (const condition of rest.slice(done.length - 1)) {
-      // Only the last part marks lists as complete, so an interrupted share never does.
-      const part = condition === rest.at(-1) ? later : { ...later, completeLists: [] };
-      done.push(await this.#issue(part, { ...plan, condition }, options));
-    }
+  async issueInParts(init: CheckedInit, options: CallOptions): Promise<Granted> {
+    const share = await this.#once(init, options, (...args) => this.#issueParts(init, ...args));
     // The right to treat comes last, so that nobody treats with half a share.
     if (init.mayTreat)
-      await this.#connection.submission.submit('grant.treat', { grant: head.grant }, options);
-    this.#unfinished.delete(key);
-    return { ...head, ...done.at(-1), grant: head.grant };
+      await this.#connection.submission.submit('grant.treat', { grant: share.grant }, options);
+    return share;
+  }
+
+  /** Calls `finish` with the grants that earlier attempts have created, unless they complete the share. */
+  #once(
+    init: CheckedInit,
+    given: CallOptions,
+    finish: (whole: Part, earlier: readonly Grant[], options: CallOptions) => Promise<Granted>,
+  ): Promise<Granted> {
+    const { patient, key, input = { ...init, withheld: undefined } } = init;
+    return attemptAct(this.#connection, { patient, key, content: ['grant', input] }, async (attempt) => {
+      const grants = new ActGrants(this.#connection, patient, attempt);
+      const prepare = async (): Promise<[Plan, CallOptions]> => {
+        const options = await this.#begin(init, given);
+        return [await this.#plan(init, options), options];
+      };
+      for (let round = 1; ; round += 1) {
+        const [earlier, [plan, options]] = await Promise.all([grants.find(given), prepare()]);
+        const [head, last] = [earlier[0], earlier.find((grant) => grants.has(grant, 'last'))];
+        // The state does not name a grant's transaction, so the grant's id stands for its hash.
+        if (head && last) return { hash: last.id, height: last.height, grant: head.id };
+        try {
+          return await finish({ ...plan, grants, place: 'last' }, earlier, options);
+        } catch (error) {
+          const isOvertaken =
+            error instanceof ClientError && error.code === 'contended' && error.facts['what'] === 'grant';
+          if (!isOvertaken || round === ROUNDS_MAX) throw error;
+        }
+      }
+    });
+  }
+
+  /** Issues as many grants as it takes to cover what the `earlier` ones lack. */
+  async #issueParts(
+    init: CheckedInit,
+    whole: Part,
+    earlier: readonly Grant[],
+    options: CallOptions,
+  ): Promise<Granted> {
+    const { patient } = init;
+    const wanted = { patient, condition: whole.condition, serial: this.#keyrings.kitSerial(patient) };
+    const found = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    const done = expandScope(await this.#given.conditionsOf(patient, earlier, options));
+    const covered = new Set(done.map(({ category, period }) => `${category}/${period}`));
+    const left = [...found.names, ...found.fallback].filter(
+      ({ category, period }) => !covered.has(`${category}/${period}`),
+    );
+    const sizeMax = whole.isRunning ? RUNNING_PART_SIZE_MAX : GRANT_REKEYS_MAX;
+    // If nothing is left, one compartment is repeated, because only a last part completes the share.
+    const conditions = splitScope(left.length > 0 ? left : found.names.slice(0, 1), sizeMax);
+    const last = conditions.pop();
+    let head = earlier[0]?.id;
+    if (last === undefined || (head === undefined && conditions.length === 0))
+      return await this.#issue(init, { ...whole, listed: { ...found, serial: wanted.serial } }, options);
+    const { request: _, ...later } = init;
+    const next = (): CheckedInit => (head ? { ...later, letter: { partOf: toHex(head) } } : init);
+    for (const condition of conditions) {
+      // Only the last part marks lists as complete, so an interrupted share never does.
+      const part = await this.#issue(
+        { ...next(), completeLists: [] },
+        { ...whole, condition, place: 'part' },
+        options,
+      );
+      head ??= part.grant;
+    }
+    const submitted = await this.#issue(next(), { ...whole, condition: last }, options);
+    return { ...submitted, grant: head ?? submitted.grant };
   }
 
   /** Starts the view of a new grant, with the delegate and the members among whom its keys are split. */
@@ -162,8 +224,8 @@ export class GrantIssuer {
     ]);
   }
 
-  async #issue(init: CheckedInit, plan: Plan, options: CallOptions): Promise<Granted> {
-    const { condition, isRunning, listed } = plan;
+  async #issue(init: CheckedInit, part: Part, options: CallOptions): Promise<Granted> {
+    const { condition, isRunning, listed, grants, place } = part;
     const { backend, clock, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
     const lacksKeys = await this.#lacksKeys(init, options);
@@ -197,7 +259,7 @@ export class GrantIssuer {
     // Skip the round size if the keyword list is full. That only happens with the longest letter, in a later
     // part of a share.
     if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
-    const nonce = backend.random(GRANT_NONCE_BYTES);
+    const nonce = grants.nonce(place);
     const grant = grantIdOf(keys.id, patient, nonce);
     const draft: Draft = {
       patient,
@@ -230,7 +292,11 @@ export class GrantIssuer {
       { patient, records: init.withheld ?? [], mark: 'evidence', grants: [grant] },
       options,
     );
-    const submitted = await submission.submit('grant.create', body, options);
+    const submitted = await submission.submit('grant.create', body, {
+      ...options,
+      beforeSigning: () => grants.requireNoOther(options),
+    });
+    grants.noteCreated();
     vault.grants.push({
       grant,
       patient,

@@ -1,0 +1,87 @@
+/** Writes to a chart under a submission key. */
+import { ClientError } from '#node/api';
+import type { Act, SubmissionKey } from '../network/submission-key.ts';
+import type { CallOptions } from '../network/transport/call-options.ts';
+import { bestEffort } from '../reading/emergency/summary-updater.ts';
+import { noteNewVersion, patientToTreat, type ChartContext } from '../reading/entries/context.ts';
+import { openVersionToChange } from '../reading/entries/version-to-change.ts';
+import {
+  createResource,
+  prepareResource,
+  type FilingOptions,
+  type ResourceInput,
+} from '../records/store/resources.ts';
+import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
+import type { ChartClient } from './chart-client.ts';
+
+export type Upload = (records: readonly UploadRecord[]) => Promise<UploadedRecord[]>;
+
+/** One version of an entry, and what the caller gave for it. */
+export interface SeenVersion {
+  readonly id: Uint8Array;
+  readonly seen: unknown;
+}
+
+type WriteOptions = FilingOptions & SubmissionKey & CallOptions;
+
+/** Runs `write`, which calls `upload` once. If an earlier attempt has stored the records, it does what follows a write. */
+export async function writeOnce(
+  { client, records: through }: ChartContext<ChartClient>,
+  act: Act,
+  write: (upload: Upload) => Promise<UploadedRecord[]>,
+  options: CallOptions,
+): Promise<UploadedRecord[]> {
+  const { patient } = act;
+  const { records, isRepeat } = await client.records.uploadAct(
+    act,
+    (withId) => write((all) => client.records.upload({ patient, records: withId(all), through }, options)),
+    options,
+  );
+  if (isRepeat && !through.share) {
+    await client.chart({ patient }).repairShares(options);
+    if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
+  }
+  return records;
+}
+
+/** See `Chart.create`. */
+export async function createEntry(
+  context: ChartContext<ChartClient>,
+  resource: ResourceInput,
+  { key, input, ...options }: WriteOptions,
+): Promise<UploadedRecord> {
+  const { client, records: chart } = context;
+  const patient = await chart.source.patient(options);
+  // The uploader itself recognises the same bytes.
+  if (key === undefined && input === undefined)
+    return await createResource(client, resource, { ...options, patient }, chart);
+  const { records } = await prepareResource(client, resource, { ...options, patient });
+  const content = ['create', input ?? resource, options.month, options.labels];
+  return onlyRecord(
+    await writeOnce(context, { patient, key, content }, (upload) => upload(records), options),
+  );
+}
+
+/** See `Chart.update`. */
+export async function updateEntry(
+  context: ChartContext<ChartClient>,
+  { id, seen }: SeenVersion,
+  resource: ResourceInput,
+  { key, input, ...options }: WriteOptions,
+): Promise<UploadedRecord> {
+  const patient = await patientToTreat(context, options);
+  const { records } = await prepareResource(context.client, resource, { ...options, patient });
+  const write = async (upload: Upload): Promise<UploadedRecord[]> => {
+    const { hit } = await openVersionToChange(context.records, id, seen, options);
+    const written = await upload(records.map((record) => ({ ...record, amends: hit })));
+    await noteNewVersion(context, hit, onlyRecord(written), options);
+    return written;
+  };
+  const content = ['update', id, input ?? resource, options.month, options.labels];
+  return onlyRecord(await writeOnce(context, { patient, key, content }, write, options));
+}
+
+export function onlyRecord([written]: readonly UploadedRecord[]): UploadedRecord {
+  if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
+  return written;
+}
