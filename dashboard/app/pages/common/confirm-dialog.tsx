@@ -42,13 +42,18 @@ export function ConfirmDialog<N extends CallName>(props: {
    * reason is blank.
    */
   reason?: { label: string; hint: string; missing?: string | undefined };
+  /** Passes a `submission` to the call, and keeps it as a draft until the call succeeds. */
+  hasSubmission?: boolean;
   /** The consequences of the action. */
   children?: ComponentChildren;
 }) {
-  const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
-  const form = useDraft(reason === undefined ? null : `${props.call}:${JSON.stringify(props.input)}`, {
-    reason: '',
-  });
+  const { title, onClose, reason, hasSubmission = false, closeLabel = t('design.cancel') } = props;
+  const form = useDraft(
+    reason === undefined && !hasSubmission ? null : `${props.call}:${JSON.stringify(props.input)}`,
+    {
+      reason: '',
+    },
+  );
   const act = useAction(props.call, { title, draft: form.name });
   const why = form.values.reason;
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
@@ -60,7 +65,11 @@ export function ConfirmDialog<N extends CallName>(props: {
     const found = fieldErrorIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
     setProblems(found);
     if (found.length > 0) return;
-    const answers = { ...(reason && { reason: why }), ...Object.assign(confirmed.current, confirmation) };
+    const answers = {
+      ...(reason && { reason: why }),
+      ...(hasSubmission && { submission: (await form.sending()).id }),
+      ...Object.assign(confirmed.current, confirmation),
+    };
     const done = await act.run(
       Object.keys(answers).length === 0
         ? props.input

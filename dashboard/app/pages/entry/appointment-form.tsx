@@ -71,10 +71,10 @@ function Form({
   const locator = { patient: chart.chartRef.patient, record };
   const form = useDraft(`appointment:${locator.patient}:${record}`, initial);
   const { values: typed, bind } = form;
-  const input = () => {
+  const input = (submission: string) => {
     const isMoved = stored === undefined || typed.start !== initial.start;
     const start = isMoved ? withLocalOffset(typed.start) : stored;
-    return { ...locator, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
+    return { ...locator, submission, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
   };
   return (
     <DraftForm

@@ -76,7 +76,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
         ...(withheld?.problems ?? []),
       ]}
-      input={(_, nowMs) => {
+      input={(submission, nowMs) => {
         // A change dated today includes the time, so that restarting the medicine later today does not
         // conflict with it.
         const date = when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
@@ -88,6 +88,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
           dose,
           reason,
           date,
+          submission,
           wasUncorrected: correction === undefined,
         };
       }}

@@ -91,7 +91,7 @@ function ConsultForm(props: { grant: string; name: string; after: string; onSent
       call="contact.sendConsultNote"
       form={form}
       check={() => fieldErrorIf(text.trim() === '', field, t('contact.text.missing'))}
-      input={() => ({ grant, text, after })}
+      input={(submission) => ({ grant, text, after, submission })}
       onSent={() => {
         setSent(true);
         props.onSent();

@@ -31,7 +31,7 @@ export function MessageForm(props: {
         call="contact.sendChatMessage"
         form={form}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
-        input={() => ({ person, patient, text, answers })}
+        input={(submission) => ({ person, patient, text, answers, submission })}
         onSent={(sent) => {
           setHeight(sent.height);
           props.onSent();

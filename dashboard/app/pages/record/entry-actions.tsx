@@ -65,6 +65,7 @@ export function CorrectionAnswers(props: {
         <ConfirmDialog
           title={t(`entry.correction.${answer}.title`)}
           call="entry.answerCorrection"
+          hasSubmission
           input={{ patient: scope.chart.chartRef.patient, record, isAccepted: answer === 'accept' }}
           action={t(`entry.correction.${answer}`)}
           onClose={() => setAnswer(undefined)}

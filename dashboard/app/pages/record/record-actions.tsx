@@ -113,6 +113,7 @@ function RecordAction(props: {
           title={t(`${words}.title`)}
           call={call}
           input={locator}
+          hasSubmission
           action={t(words)}
           {...(call === 'entry.keepCopy' ? { kind: 'primary' } : { closeLabel: t('entry.keep') })}
           onClose={() => setAsked(false)}

@@ -96,8 +96,8 @@ export function ShareForm(props: ShareFormProps) {
   };
   const submit = async (): Promise<void> => {
     if (!check()) return;
-    await form.sending();
-    if (await props.onShare(input, recipient?.name ?? '')) form.clear();
+    const { id: submission } = await form.sending();
+    if (await props.onShare({ ...input, submission }, recipient?.name ?? '')) form.clear();
   };
   const cancel = (): void => {
     form.clear();

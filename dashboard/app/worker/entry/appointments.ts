@@ -10,14 +10,14 @@ import {
 import type { WorkerContext } from '../rpc/context.ts';
 import { recordById } from '../record/find-and-open.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
-import { saveForm, type WriteResult } from '../record/write-records.ts';
+import { toWriteResult, type FormInput, type WriteResult } from '../record/write-records.ts';
 import { chartOf, patientReference, readingContext } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
 import { toHex } from '#crypto';
 import { loadDisplayContext } from '../record/display-context.ts';
 
 /** `record` is the appointment to change; empty for a new one. */
-export interface SaveAppointmentInput extends RecordLocator {
+export interface SaveAppointmentInput extends RecordLocator, FormInput {
   entry: AppointmentEntry;
 }
 
@@ -52,23 +52,30 @@ export async function saveAppointment(
   if (entry.what.trim() === '' || Number.isNaN(Date.parse(entry.start)) || !(entry.minutes > 0))
     throw new ClientError('input-invalid', { what: 'appointment' });
   const by = { id: crypto.randomUUID(), subject: patientReference(chart), now: new Date().toISOString() };
+  const act = { key: input.submission, input: entry };
   if (record !== '') {
     const before = await recordById(chart, record);
     const resource = appointmentResource(entry, by, openedResource(before));
-    return replaceRecord(chart, before, resource);
+    return replaceRecord(chart, before, resource, act);
   }
-  return await saveForm(chart, entry, () => appointmentResource(entry, by));
+  return toWriteResult(
+    chart,
+    await chartOf(chart).create(appointmentResource(entry, by), { ...chart.options, ...act }),
+  );
 }
 
 export async function cancelAppointment(
   context: WorkerContext,
-  { patient, record }: RecordLocator,
+  { patient, record, submission }: RecordLocator & FormInput,
 ): Promise<WriteResult> {
   const chart = await requireWriteAccess(context, patient);
   const before = await recordById(chart, record);
   const stored = openedResource(before);
   if (stored.resourceType !== 'Appointment') throw new ClientError('not-found', { what: 'appointment' });
-  return replaceRecord(chart, before, cancelledAppointment(stored, new Date().toISOString()));
+  return replaceRecord(chart, before, cancelledAppointment(stored, new Date().toISOString()), {
+    key: submission,
+    input: 'cancelled',
+  });
 }
 
 /** The upcoming appointments, soonest first. Those of past months are not opened. */

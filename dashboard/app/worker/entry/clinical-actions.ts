@@ -3,10 +3,10 @@ import type { ChangeAction } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { chartOf } from '../record/chart-access.ts';
 import { requireFormAccess, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
-import { toWriteResult, type WriteResult } from '../record/write-records.ts';
+import { toWriteResult, type FormInput, type WriteResult } from '../record/write-records.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-export interface ChangeInput extends RecordLocator {
+export interface ChangeInput extends RecordLocator, FormInput {
   action: ChangeAction;
   /** Used instead of `record` for a medicine that appears only in a document. */
   name: string;
@@ -21,7 +21,7 @@ export async function changeEntry(context: WorkerContext, input: ChangeInput): P
   const { action, record, name, date, reason, dose } = input;
   const access = await requireFormAccess(context, input);
   const [chart, { options }] = [chartOf(access), access];
-  const change = { date, reason: reason.trim() };
+  const change = { date, reason: reason.trim(), key: input.submission };
   const seen = () => ({ id: parseHexId(record), ...(input.wasUncorrected && { hit: { amendedBy: null } }) });
   const medicine = record === '' ? name : seen();
   const [written] = await (action === 'stop'
@@ -34,11 +34,14 @@ export async function changeEntry(context: WorkerContext, input: ChangeInput): P
 
 export async function answerCorrection(
   context: WorkerContext,
-  { patient, record, isAccepted }: RecordLocator & { isAccepted: boolean },
+  { patient, record, isAccepted, submission }: RecordLocator & FormInput & { isAccepted: boolean },
 ): Promise<WriteResult> {
   const access = await requireWriteAccess(context, patient);
   const answer = isAccepted ? 'acceptCorrection' : 'rejectCorrection';
-  return toWriteResult(access, await chartOf(access)[answer](parseHexId(record), access.options));
+  return toWriteResult(
+    access,
+    await chartOf(access)[answer](parseHexId(record), { ...access.options, key: submission }),
+  );
 }
 
 /** `seen`: the hex ids of the entries on the clinician's screen. */

@@ -1,7 +1,13 @@
 /** Reads and writes the allergies, conditions and medicines that people enter by hand. */
 
 import { toHex } from '#crypto';
-import { buildDisplayContext, ClientError, parseRecordResource, type OpenedRecord } from '#client/sdk';
+import {
+  buildDisplayContext,
+  ClientError,
+  parseRecordResource,
+  type OpenedRecord,
+  type SubmissionKey,
+} from '#client/sdk';
 import {
   allergenNames,
   buildKeyInformation,
@@ -142,7 +148,8 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
   const by = authorship(context, chart);
   if (input.record !== '') {
     const before = await recordById(chart, input.record);
-    return replaceRecord(chart, before, keyInformationResource(input.entry, by, openedResource(before)));
+    const resource = keyInformationResource(input.entry, by, openedResource(before));
+    return replaceRecord(chart, before, resource, { key: input.submission, input: input.entry });
   }
   // `encodeResource` validates the resource against the schema of its type.
   const bytes = encodeResource(keyInformationResource(input.entry, by) as unknown as Authored<'Condition'>);
@@ -150,19 +157,20 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
 }
 
 /** Marks a record as entered in error. It stays readable, but no longer counts. */
-export async function markEnteredInError(context: WorkerContext, input: RecordLocator): Promise<WriteResult> {
+export async function markEnteredInError(
+  context: WorkerContext,
+  input: RecordLocator & FormInput,
+): Promise<WriteResult> {
   const chart = await requireFormAccess(context, input);
   const before = await recordById(chart, input.record);
   const stored = openedResource(before);
   const lastUpdated = new Date().toISOString();
   // FHIR gives a contact no status, only this flag.
-  if (stored.resourceType === 'RelatedPerson')
-    return replaceRecord(chart, before, { ...stored, active: false });
-  return replaceRecord(
-    chart,
-    before,
-    enteredInErrorCopy(stored, { resourceType: stored.resourceType, meta: { lastUpdated } }),
-  );
+  const struck =
+    stored.resourceType === 'RelatedPerson'
+      ? { ...stored, active: false }
+      : enteredInErrorCopy(stored, { resourceType: stored.resourceType, meta: { lastUpdated } });
+  return replaceRecord(chart, before, struck, { key: input.submission, input: 'entered-in-error' });
 }
 
 /** Keeps the copy of an undone merge as the patient's own. Any new version by a doctor does that. */
@@ -176,8 +184,12 @@ export async function replaceRecord(
   chart: ChartAccess,
   before: OpenedRecord,
   resource: Resource,
+  act: SubmissionKey,
 ): Promise<WriteResult> {
-  return toWriteResult(chart, await chartOf(chart).update(before.hit, resource, chart.options));
+  return toWriteResult(
+    chart,
+    await chartOf(chart).update(before.hit, resource, { ...chart.options, ...act }),
+  );
 }
 
 /** Whether the latest entry is still missing from the patient's emergency summary. */

@@ -30,11 +30,11 @@ export async function getConsult(
 
 export async function sendConsultNote(
   { signedIn, signal }: WorkerContext,
-  input: ConsultInput,
+  input: ConsultInput & { submission?: string },
 ): Promise<true> {
   const after = input.after === '' ? undefined : parseHexId(input.after);
   await signedIn().client.advice.send(
-    { grant: parseHexId(input.grant), text: input.text.trim(), after },
+    { grant: parseHexId(input.grant), text: input.text.trim(), after, key: input.submission },
     { signal },
   );
   return true;

@@ -6,7 +6,7 @@ import { parseHexId } from '../directory.ts';
 import { chartOf, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { toWriteResult, type WriteResult } from '../record/write-records.ts';
+import { toWriteResult, type FormInput, type WriteResult } from '../record/write-records.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 const FIRST_LOOK_MS = 62 * DAY_MS;
@@ -95,7 +95,7 @@ export async function getConversation(
   return await view(0);
 }
 
-export interface SendMessageInput extends ConversationRef {
+export interface SendMessageInput extends ConversationRef, Pick<FormInput, 'submission'> {
   text: string;
   /** The newest message on the page, or null if it shows none. Empty answers all. */
   answers: string | null;
@@ -107,7 +107,11 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
   const answers = seen === null ? null : seen ? parseHexId(seen) : undefined;
   return toWriteResult(
     chart,
-    await chart.client.messages.send(chartOf(chart), { text: input.text, answers }, chart.options),
+    await chart.client.messages.send(
+      chartOf(chart),
+      { text: input.text, answers, key: input.submission },
+      chart.options,
+    ),
   );
 }
 

@@ -3,7 +3,7 @@
  * change it. Ids are hex.
  */
 import { toHex } from '#crypto';
-import { mapConcurrently, type AccessList, type PersonAccess } from '#client/sdk';
+import { ignoreEnded, mapConcurrently, type AccessList, type PersonAccess } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { guardianshipRow } from '../guardianships.ts';
 import { chartOf, readingContext, type ChartAccess } from '../record/chart-access.ts';
@@ -140,15 +140,16 @@ interface EndAccessInput extends WriteTarget {
 export const endAccess = departure(async ({ client, options }, input: EndAccessInput) => {
   const [id, patient] = [parseHexId(input.id), input.patient ? parseHexId(input.patient) : client.keys.id];
   const { care, guardians, carePeriods } = client;
-  const ended = await {
+  const ending = {
     doctor: () => care.endAssignment(patient, id, options),
     cover: () => guardians.endCover(patient, id, options),
     guardian: () => guardians.end(patient, id, options),
     team: () => carePeriods.end(patient, id, options),
   }[input.kind]();
-  // When a patient removes their own doctor, the SDK has already replaced the keys.
-  if (input.kind === 'doctor' && !input.patient) return ended;
+  // When a patient removes their own doctor, the SDK replaces the keys.
+  if (input.kind === 'doctor' && !input.patient) return await ending;
+  await ending.catch(ignoreEnded);
   const { hasKeys } = await care.standing(patient, options);
   const canRenew = hasKeys && (await care.fetchKeys(patient, options)).categories.length > 0;
-  return canRenew ? await care.startGeneration(patient, undefined, options) : ended;
+  return await (canRenew ? care.startGeneration(patient, undefined, options) : ending);
 });

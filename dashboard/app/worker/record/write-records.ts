@@ -1,9 +1,8 @@
 import { toHex } from '#crypto';
-import { ClientError, mapPerClient, type NewEntry, type UploadedRecord } from '#client/sdk';
-import type { Resource } from '#client/clinical';
+import { ClientError, type NewEntry, type UploadedRecord } from '#client/sdk';
 import { forgetWrites } from '../browser-store/unsaved-writes.ts';
 import { currentInstitutions } from '../institutions.ts';
-import { chartOf, type ChartAccess } from './chart-access.ts';
+import type { ChartAccess } from './chart-access.ts';
 import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
 
 /** The result of a write. */
@@ -13,31 +12,6 @@ export interface WriteResult {
   /** The number of institutions that signed a storage receipt; null if the record already existed. */
   holders: number | null;
   institutions: number;
-}
-
-const OPEN_FORMS_MAX = 8;
-/** The resources of forms whose save was not acknowledged, kept while the user is signed in. */
-const openForms = mapPerClient<Resource>(OPEN_FORMS_MAX);
-
-/**
- * Saves a form's resource. A retry after a lost response reuses the same bytes, so they are stored once;
- * rebuilding them would give a new id and time.
- *
- * @param input everything that the user entered
- */
-export async function saveForm(
-  chart: ChartAccess,
-  input: unknown,
-  make: () => Resource,
-): Promise<WriteResult> {
-  const { client, patient, options } = chart;
-  const forms = openForms(client);
-  const key = JSON.stringify([patient.join(), input]);
-  const resource = forms.get(key) ?? make();
-  forms.set(key, resource);
-  const written = await chartOf(chart).create(resource, options);
-  forms.delete(key);
-  return toWriteResult(chart, written);
 }
 
 interface StoredForm extends WriteResult {

@@ -1,6 +1,6 @@
 /** Translates between the pages and the chart's `share`, `shares` and `revoke`. Ids are hex. */
 import { toHex } from '#crypto';
-import type { GivenShare, ShareInit, ShareState, ShareTerms } from '#client/sdk';
+import { ClientError, type GivenShare, type ShareInit, type ShareState, type ShareTerms } from '#client/sdk';
 import { purposeOf, studyPurpose } from '#client/clinical';
 import { parseHexId, type Directory } from '../directory.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
@@ -20,6 +20,8 @@ export interface ShareInput {
   expiresAtMs: number;
   message: string;
   request?: string;
+  /** See `FormInput.submission`. */
+  submission?: string;
 }
 
 /** A share in the list of a patient or of its issuer. Its terms are empty where they are unknown. */
@@ -44,13 +46,14 @@ export async function giveShare(
 }
 
 export async function toShareInit({ client, options }: ChartAccess, input: ShareInput): Promise<ShareInit> {
-  const { delegate, purpose, message, request, ...scope } = input;
+  const { delegate, purpose, message, request, submission, ...scope } = input;
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
     purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
   return {
     includeNew: false,
     ...scope,
+    key: submission,
     delegate: parseHexId(delegate),
     purpose: study === null ? purpose : studyPurpose(study),
     letter: { message: message.trim() },
@@ -76,7 +79,14 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
   };
 }
 
+/** Succeeds too if the share has ended before, as it has when a lost answer makes the user try again. */
 export async function revokeShare(chart: ChartAccess, grant: string): Promise<{ height: number }> {
-  const { height } = await chartOf(chart).revoke(parseHexId(grant), chart.options);
+  const { height } = await chartOf(chart)
+    .revoke(parseHexId(grant), chart.options)
+    .catch(async (error: unknown) => {
+      if (!(error instanceof ClientError) || error.reason !== 'grant-revoked') throw error;
+      const grants = await chart.client.sharing.grantsOf(chart.patient, chart.options);
+      return { height: grants.find(({ id }) => toHex(id) === grant)?.revokedHeight ?? 0 };
+    });
   return { height };
 }
