@@ -9,7 +9,7 @@ import { requestPersistentStorage } from './persist-storage.ts';
 import { session } from './session.ts';
 import { dismissWritesOf } from './unsaved-writes.ts';
 
-/** One attempt to send a form. Sending the same values again gives the same submission, so nothing is stored twice. */
+/** One attempt to send a form. It stays the same until the form is edited, so nothing is stored twice. */
 export interface Submission {
   id: string;
   /** When these values were first sent. It is the default for a time field that was not edited. */
@@ -72,6 +72,8 @@ const SAVE_DELAY_MS = 300;
  */
 const SENT_ID = ' sent';
 const SENT_AT = ' sent at';
+/** The field that confirms a warning. The first attempt may have caused that warning, so it is not an edit. */
+const CONFIRMATION = 'confirmedWarning';
 
 const signedInId = (): string | undefined => {
   const now = session.peek();
@@ -92,8 +94,7 @@ class Draft<V extends object> {
   #isEdited: boolean;
   #isUnsaved: boolean;
   #timer = 0;
-  #submissionId: string | undefined;
-  #sentAtMs: number | undefined;
+  #submission: Submission | undefined;
 
   constructor(name: string | null, initial: V, previous: Draft<V> | undefined) {
     const edits = previous?.name === null ? previous.#edits.peek() : {};
@@ -110,10 +111,12 @@ class Draft<V extends object> {
   }
 
   readonly set = (part: Partial<V>): void => {
+    const before = { ...this.initial, ...this.#edits.peek() };
+    const changed = Object.keys(encodeDraft({ ...before, ...part }, before));
+    if (changed.some((name) => name !== CONFIRMATION)) this.#submission = undefined;
     this.#edits.value = { ...this.#edits.peek(), ...part };
     this.#isEdited = true;
     this.#isUnsaved = true;
-    this.#sentAtMs = undefined;
     window.clearTimeout(this.#timer);
     this.#timer = window.setTimeout(this.flush, SAVE_DELAY_MS);
   };
@@ -121,24 +124,28 @@ class Draft<V extends object> {
   /** Saves pending edits. While the page is locked they wait for `resume`. */
   readonly flush = (): void => {
     if (!this.#isUnsaved || this.#owner === undefined || signedInId() !== this.#owner) return;
-    void this.#store(encodeDraft(this.values, this.initial));
+    void this.#store(this.#encode());
   };
 
   readonly sending = async (): Promise<Submission> => {
-    const id = (this.#submissionId ??= crypto.randomUUID());
-    const nowMs = (this.#sentAtMs ??= Date.now());
-    const fields = encodeDraft(this.values, this.initial);
-    if (Object.keys(fields).length > 0)
-      await this.#store({ ...fields, [SENT_ID]: id, [SENT_AT]: String(nowMs) });
-    return { id, nowMs };
+    const submission = (this.#submission ??= { id: crypto.randomUUID(), nowMs: Date.now() });
+    await this.#store(this.#encode());
+    return submission;
   };
+
+  /** A submitted draft has the defaults too, because those of a later day would make it another act. */
+  #encode(): DraftValues {
+    const edits = encodeDraft(this.values, this.initial);
+    if (this.#submission === undefined) return edits;
+    const { id, nowMs } = this.#submission;
+    return { ...encodeDraft<object>(this.values, {}), ...edits, [SENT_ID]: id, [SENT_AT]: String(nowMs) };
+  }
 
   readonly clear = (): void => {
     this.#edits.value = {};
     this.restored.value = undefined;
     this.#isEdited = true;
-    this.#submissionId = undefined;
-    this.#sentAtMs = undefined;
+    this.#submission = undefined;
     void this.#store({});
     dismissWritesOf(this.name);
   };
@@ -157,8 +164,7 @@ class Draft<V extends object> {
     // Do not overwrite input that the user has already typed.
     if (draft === null || this.#isEdited) return;
     const { [SENT_ID]: id, [SENT_AT]: sentAt } = draft.values;
-    if (id !== SENT_ID) this.#submissionId = id;
-    if (sentAt !== undefined) this.#sentAtMs = Number(sentAt);
+    if (id !== undefined && id !== SENT_ID) this.#submission = { id, nowMs: Number(sentAt ?? Date.now()) };
     this.#edits.value = decodeDraft(upgrade(draft.values), this.initial);
     this.restored.value = { atMs: draft.savedAtMs, mayBeSent: id !== undefined };
   }
