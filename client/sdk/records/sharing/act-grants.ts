@@ -10,7 +10,7 @@ import { listCountKey, readCount, STATE, type Grant } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
-import { withoutView } from '../../network/ledger/proven-view.ts';
+import { viewOf, withoutView } from '../../network/ledger/proven-view.ts';
 import type { Attempt } from '../../network/submission-key.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { readShareStates } from './given-shares.ts';
@@ -49,7 +49,8 @@ export class ActGrants {
   async find(options: CallOptions): Promise<Grant[]> {
     if (!this.#attempt.mayBeRepeat) return [];
     const { clock, state, submission } = this.#connection;
-    const { all, own } = await this.#list(options);
+    // The action's view may have the list already. `requireNoOther` notices if that is behind.
+    const { all, own } = await this.#list(viewOf(options) ? options : withoutView(options));
     this.#known = { all: all.length, own: own.length };
     if (own.length === 0) return [];
     const stateOf = await readShareStates(state, own, withoutView(options), clock.now());
@@ -71,7 +72,7 @@ export class ActGrants {
     const key = listCountKey('grants-of', this.#patient);
     const { get } = await this.#connection.state.read([key], withoutView(options));
     if (readCount(get, 'grants-of', this.#patient) === this.#known.all) return;
-    const { all, own } = await this.#list(options);
+    const { all, own } = await this.#list(withoutView(options));
     if (own.length > this.#known.own) throw new ClientError('contended', { what: 'grant' });
     this.#known.all = all.length;
   }
@@ -83,13 +84,7 @@ export class ActGrants {
 
   async #list(options: CallOptions): Promise<{ all: Grant[]; own: Grant[] }> {
     const connection = this.#connection;
-    const all = await readListedEntries(
-      connection,
-      STATE.grant,
-      'grants-of',
-      this.#patient,
-      withoutView(options),
-    );
+    const all = await readListedEntries(connection, STATE.grant, 'grants-of', this.#patient, options);
     const isOwn = (grant: Grant): boolean =>
       equalBytes(grant.issuer, connection.keys.id) && (this.has(grant, 'part') || this.has(grant, 'last'));
     return { all, own: all.filter(isOwn) };

@@ -106,6 +106,26 @@ it('finishes a treating share on a new device, and does not revive it once it ha
   expect(await sharesWith(terms)).toEqual([]);
 });
 
+it('gives a share once if its first attempt waits in the mempool under the same nonce', async () => {
+  const terms = await termsFor('carl');
+  const onWire = (handle): void =>
+    intercept('grant.create', (send) => {
+      world.wire.intercept = (path, post) => {
+        if (path !== '/transactions') return post();
+        world.wire.intercept = undefined;
+        return handle(post);
+      };
+      return send();
+    });
+  let waiting;
+  onWire((post) => ((waiting = post), Promise.reject(new TypeError('fetch failed'))));
+  expect(await reasonOf(doctor.share(terms))).toBe('unreachable');
+  onWire((post) => waiting().then(post));
+  const { grant } = await (await chartOf('alice')).share(terms);
+  expect(await sharesWith(terms)).toMatchObject([{ grant, parts: [{}] }]);
+  await doctor.revoke(grant);
+});
+
 it('finishes a share in parts, although the first attempt goes on beside it', async () => {
   const months = monthsBetween('2020-01', '2022-12');
   const terms = await termsFor('carl', { months, includeNew: false });

@@ -76,6 +76,7 @@ async function* shareJobs(network: RealisticWorld['network'], patient: string): 
       ({ grant } = await call('doctor.share', {
         patient,
         ...toShareInput(values, undefined, Date.now()),
+        submission: preset,
       }));
     });
   const openShare = (): Promise<JobCost> =>
