@@ -176,7 +176,7 @@ it('returns a referral that is accepted and declined at once, and a repetition d
   await send();
   const ending = Promise.withResolvers();
   const answered = Promise.withResolvers();
-  let declining;
+  let declining = Promise.resolve();
   const decline = () => {
     intercept('care.end', (end) => (answered.resolve(), ending.promise.then(end)));
     declining = chief.referrals.decline({ ...ref, reason: 'No bed' });
