@@ -3,6 +3,7 @@ import { draftKeys, draftSlot, sha256, toHex, utf8 } from '#crypto';
 import { ClientError, hasReason } from '#node/api';
 import type { Connection } from './connection.ts';
 
+/** The option that makes a call safe to repeat after a reload. */
 export interface SubmissionKey {
   /**
    * An idempotency key, such as a UUID. Calls by one person with the same key and the same arguments take effect once,
