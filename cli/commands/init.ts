@@ -105,7 +105,7 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
   const configFile = join(directory, 'config.json');
   if (existsSync(configFile)) throw new UsageError(`${configFile} already exists`);
 
-  const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
+  const { peerIdFromSeed } = await import('#node/network/peer-key.ts');
   const root = new Uint8Array(randomBytes(ROOT_BYTES));
   const keys = deriveNodeKeys(nobleBackend, root);
   const peerId = await peerIdFromSeed(keys.peerSeed);

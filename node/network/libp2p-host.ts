@@ -3,10 +3,8 @@ import { gossipsub, type GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { createTopicScoreParams } from '@chainsafe/libp2p-gossipsub/score';
 import { noise } from '@chainsafe/libp2p-noise';
 import { withLibp2pLight, type HeliaWithLibp2p } from '@helia/libp2p';
-import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { identify } from '@libp2p/identify';
 import type { PrivateKey, ServiceMap } from '@libp2p/interface';
-import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { ping, type Ping } from '@libp2p/ping';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
@@ -80,16 +78,6 @@ export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
       pubsub: gossip(init.topics, init.limits),
     },
   });
-}
-
-/** Derives the peer id, as text, from a 32-byte `peerSeed`. */
-export async function peerIdFromSeed(peerSeed: Uint8Array): Promise<string> {
-  return peerIdFromPrivateKey(await privateKeyFromSeed(peerSeed)).toString();
-}
-
-/** The libp2p Ed25519 key of a 32-byte seed. */
-export async function privateKeyFromSeed(peerSeed: Uint8Array): Promise<PrivateKey> {
-  return generateKeyPairFromSeed('Ed25519', peerSeed);
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 } from '#consensus/ledger';
 import { createNodeKeyFile } from '#node/node-key.ts';
 import type { ConfigInput } from '#node/config';
-import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
+import { peerIdFromSeed } from '#node/network/peer-key.ts';
 import { DEVNET_NAME_PREFIX } from '#cli';
 import { DevnetError } from './devnet-error.ts';
 import { nodeFiles } from './processes/spawn.ts';

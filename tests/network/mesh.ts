@@ -12,7 +12,7 @@ import { createLibp2p } from 'libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import { linkOf, type CID } from '#crypto';
 import { createNetwork } from '../../node/network/create-network.ts';
-import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
+import { peerIdFromSeed } from '../../node/network/peer-key.ts';
 import type { Network, NetworkInit, NetworkMember } from '../../node/network/network.ts';
 import { openBlockstore, type DurableBlockstore } from '#storage';
 import type { Logger } from '../../node/runtime/logger.ts';

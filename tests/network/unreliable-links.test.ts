@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { createNetwork } from '../../node/network/create-network.ts';
-import { peerIdFromSeed } from '../../node/network/libp2p-host.ts';
+import { peerIdFromSeed } from '../../node/network/peer-key.ts';
 import type { Network, NetworkMember } from '../../node/network/network.ts';
 import type { NetworkLimits } from '../../node/network/network-limits.ts';
 import { openBlockstore } from '#storage';

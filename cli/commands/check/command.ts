@@ -260,7 +260,7 @@ export async function checkNodeKey(
           text: `the genesis has no institution with this key. ${RESTORE_KEY}`,
         };
   }
-  const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
+  const { peerIdFromSeed } = await import('#node/network/peer-key.ts');
   if (lineage === undefined && (await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
     return {
       part: 'key',

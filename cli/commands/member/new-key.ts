@@ -44,7 +44,7 @@ export async function createNextKey({ options, io }: CommandArgs): Promise<ExitC
   }
   const { root, lineage } = readNodeKeyFile(keyFile);
   const keys = nodeKeysOf(nobleBackend, root, lineage);
-  const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
+  const { peerIdFromSeed } = await import('#node/network/peer-key.ts');
   const facts = { peerId: await peerIdFromSeed(keys.peerSeed), isLost: lineage?.formerRoots.length === 0 };
   const change = signNodeKeyChange(nobleBackend, chainIdOf(genesis), keys, facts);
   const request: z.infer<typeof requestSchema> = {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { deriveNodeKeys, nobleBackend, parseLink } from '#crypto';
 import { decodeBlock, decodeCertificate } from '#consensus';
 import { DEVNET_NAME_PREFIX } from '#cli';
-import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
+import { peerIdFromSeed } from '#node/network/peer-key.ts';
 import { createNodeKeyFile } from '#node/node-key.ts';
 import { openBlockstore, openLedgerStore } from '#storage';
 import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
