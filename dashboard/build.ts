@@ -1,12 +1,15 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { brotliCompressSync, gzipSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { brotliCompress, brotliDecompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { createBuildManifest } from './build-manifest.ts';
 import { assertNoCycle, recordChunks, type Chunks } from './build-chunks.ts';
+import { withBuildLock } from './build-lock.ts';
+
+export { withBuildLock };
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
@@ -35,10 +38,6 @@ const CHUNKS = 'chunks.json';
 const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Scripts that the page does not name, but that the offline shell needs: the worker and the start page. */
 const SHELL_SOURCES = [WORKER_SOURCE, 'dashboard/app/pages/public/start.tsx'];
-const LOCK = join(DASHBOARD, 'dist.lock');
-const LOCK_POLL_MS = 100;
-/** How long to wait for the build lock. It is much longer than a build takes. */
-const LOCK_WAIT_MAX_MS = 180_000;
 /** Smaller files gain nothing from compression. */
 const COMPRESS_BYTES_MIN = 512;
 /**
@@ -81,39 +80,11 @@ export function isBuildFresh(dist: string = fileURLToPath(DIST)): boolean {
 export async function ensureBuilt(onStart?: () => void): Promise<boolean> {
   if (isBuildFresh()) return false;
   onStart?.();
-  await takeLock();
-  try {
+  return await withBuildLock(async () => {
     if (isBuildFresh()) return false;
-    await buildApp();
+    await buildApp(fileURLToPath(DIST));
     return true;
-  } finally {
-    rmSync(LOCK, { force: true });
-  }
-}
-
-/** Takes a lock file that holds the builder's process id. A lock left by a dead process is ignored. */
-async function takeLock(): Promise<void> {
-  const sinceMs = Date.now();
-  for (;;) {
-    try {
-      writeFileSync(LOCK, String(process.pid), { flag: 'wx' });
-      return;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    }
-    if (!isRunning(LOCK) || Date.now() - sinceMs > LOCK_WAIT_MAX_MS) rmSync(LOCK, { force: true });
-    else await delay(LOCK_POLL_MS);
-  }
-}
-
-function isRunning(lock: string): boolean {
-  try {
-    const pid = Number(readFileSync(lock, 'utf8'));
-    // Signal 0 only checks that the process exists. An empty file is still being written.
-    return pid === 0 || process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
+  });
 }
 
 /**
@@ -121,12 +92,12 @@ function isRunning(lock: string): boolean {
  * of page paths. The build goes to a temporary folder that is then renamed, so a partial build is never
  * served.
  */
-export async function buildApp(): Promise<void> {
+async function buildApp(earlier?: string): Promise<void> {
   const dist = fileURLToPath(DIST);
   const suffix = randomBytes(4).toString('hex');
   const made = join(DASHBOARD, `dist.new-${suffix}`);
   try {
-    await makeApp(made);
+    await makeApp(made, earlier);
     const old = join(DASHBOARD, `dist.old-${suffix}`);
     if (existsSync(dist)) renameSync(dist, old);
     renameSync(made, dist);
@@ -136,12 +107,16 @@ export async function buildApp(): Promise<void> {
   }
 }
 
-/** Builds reproducibly: the same sources and packages always give the same bytes. */
-export async function makeApp(outDir: string): Promise<void> {
+/**
+ * Builds reproducibly: the same sources and packages always give the same bytes.
+ *
+ * @param earlier an earlier build, whose Brotli files are reused for unchanged assets
+ */
+export async function makeApp(outDir: string, earlier?: string): Promise<void> {
   const inputs = inputsHash();
   await inProduction(() => bundle(outDir));
   await writeRoutes(outDir);
-  compress(outDir);
+  await compress(outDir, earlier);
   const release = createBuildManifest(servedFiles(loadAssets(pathToFileURL(`${outDir}/`))));
   writeFileSync(join(outDir, MANIFEST), JSON.stringify(release, null, 1));
   writeFileSync(join(outDir, STAMP), inputs);
@@ -271,18 +246,33 @@ async function writeRoutes(outDir: string): Promise<void> {
   writeFileSync(join(outDir, 'routes.json'), JSON.stringify(paths));
 }
 
-function compress(outDir: string): void {
-  for (const name of readdirSync(join(outDir, 'assets'))) {
+/** Brotli takes most of a build's time, so it runs on the thread pool, and only for assets that have changed. */
+async function compress(outDir: string, earlier: string | undefined): Promise<void> {
+  const compressing = readdirSync(join(outDir, 'assets')).map(async (name) => {
     const path = join(outDir, 'assets', name);
     const bytes = readFileSync(path);
-    if (bytes.length < COMPRESS_BYTES_MIN) continue;
+    if (bytes.length < COMPRESS_BYTES_MIN) return;
+    const kept =
+      earlier === undefined ? undefined : readBrotliOf(bytes, join(earlier, 'assets', `${name}.br`));
     writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
-    writeFileSync(`${path}.br`, brotliCompressSync(bytes));
+    writeFileSync(`${path}.br`, kept ?? (await promisify(brotliCompress)(bytes)));
+  });
+  await Promise.all(compressing);
+}
+
+/** Returns the file's content if it unpacks to exactly these bytes. */
+function readBrotliOf(bytes: Buffer, file: string): Buffer | undefined {
+  try {
+    const packed = readFileSync(file);
+    return brotliDecompressSync(packed).equals(bytes) ? packed : undefined;
+  } catch {
+    // The asset is new, or the earlier file is damaged.
+    return undefined;
   }
 }
 
 if (import.meta.main) {
   const isForced = process.argv.includes('--force');
-  const wasStale = isForced ? (await buildApp(), true) : await ensureBuilt();
+  const wasStale = isForced ? (await withBuildLock(buildApp), true) : await ensureBuilt();
   process.stdout.write(wasStale ? 'dashboard built\n' : 'dashboard is up to date\n');
 }

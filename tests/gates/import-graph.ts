@@ -54,7 +54,8 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   { path: 'client/hl7', mayImport: [...SDK, 'client/fhir', 'client/sqlite-file.ts'] },
   { path: 'client', mayImport: [...SDK, 'consensus/ledger'] },
   { path: 'dashboard/app', mayImport: [...SDK, 'consensus/ledger'] },
-  { path: 'dashboard/build.ts', mayImport: ['dashboard', 'dashboard/app'] },
+  { path: 'dashboard/build-lock.ts', mayImport: ['storage'] },
+  { path: 'dashboard/build.ts', mayImport: ['dashboard', 'dashboard/app', 'dashboard/build-lock.ts'] },
   { path: 'dashboard', mayImport: ['crypto', 'node/api', 'node/services'] },
   {
     path: 'cli',

@@ -2,10 +2,11 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { ensureBuilt, inputsHash, isBuildFresh } from '../../../../dashboard/build.ts';
+import { ensureBuilt, inputsHash, isBuildFresh, withBuildLock } from '../../../../dashboard/build.ts';
 import { BundleGraph, START_SOURCES, WORKER_SOURCE } from './bundle-graph.ts';
 import { assertNoCycle } from '../../../../dashboard/build-chunks.ts';
 
@@ -64,6 +65,18 @@ describe('the build', () => {
       'dashboard is up to date\n',
       'dashboard is up to date\n',
     ]);
+  });
+
+  it('waits for a build that is running, even if that one fails', async () => {
+    const events: string[] = [];
+    const build = async () => {
+      events.push('start');
+      await setImmediate();
+      events.push('end');
+      throw new Error('a syntax error');
+    };
+    await Promise.allSettled([withBuildLock(build), withBuildLock(build)]);
+    expect(events).toEqual(['start', 'end', 'start', 'end']);
   });
 
   it('has no script that imports the worker’s entry, which WebKit would run a second time', async () => {
