@@ -1,23 +1,26 @@
-import { extname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+/** The programs and files that the devnet uses, in the sources and in the package. */
+import { findPackageJSON } from 'node:module';
+import { dirname, extname, join } from 'node:path';
 
-/**
- * The programs and files that the devnet uses. Paths are relative to this folder, so they work in both the
- * sources and the package.
- */
-const place = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-const ENDING = extname(import.meta.url);
+const IS_SOURCE = extname(import.meta.url) === '.ts';
 
-export const ROOT = place('../..');
-/** The entry point of a node process. Tests override it with the bundled program, which starts faster. */
-export const NODE_ENTRY =
-  process.env['PHR_DEVNET_ENTRY'] ?? place(ENDING === '.ts' ? '../../cli/main.ts' : '../../node/main.js');
-/** The entry point of a person's process, which tests override likewise. */
-export const ACTOR_ENTRY = process.env['PHR_DEVNET_ACTOR'] ?? place(`actor/main${ENDING}`);
-export const STAND_INS_ENTRY = place(`hospital/main${ENDING}`);
-export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
-export const RECORDER_ENTRY = place(`canary/traffic-recorder${ENDING}`);
+/** The checkout, or the package's `lib/`, which has a manifest of its own. */
+export const ROOT = dirname(findPackageJSON(import.meta.url) ?? '');
+/** The folder of the bundled programs, if they are used. Tests name `lib/`, because bundles start faster. */
+const BUNDLES = IS_SOURCE ? process.env['PHR_DEVNET_BUNDLES'] : ROOT;
+
+const program = (source: string, bundled: string = source): string =>
+  BUNDLES === undefined ? join(ROOT, `${source}.ts`) : join(BUNDLES, `${bundled}.js`);
+
+/** The entry point of a node process. */
+export const NODE_ENTRY = process.env['PHR_DEVNET_ENTRY'] ?? program('cli/main', 'node/main');
+/** The entry point of a person's process. */
+export const ACTOR_ENTRY = program('scripts/devnet/actor/main');
+export const STAND_INS_ENTRY = program('scripts/devnet/hospital/main');
+export const AUDIT_ENTRY = program('scripts/devnet/demo/verify-audit');
+export const RECORDER_ENTRY = program('scripts/devnet/canary/traffic-recorder');
 /** Synthetic patients as FHIR Bundles. */
-export const FHIR_FIXTURES = place('../../tests/fixtures/fhir/');
+export const FHIR_FIXTURES = join(ROOT, 'tests/fixtures/fhir/');
 /** The command with which a user runs the devnet. */
-export const DEVNET_COMMAND = ENDING === '.ts' ? 'npm run devnet --' : 'phr devnet';
+export const DEVNET_COMMAND =
+  IS_SOURCE || process.env['PHR_DEVNET_IN_CHECKOUT'] !== undefined ? 'npm run devnet --' : 'phr devnet';

@@ -3,8 +3,7 @@
  * its modules would. Lazy imports stay lazy, and each remaining module is a file that the bundler can drop.
  */
 import { join, relative, sep } from 'node:path';
-import type { OutputChunk } from 'rolldown';
-import { POLYFILLS, ROOT } from './bundle.ts';
+import { moduleFiles, POLYFILLS, ROOT, staticModules } from './bundle.ts';
 
 const ENTRY = 'client/index.js';
 
@@ -18,8 +17,7 @@ export async function writeBrowserModules(folder: string): Promise<void> {
     preserveEntrySignatures: 'allow-extension',
     logLevel: 'silent',
   });
-  const { output } = await build.generate({ preserveModules: true, preserveModulesRoot: ROOT });
-  const files = new Map(output.filter((one) => one.type === 'chunk').map((one) => [one.fileName, one]));
+  const files = await moduleFiles(build);
   const exported = staticModules(files, ENTRY);
   const core = staticModules(files, 'client/sdk/connect.js');
   // A page may only convert ids, while its worker has the client.
@@ -39,11 +37,4 @@ export async function writeBrowserModules(folder: string): Promise<void> {
     minifyInternalExports: false,
     codeSplitting: { includeDependenciesRecursively: false, groups: [{ name }] },
   });
-}
-
-/** The source modules that load together with a file. */
-function staticModules(files: ReadonlyMap<string, OutputChunk>, first: string): Set<string> {
-  const names = new Set([first]);
-  for (const name of names) for (const imported of files.get(name)?.imports ?? []) names.add(imported);
-  return new Set([...names].flatMap((name) => files.get(name)?.moduleIds ?? []));
 }

@@ -5,15 +5,17 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ensureBuilt, withBuildLock } from '#dashboard/build';
 import { FHIR_FIXTURES } from '../devnet/entry-points.ts';
-import { bundle, CODE_SPLITTING, ROOT } from './bundle.ts';
+import { bundle, bundlePrograms, ROOT } from './bundle.ts';
+import { updateManual } from './manual.ts';
 import { writeSdk } from './sdk.ts';
-import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
+import { hashInputs, isPackageCurrent, LIB, writeStamp } from './stamp.ts';
 import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
-const LIB = join(ROOT, 'lib');
 /** The build writes here and renames the folder when it is complete, so `lib/` is never half built. */
-const STAGED = `${LIB}.new-${process.pid}`;
+const STAGED = `${LIB}.new`;
+const REPLACED = `${LIB}.old`;
 /** Files that only the build and its tests read. */
 const NOT_SERVED = /(?:chunks\.json|inputs\.sha256)$/;
 
@@ -40,16 +42,14 @@ async function writeHelp(): Promise<void> {
 
 async function writePackage(): Promise<void> {
   const modules = await Promise.all([
-    // Installed service units start the program in `lib/node/`.
-    bundle(STAGED, 'cli/main.ts', 'node', CODE_SPLITTING, 'node'),
+    bundlePrograms(STAGED),
     writeSdk(STAGED),
-    bundle(STAGED, 'scripts/devnet/main.ts', 'node'),
-    bundle(STAGED, 'scripts/devnet/actor/main.ts', 'node'),
     bundle(STAGED, 'scripts/devnet/canary/traffic-recorder.ts', 'node'),
     bundle(STAGED, 'scripts/devnet/hospital/main.ts', 'node'),
     bundle(STAGED, 'scripts/devnet/demo/verify-audit.ts', 'node'),
   ]);
   writeThirdPartyFiles(ROOT, STAGED, listComponents(ROOT, [...modules.flat(), ...pageModules()]));
+  updateManual(ROOT, STAGED);
   await writeHelp();
   const pages = join(ROOT, 'dashboard/dist');
   cpSync(pages, join(STAGED, 'dashboard/dist'), {
@@ -62,27 +62,27 @@ async function writePackage(): Promise<void> {
     cpSync(join(import.meta.dirname, name), join(STAGED, 'node', name));
 }
 
-/** Builds `lib/` unless it is up to date. Programs may be running from an up-to-date `lib/`, so it is left untouched. */
-async function ensurePackageBuilt(): Promise<void> {
-  const { ensureBuilt } = await import('#dashboard/build');
-  await ensureBuilt();
-  const inputsHash = hashInputs(ROOT);
-  if (hasStamp(LIB, inputsHash)) return;
-  const replaced = `${LIB}.old-${process.pid}`;
+async function replacePackage(): Promise<void> {
   const cleanUp = (): void => {
-    for (const folder of [STAGED, replaced]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [STAGED, REPLACED]) rmSync(folder, { recursive: true, force: true });
   };
+  // Hash first, so that a file that is edited during the build leaves it out of date.
+  const inputsHash = hashInputs(ROOT);
   cleanUp();
   try {
     await writePackage();
     writeStamp(STAGED, inputsHash);
-    // A concurrent build of the same inputs may have finished first.
-    if (hasStamp(LIB, inputsHash)) return;
-    if (existsSync(LIB)) renameSync(LIB, replaced);
+    if (existsSync(LIB)) renameSync(LIB, REPLACED);
     renameSync(STAGED, LIB);
   } finally {
     cleanUp();
   }
 }
 
-await ensurePackageBuilt();
+await ensureBuilt(() => console.error('building the pages'));
+await withBuildLock(async () => {
+  // Programs may be running from an up-to-date `lib/`, so it is not replaced.
+  if (isPackageCurrent()) return updateManual(ROOT, LIB);
+  console.error('building the package');
+  await replacePackage();
+});

@@ -1,8 +1,9 @@
-/** Bundles one entry of the package. */
+/** Bundles the entries of the package. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { OutputChunk, RolldownBuild } from 'rolldown';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /**
@@ -53,19 +54,88 @@ export const POLYFILLS: Record<string, [string, string]> = {
 };
 const isExternal = (id: string): boolean => id.startsWith('node:') || builtins.has(id) || id === NATIVE;
 
-/** Code that every command needs goes into one file; the rest is loaded on demand. */
-export const CODE_SPLITTING = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
+/** The programs that share code. Installed service units start `node/main.js`. */
+const PROGRAMS = [
+  { name: 'phr', source: 'cli/main.ts', output: 'node/main' },
+  { name: 'devnet', source: 'scripts/devnet/main.ts', output: 'scripts/devnet/main' },
+  { name: 'actor', source: 'scripts/devnet/actor/main.ts', output: 'scripts/devnet/actor/main' },
+];
+/** Chunks lie one folder deep, like the source files that find the pages, the manual and package.json. */
+const CHUNKS_FOLDER = 'node';
 
 /**
- * Bundles an entry into one file, or into chunks. An entry with a top-level `await` cannot be split, because
- * it would deadlock with its chunks. Returns the bundled modules, relative to the checkout.
+ * Bundles the programs together. Modules that the same programs need at start-up form one chunk, so each program starts
+ * from a few files. The rest is loaded on demand. Returns the bundled modules, relative to the checkout.
  */
+export async function bundlePrograms(lib: string): Promise<string[]> {
+  const { rolldown } = await import('rolldown');
+  const input = Object.fromEntries(PROGRAMS.map(({ source, output }) => [output, join(ROOT, source)]));
+  await using build = await rolldown({
+    input,
+    platform: 'node',
+    external: isExternal,
+    plugins: [SKIP_DASHBOARD_BUILD, sharePdfLibrary(CHUNKS_FOLDER)],
+    logLevel: 'silent',
+  });
+  const files = await moduleFiles(build);
+  const programs = PROGRAMS.map(({ name, output }) => ({
+    name,
+    atStart: staticModules(files, `${output}.js`),
+    ever: reachedModules(files, `${output}.js`, (file) => [...file.imports, ...file.dynamicImports]),
+  }));
+  const chunkName = (id: string): string | null => {
+    // An entry starts its program when it is loaded, and a real node has no use for the devnet's modules.
+    if (Object.values(input).includes(id) || id.startsWith(join(ROOT, 'scripts'))) return null;
+    const names = programs.filter(({ atStart }) => atStart.has(id)).map(({ name }) => name);
+    if (names.length === 0) return null;
+    // A program that loads this module on demand must not get the rest of another program with it.
+    const isShared = programs.some(({ atStart, ever }) => ever.has(id) && !atStart.has(id));
+    return [...names, ...(isShared ? ['shared'] : [])].join('-');
+  };
+  const { output } = await build.write({
+    dir: lib,
+    chunkFileNames: `${CHUNKS_FOLDER}/[name]-[hash].js`,
+    comments: { jsdoc: false },
+    codeSplitting: { includeDependenciesRecursively: false, groups: [{ name: chunkName }] },
+  });
+  const chunks = output.filter((one) => one.type === 'chunk');
+  const imported = new Set(chunks.flatMap(({ imports, dynamicImports }) => [...imports, ...dynamicImports]));
+  const started = chunks.find(({ isEntry, fileName }) => isEntry && imported.has(fileName));
+  if (started !== undefined)
+    throw new Error(`a chunk imports ${started.fileName}, and would start that program`);
+  return modulesOf(chunks);
+}
+
+/** A build as one file for each module, which shows what each imports once unused code is removed. */
+export async function moduleFiles(build: RolldownBuild): Promise<Map<string, OutputChunk>> {
+  const { output } = await build.generate({ preserveModules: true, preserveModulesRoot: ROOT });
+  return new Map(output.filter((one) => one.type === 'chunk').map((one) => [one.fileName, one]));
+}
+
+/** The source modules that load together with a file. */
+export function staticModules(files: ReadonlyMap<string, OutputChunk>, first: string): Set<string> {
+  return reachedModules(files, first, (file) => file.imports);
+}
+
+function reachedModules(
+  files: ReadonlyMap<string, OutputChunk>,
+  first: string,
+  importsOf: (file: OutputChunk) => string[],
+): Set<string> {
+  const names = new Set([first]);
+  for (const name of names) {
+    const file = files.get(name);
+    if (file !== undefined) for (const imported of importsOf(file)) names.add(imported);
+  }
+  return new Set([...names].flatMap((name) => files.get(name)?.moduleIds ?? []));
+}
+
+/** Bundles an entry into one file. Returns the bundled modules, relative to the checkout. */
 export async function bundle(
   lib: string,
   entry: string,
   platform: 'node' | 'browser',
-  codeSplitting: false | typeof CODE_SPLITTING = false,
-  outputFolder = dirname(entry),
+  outputFolder: string = dirname(entry),
 ): Promise<string[]> {
   const { rolldown } = await import('rolldown');
   const isPartOfSdk = entry === NODE_ENTRY || entry === TESTING_ENTRY;
@@ -75,7 +145,6 @@ export async function bundle(
     // For browsers, a library's `browser` field replaces Node's modules, as dicom-parser's does for `zlib`.
     external: platform === 'node' ? isExternal : [],
     plugins: [
-      SKIP_DASHBOARD_BUILD,
       sharePdfLibrary(outputFolder),
       entry === NATIVE_ENTRY && SHARE_ERROR_CLASS,
       entry === TESTING_ENTRY && [SHARE_ERROR_CLASS, SHARE_SDK],
@@ -85,24 +154,22 @@ export async function bundle(
     ...(isPartOfSdk && { treeshake: { moduleSideEffects: false } }),
     logLevel: 'silent',
   });
-  const { output } = await build.generate({ format: 'esm', codeSplitting });
+  const { output } = await build.generate({ format: 'esm', codeSplitting: false });
   await build.close();
+  // Even without splitting, the bundler emits chunks for dynamic imports that the entry never reaches.
+  const [file, ...others] = output;
+  const imported = [...file.imports, ...file.dynamicImports];
+  if (others.some(({ fileName }) => imported.includes(fileName)))
+    throw new Error(`${entry} is more than one file`);
   const folder = join(lib, outputFolder);
   mkdirSync(folder, { recursive: true });
-  const all = output.filter((one) => one.type === 'chunk');
-  // Even without splitting, the bundler emits chunks for dynamic imports that the entry never reaches.
-  const files = codeSplitting === false ? all.slice(0, 1) : all;
-  for (const { fileName, code } of files) writeFileSync(join(folder, fileName), code);
-  const left = new Set(all.slice(files.length).map(({ fileName }) => fileName));
-  if (
-    files.some(({ imports, dynamicImports }) =>
-      [...imports, ...dynamicImports].some((name) => left.has(name)),
-    )
-  )
-    throw new Error(`${entry} is more than one file`);
-  return files.flatMap(({ modules }) =>
-    Object.keys(modules)
-      .filter((id) => !id.startsWith('\0'))
-      .map((id) => relative(ROOT, id).replaceAll(sep, '/')),
-  );
+  writeFileSync(join(folder, file.fileName), file.code);
+  return modulesOf([file]);
+}
+
+function modulesOf(chunks: readonly OutputChunk[]): string[] {
+  return chunks
+    .flatMap(({ modules }) => Object.keys(modules))
+    .filter((id) => !id.startsWith('\0'))
+    .map((id) => relative(ROOT, id).replaceAll(sep, '/'));
 }

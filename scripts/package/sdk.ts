@@ -4,7 +4,6 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeBrowserModules } from './browser-modules.ts';
 import { bundle, NATIVE_ENTRY, NODE_ENTRY, PDF_ENTRY, ROOT, TESTING_ENTRY } from './bundle.ts';
-import { writeManual } from './manual.ts';
 import { writeSdkManifest } from './sdk-manifest.ts';
 
 /** Returns the bundled modules, relative to the checkout. */
@@ -12,19 +11,19 @@ export async function writeSdk(lib: string): Promise<string[]> {
   const modules = await Promise.all([
     // One file, for Node and for a browser without a bundler.
     bundle(lib, 'client/index.ts', 'browser'),
-    bundle(lib, PDF_ENTRY, 'browser', false, 'client'),
+    bundle(lib, PDF_ENTRY, 'browser', 'client'),
     ...[NATIVE_ENTRY, NODE_ENTRY, TESTING_ENTRY].map((entry) => bundle(lib, entry, 'node')),
   ]);
   await writeBrowserModules(join(lib, 'browser'));
   await writeDeclarations(join(lib, 'types'));
-  writeManual(ROOT, lib);
   writeSdkManifest(ROOT, lib);
   return modules.flat();
 }
 
 async function writeDeclarations(folder: string): Promise<void> {
   const compiler = join(ROOT, 'node_modules/.bin/tsc');
-  const args = ['-p', join(ROOT, 'scripts/package'), '--outDir', folder];
+  // The types gate checks the sources, and parallel checkers would each repeat most of the work.
+  const args = ['-p', join(ROOT, 'scripts/package'), '--noCheck', '--checkers', '1', '--outDir', folder];
   const { status } = spawnSync(compiler, args, { stdio: 'inherit', cwd: ROOT });
   if (status !== 0) throw new Error('the declarations of the SDK could not be made');
   // The compiler would also declare all the server code that these entries use.

@@ -5,7 +5,7 @@ import { prepareRecorder } from '../canary/traffic.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { NodePlan } from '../plan.ts';
 import { identifyProcess, type ProcessId } from './process-table.ts';
-import { NODE_ENTRY, ROOT } from '../entry-points.ts';
+import { NODE_ENTRY } from '../entry-points.ts';
 
 const LAST_LOG_LINES = 8;
 /** Pass the heap flags here; otherwise `phr start` would restart itself to set them. */
@@ -64,7 +64,6 @@ export function spawnPhr(
         ...words,
       ],
       {
-        cwd: ROOT,
         detached: true,
         stdio: ['ignore', out, err],
         env: {

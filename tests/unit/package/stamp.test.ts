@@ -24,9 +24,14 @@ it.each([
   expect(changesHash(file)).toBe(true);
 });
 
-it.each(['lib/node/main.js', 'dashboard/dist.lock', 'dashboard/dist.new-1/index.html', 'tests/a.test.ts'])(
-  'keeps the package after a change to %s',
-  (file) => {
-    expect(changesHash(file)).toBe(false);
-  },
-);
+it.each([
+  'lib/node/main.js',
+  'dashboard/dist.builder/lock.holder',
+  'docs/SDK.md',
+  'crypto/SCHEME.md',
+  'examples/records.ts',
+  'dashboard/dist.new-1/index.html',
+  'tests/a.test.ts',
+])('keeps the package after a change to %s', (file) => {
+  expect(changesHash(file)).toBe(false);
+});
