@@ -35,11 +35,13 @@ export const canariesStep: DemoStep = {
     assertOwnersHoldCanaries(demo, needles);
 
     const files = await assertClean('node directories and logs', () => scanNodeFiles(demo, needles));
-    const memory = await assertClean('node memory', () => scanNodes(demo, needles));
-    const traffic = await assertClean('recorded traffic', () => scanTraffic(demo.dataDir, needles));
+    const traffic = scanTraffic(demo.dataDir, needles);
+    assertNoMatches(traffic, 'recorded traffic');
     const gaps = [...files.skipped, ...traffic.skipped];
     assertThat(gaps.length === 0, 'a complete search', `gaps: ${gaps.join('; ')}`);
     assertThat(traffic.bytes > MEGABYTE, 'more than a megabyte of recorded traffic', traffic.bytes);
+    // Memory takes longest, so it comes last.
+    const memory = await assertClean('node memory', () => scanNodes(demo, needles));
     const [unread] = memory.skipped;
     return {
       evidence: [
