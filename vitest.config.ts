@@ -13,6 +13,8 @@ const WORKERS = Math.max(2, availableParallelism() - 1);
 const LONG = 'tests/{unit,property}/**/*.long.test.ts';
 /** Tests that only Vite can load: they use JSX, the worker's address or a mocked module. */
 const VITE = 'tests/unit/**/*.vite.test.ts';
+/** End-to-end tests that run their nodes in the test's own process, and use neither the package nor the pages. */
+const WITHOUT_BUILD = 'tests/e2e/{care-teams,emergency,erasure,recovery}.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */
 const SHARED = { isolate: false, setupFiles: ['tests/reset-globals.ts'] };
 /** Files with real sockets run one at a time. Vitest needs a separate group for that when a command also selects others. */
@@ -47,8 +49,12 @@ export default defineConfig({
       project('contract'),
       project('sim', SHARED),
       project('gates'),
-      project('network', SERIAL),
-      project('e2e', { ...SERIAL, globalSetup: 'tests/e2e/support/global-setup.ts' }),
+      project('network', { ...SERIAL, include: ['tests/network/**/*.test.ts', WITHOUT_BUILD] }),
+      project('e2e', {
+        ...SERIAL,
+        exclude: [WITHOUT_BUILD],
+        globalSetup: ['tests/e2e/support/build-setup.ts', 'tests/e2e/support/global-setup.ts'],
+      }),
     ],
   },
 });

@@ -28,11 +28,12 @@ import { findWycheproof } from './wycheproof.ts';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const TOOLS = join(ROOT, 'node_modules/.bin');
 
-const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
+const STATIC_CHECKS: { name: string; command: string; args: string[]; quickArgs?: string[] }[] = [
   { name: 'format', command: 'oxfmt', args: ['--check', '.'] },
   // Use a single checker, because parallel ones each repeat most of the work on shared types.
   { name: 'types', command: 'tsc', args: ['--noEmit', '--checkers', '1'] },
-  { name: 'dead code', command: 'knip', args: ['--no-progress'] },
+  // The cache keeps an unchanged file's resolved imports even if their target has moved, so `npm test` goes without.
+  { name: 'dead code', command: 'knip', args: ['--no-progress'], quickArgs: ['--cache'] },
   { name: 'lint', command: 'oxlint', args: ['--type-aware', '--deny-warnings', '.'] },
 ];
 
@@ -66,10 +67,11 @@ function run(program: string, args: string[], environment: NodeJS.ProcessEnv, pr
 }
 
 /** Runs the static checks at once, because most of them use a single core. */
-async function staticChecks(environment: NodeJS.ProcessEnv): Promise<TestTally> {
+async function staticChecks(tier: Tier, environment: NodeJS.ProcessEnv): Promise<TestTally> {
   const startMs = performance.now();
-  const tallies = STATIC_CHECKS.map(async ({ name, command, args }) => {
-    const ok = (await run(join(TOOLS, command), args, environment)) === 0;
+  const tallies = STATIC_CHECKS.map(async ({ name, command, args, quickArgs = [] }) => {
+    const words = tier === 'quick' ? [...args, ...quickArgs] : args;
+    const ok = (await run(join(TOOLS, command), words, environment)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
     return ok ? { ...EMPTY_TALLY, passed: 1 } : failure(`gate: ${name}`);
   });
@@ -107,20 +109,13 @@ async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Pr
 }
 
 /**
- * Builds what the tier runs, unless it is up to date.
- * @returns the environment variables that point to the build
+ * Builds what a whole tier needs before its first test starts, so that no test waits for a build. Files that are run on
+ * their own build what they use.
  */
-async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
-  // The server's unit tests also request the pages.
-  await ensureBuilt(() => say('building the pages of the dashboard'));
-  if (tier === 'quick') return {};
-  if ((await run(process.execPath, ['scripts/package/build.ts'], environment)) !== 0)
+async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<void> {
+  if (tier === 'quick') await ensureBuilt(() => say('building the pages'));
+  else if ((await run(process.execPath, ['scripts/package/build.ts'], environment)) !== 0)
     throw new Error('The package could not be built.');
-  // A process starts four times faster from the bundle than from the sources.
-  return {
-    PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js'),
-    PHR_DEVNET_ACTOR: join(ROOT, 'lib/scripts/devnet/actor/main.js'),
-  };
 }
 
 async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: boolean): Promise<TestTally> {
@@ -164,10 +159,10 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
   };
-  const checks = isWholeTier && tier !== 'slow' ? await staticChecks(base) : EMPTY_TALLY;
+  const checks = isWholeTier && tier !== 'slow' ? await staticChecks(tier, base) : EMPTY_TALLY;
   if (checks.failed > 0) return checks;
-  const today = { ...base, ...(await build(tier, base)) };
-  const environment = date === undefined ? today : environmentForDate(date, today, Date.now());
+  if (isWholeTier) await build(tier, base);
+  const environment = date === undefined ? base : environmentForDate(date, base, Date.now());
   return addTallies(
     checks,
     await (isWholeTier ? runTier(tier, environment, asked) : vitest(rest, environment)),

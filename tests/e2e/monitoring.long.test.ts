@@ -15,6 +15,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { recoveryCodeOf, toHex } from '#crypto';
 import { recordBackupJob } from '#node/backup/backup-jobs.ts';
+import { NODE_ENTRY } from '../../scripts/devnet/entry-points.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import {
   HL7_SERVER_OPTIONS,
@@ -25,11 +26,9 @@ import {
 import { WAIT_MS } from '../tier.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { FourNodes, LONG_RETRY } from './support/four-nodes.ts';
-import { ROOT } from './support/installed-package.ts';
 
 /** Covers a probe, a scrape and an evaluation, and the average over two minutes in one rule. */
 const WAIT = { timeout: WAIT_MS + 120_000, interval: 1_000 };
-const ENTRY = process.env['PHR_DEVNET_ENTRY'] ?? join(ROOT, 'cli/main.ts');
 const base = await findFreeBasePort(4, 22_600);
 const [MONITOR, FHIR, GATEWAY, MLLP, PROMETHEUS, OLD_PROMETHEUS] = [0, 1, 10, 11, 20, 21].map(
   (i) => base + i,
@@ -65,7 +64,7 @@ function launch(program: string, words: string[]): () => Promise<void> {
   cleanup.defer(kill);
   return kill;
 }
-const startUnit = (unit: string) => launch(process.execPath, [ENTRY, ...unitArguments(unit)]);
+const startUnit = (unit: string) => launch(process.execPath, [NODE_ENTRY, ...unitArguments(unit)]);
 
 async function listen(server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -17,7 +17,6 @@ let libBeforePacking: number;
 let keepDemoData = false;
 
 beforeAll(async () => {
-  await shell.run('npm run prepare', ROOT);
   libBeforePacking = libIdentity();
   await shell.packCheckout();
   await shell.run(install);
@@ -48,6 +47,15 @@ describe('the installed package', () => {
     keepDemoData = true;
     expectDemoPassed(await shell.run(demo));
     keepDemoData = false;
+  });
+
+  it('names the devnet as its user starts it, here and in a checkout', async () => {
+    expect(await shell.run('phr devnet --help')).toContain('Usage: phr devnet');
+    // Node logs the modules that it loads.
+    const help = await shell.run('NODE_DEBUG=esm npm run -s devnet -- --help 2>&1', ROOT);
+    expect(help).toContain('Usage: npm run devnet --');
+    expect(help).toContain('/lib/scripts/devnet/main.js');
+    expect(help).not.toContain('/scripts/devnet/main.ts');
   });
 
   it('provides the SDK and its native backend', async () => {

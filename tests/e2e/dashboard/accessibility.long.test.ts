@@ -2,7 +2,7 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../node/runtime/clock.ts';
 import { FakeServices } from '../../unit/dashboard/fake-services.ts';
-import { startTestDashboard, type TestDashboard } from '../../unit/dashboard/harness.ts';
+import { builtPages, startTestDashboard, type TestDashboard } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { launchChromium } from './support/chromium.ts';
 import { axeViolations } from './support/page-checks.ts';
@@ -13,7 +13,10 @@ let served: TestDashboard;
 beforeAll(async () => {
   await ensureBuilt();
   browser = await launchChromium();
-  served = await startTestDashboard({ services: new FakeServices(), options: { clock: systemClock } });
+  served = await startTestDashboard({
+    services: new FakeServices(),
+    options: { clock: systemClock, assets: await builtPages() },
+  });
   for (let height = 110; height <= 128; height++) {
     served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
   }

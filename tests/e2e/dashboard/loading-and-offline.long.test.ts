@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
+import { builtPages, eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import {
@@ -293,7 +293,8 @@ describe('a node with an outdated ledger', () => {
 
 describe('when the node is unreachable', () => {
   it("the app loads from the browser's cache, explains the outage, and reconnects automatically", async () => {
-    const served = await startTestDashboard({});
+    const assets = await builtPages();
+    const served = await startTestDashboard({ options: { assets } });
     const context = await all.fixture.browser.newContext();
     const page = await context.newPage();
     await page.goto(`http://north.localhost:${served.port}/`);
@@ -320,7 +321,10 @@ describe('when the node is unreachable', () => {
       .first()
       .click();
     await page.getByText(uiText('error.unreachable.message')).waitFor();
-    const again = await startTestDashboard({ services: served.services, options: { port: served.port } });
+    const again = await startTestDashboard({
+      services: served.services,
+      options: { assets, port: served.port },
+    });
     await page.getByRole('heading', { level: 1, name: uiText('shell.footer.verify') }).waitFor();
     await page.getByText(uiText('shell.away.title')).waitFor({ state: 'detached' });
     await again.dashboard.stop();

@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DIST } from '../../../dashboard/assets.ts';
-import { ensureBuilt } from '../../../dashboard/build.ts';
 import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
-import { startTestDashboard, type TestDashboard } from '../dashboard/harness.ts';
+import { builtPages, startTestDashboard, type TestDashboard } from '../dashboard/harness.ts';
 import { phr } from './run-phr.ts';
 
 let served: TestDashboard;
@@ -13,8 +12,7 @@ let node: string;
 const scratch = mkdtempSync(join(tmpdir(), 'phr-release-'));
 
 beforeAll(async () => {
-  await ensureBuilt();
-  served = await startTestDashboard({});
+  served = await startTestDashboard({ options: { assets: await builtPages() } });
   node = `http://127.0.0.1:${served.port}`;
 });
 afterAll(async () => {

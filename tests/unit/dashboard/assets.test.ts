@@ -3,14 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { loadAssets } from '../../../dashboard/assets.ts';
-import { ensureBuilt } from '../../../dashboard/build.ts';
-import { startTestDashboard } from './harness.ts';
+import { builtPages, startTestDashboard } from './harness.ts';
 
 describe('the assets', () => {
-  beforeAll(async () => void (await ensureBuilt()));
-
   const directories: string[] = [];
 
   afterEach(() => {
@@ -31,8 +28,8 @@ describe('the assets', () => {
     return pathToFileURL(`${directory}/`);
   };
 
-  it('every asset has a content hash in its name, and never evaluates strings as code', () => {
-    const { files } = loadAssets();
+  it('every asset has a content hash in its name, and never evaluates strings as code', async () => {
+    const { files } = loadAssets(await builtPages());
     const scripts = [...files].filter(([path]) => path.endsWith('.js'));
     expect(scripts.length).toBeGreaterThanOrEqual(5);
     for (const [path, { type, bytes, packed }] of scripts) {
@@ -93,7 +90,7 @@ describe('the assets', () => {
   });
 
   it('include every file that the page requests, and the page has no inline code', async () => {
-    const served = await startTestDashboard();
+    const served = await startTestDashboard({ options: { assets: await builtPages() } });
     try {
       const page = await served.ask({ path: '/' });
       const html = page.bytes.toString();

@@ -3,6 +3,8 @@ import { expect } from 'vitest';
 import { createDashboard, type DashboardLimits, type DashboardOptions } from '#dashboard';
 import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
 import type { Clock, Logger } from '#node/services';
+import { DIST } from '../../../dashboard/assets.ts';
+import { ensureBuilt } from '../../../dashboard/build.ts';
 import { backend, FakeServices, type Person } from './fake-services.ts';
 
 /** Polls until an assertion holds, which may take a while on a busy machine. */
@@ -88,6 +90,15 @@ export interface TestDashboard {
   signIn: (person: Person) => Promise<string>;
 }
 
+/** What a test's dashboard serves unless it asks for `builtPages`, so that tests of the API need no build. */
+export const BLANK_PAGES = new URL('../../fixtures/blank-pages/', import.meta.url);
+
+/** The real pages, built from the current sources. */
+export async function builtPages(): Promise<URL> {
+  await ensureBuilt();
+  return DIST;
+}
+
 /** A dashboard on a free loopback port, with a manual clock and a fake node. */
 export async function startTestDashboard(
   init: {
@@ -100,6 +111,7 @@ export async function startTestDashboard(
   const clock = new ManualClock();
   const logger = recordingLogger();
   const dashboard = createDashboard({
+    assets: BLANK_PAGES,
     services,
     backend,
     port: 0,

@@ -4,6 +4,7 @@ import { createDashboard, DashboardError, type DashboardOptions } from '#dashboa
 import { ServiceError } from '#node/services';
 import { backend, FakeServices, hexOf, personOf } from './fake-services.ts';
 import {
+  BLANK_PAGES,
   eventually,
   ManualClock,
   recordingLogger,
@@ -73,6 +74,7 @@ describe('a dashboard', () => {
     name: 'north',
     clock: new ManualClock(),
     logger: recordingLogger(),
+    assets: BLANK_PAGES,
     ...more,
   });
 

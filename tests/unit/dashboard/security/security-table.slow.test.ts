@@ -2,10 +2,15 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ROUTES } from '#client/sdk';
 import { DIST } from '../../../../dashboard/assets.ts';
-import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../../../dashboard/security/sessions.ts';
 import { personOf } from '../fake-services.ts';
-import { startTestDashboard, type TestDashboard, type TestRequest, type TestResponse } from '../harness.ts';
+import {
+  builtPages,
+  startTestDashboard,
+  type TestDashboard,
+  type TestRequest,
+  type TestResponse,
+} from '../harness.ts';
 import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, needsOtherServer } from '../route-samples.ts';
 
 const maria = personOf('maria');
@@ -140,8 +145,7 @@ describe('security headers on every route and page', () => {
   let pages: string[];
 
   beforeAll(async () => {
-    await ensureBuilt();
-    served = await startTestDashboard();
+    served = await startTestDashboard({ options: { assets: await builtPages() } });
     holdSampleBlock(served.services);
     served.services.addAccount(maria);
     const patterns = JSON.parse(readFileSync(new URL('routes.json', DIST), 'utf8')) as string[];
