@@ -174,10 +174,13 @@ export async function markEnteredInError(
 }
 
 /** Keeps the copy of an undone merge as the patient's own. Any new version by a doctor does that. */
-export async function keepCopy(context: WorkerContext, input: RecordLocator): Promise<WriteResult> {
+export async function keepCopy(
+  context: WorkerContext,
+  input: RecordLocator & FormInput,
+): Promise<WriteResult> {
   const chart = await requireFormAccess(context, input);
   const before = await recordById(chart, input.record);
-  return replaceRecord(chart, before, openedResource(before));
+  return replaceRecord(chart, before, openedResource(before), { key: input.submission, input: 'kept' });
 }
 
 export async function replaceRecord(

@@ -15,7 +15,7 @@ import type { WriteResult } from '../record/write-records.ts';
 const RETRY_TIMEOUT_MS = 15 * MINUTE_MS;
 
 export interface DocumentInput extends WriteTarget {
-  /** An id chosen by the page, for use with `setUploadPaused`. */
+  /** An id chosen by the page, for use with `setUploadPaused`. It is also the submission key. */
   upload: string;
   file: File;
   title: string;
@@ -62,6 +62,7 @@ export async function uploadDocument(
     const added = await chartOf(access).addDocument(file, {
       title,
       date: dayOf(date),
+      key: upload,
       ...(resumes !== undefined && { resumes }),
       gate: async () => await paused.get(upload)?.promise,
       onProgress: (progress) => context.progress(stepOf(progress)),

@@ -189,3 +189,17 @@ it('returns a referral that is accepted and declined at once, and a repetition d
   const { items } = await sender.worklist.list({ kinds: ['referral'] });
   expect(items).toMatchObject([{ referral: { status: 'declined', isReturned: true } }]);
 });
+
+it('stores a small document once: with a key after a reload, and without one in the same client', async () => {
+  const [closed, alice] = [await world.fresh('alice'), await world.fresh('alice')];
+  const add = (client, title, key?) =>
+    client.chart({ patient }).addDocument(new File(['Discharged.'], 'letter.txt'), { title, key });
+  await loseAnswer('record.anchor', () => add(closed, 'zqkeyed', 'one'));
+  const keyed = await add(alice, 'zqkeyed', 'one');
+  await loseAnswer('record.anchor', () => add(alice, 'zqplain'));
+  const plain = await add(alice, 'zqplain');
+  for (const [word, { recordId }] of Object.entries({ zqkeyed: keyed, zqplain: plain })) {
+    const { entries } = await doctor.search({ type: 'DocumentReference', text: word });
+    expect(entries.map(({ id }) => id)).toEqual([recordId]);
+  }
+});
