@@ -20,6 +20,7 @@ export { MenuButton, type MenuItem } from './menu-button.tsx';
 export { Loading, ProgressBar, progressText } from './loading.tsx';
 export { EmptyState, Notice, Tag, type Tone } from './notice.tsx';
 export { FocusOnMount } from './focus-on-mount.tsx';
+export { OutdatedMark, outdatedOf, OutdatedResult } from './outdated.tsx';
 export { PageLayout, Panel } from './page.tsx';
 export { AllergyGaps, PatientBanner, WithheldWarning } from './patient-banner.tsx';
 export { Plot } from './plot/plot.tsx';

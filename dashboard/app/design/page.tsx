@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { Icon, type IconName } from './icon.tsx';
+import { OutdatedMark } from './outdated.tsx';
 
 /**
  * The layout of a page: its title as the only h1, a one-sentence introduction, its actions and its content.
@@ -51,9 +52,11 @@ export function Panel(props: {
             {props.title}
           </h2>
           {props.actions}
+          <OutdatedMark />
         </div>
       )}
       {props.children}
+      {props.title === undefined ? <OutdatedMark /> : null}
     </section>
   );
 }

@@ -6,6 +6,7 @@ import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
 import { IncompleteMark, isOnlyHistory } from './incomplete.tsx';
 import { Literal } from './literal.tsx';
+import { OutdatedMark } from './outdated.tsx';
 
 /** Shown on every page of a record: the patient, directives, allergies and blood group. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
@@ -15,6 +16,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
+      <OutdatedMark />
       {identity.length === 0 ? null : (
         <p class={hasDied ? 'patient-facts sentence is-grave' : 'patient-facts sentence'}>
           {listText(identity.map(formatPhrase))}

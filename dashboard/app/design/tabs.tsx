@@ -1,6 +1,7 @@
 import './tabs.css';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { TabShown } from './tab-shown.ts';
 
 interface Tab {
   id: string;
@@ -76,7 +77,7 @@ export function Tabs({ label, tabs, link }: TabsProps) {
           tabIndex={0}
           hidden={id !== chosen}
         >
-          {looked.has(id) ? content() : null}
+          <TabShown.Provider value={id === chosen}>{looked.has(id) ? content() : null}</TabShown.Provider>
         </div>
       ))}
     </div>

@@ -1,7 +1,7 @@
 import { Icon } from '../design/index.ts';
 import { currentPath } from '../router/location.ts';
 import { connectionState, lastEventAtMs, networkStatus } from '../state/network.ts';
-import { liveState } from '../state/live.ts';
+import { failedReloads, liveState } from '../state/live.ts';
 import { session } from '../state/session.ts';
 import { WORKLIST_PATH } from '../state/tasks.ts';
 import { worklist } from '../state/worklist.ts';
@@ -62,5 +62,6 @@ function sentences(): string[] {
     return [t('shell.network.unchecked'), t('shell.network.unchecked.text')];
   if (liveState.value === 'lost' || liveState.value === 'stale')
     return [t('shell.network.behind'), t(`shell.network.behind.${liveState.value}`)];
+  if (failedReloads.value.length > 0) return [t('shell.network.behind'), t('shell.network.behind.lost')];
   return [];
 }

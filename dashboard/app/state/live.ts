@@ -12,6 +12,15 @@ export const liveState = signal<'off' | 'live' | 'lost' | 'stale'>('off');
 /** The block time of the last change that reached this page. */
 export const changedAtMs = signal<number | undefined>(undefined);
 
+/** The reads on this page whose reload has failed, and that still show an earlier result. */
+export const failedReloads = signal<readonly object[]>([]);
+/** The patient of each share whose chart has been open. */
+export const patientsByGrant = new Map<string, string>();
+
+/** Called when a write of this page begins. Its result is called at the end, without an argument after a failure. */
+type WriteListener = () => (written?: { patient: string; isCommitted: boolean }) => void;
+
+const writeListeners = new Set<WriteListener>();
 const listeners = new Set<(event: PageEvent) => void>();
 
 /** Listens until the returned function is called. */
@@ -19,6 +28,16 @@ export function onClientEvent(listener: (event: PageEvent) => void): () => void 
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
+
+export function onOwnWrite(listener: WriteListener): () => void {
+  writeListeners.add(listener);
+  return () => void writeListeners.delete(listener);
+}
+
+export const announceWrite: WriteListener = () => {
+  const ends = [...writeListeners].map((listener) => listener());
+  return (written) => ends.forEach((end) => end(written));
+};
 
 function dispatch(event: PageEvent): void {
   if (event.kind === 'connection') liveState.value = event.state;

@@ -6,6 +6,7 @@ import { computed, effect, signal } from '@preact/signals';
 import type { UnsavedWrite } from '../worker/browser-store/unsaved-writes.ts';
 import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
+import { announceWrite } from './live.ts';
 import { session } from './session.ts';
 
 export interface WriteDescription<Output> {
@@ -88,6 +89,8 @@ export async function trackWrite<Output>(
   // The lock tells other tabs that the write is still running. The browser releases it if this tab dies.
   const running = Promise.withResolvers<void>();
   void navigator.locks?.request(id, () => running.promise).catch(() => undefined);
+  const endWrite = announceWrite();
+  let written: Parameters<typeof endWrite>[0];
   try {
     const change = init.draft ?? init.change ?? id;
     write = await call('outbox.beginWrite', { ...write, change, patient }).catch(() => write);
@@ -95,6 +98,7 @@ export async function trackWrite<Output>(
     hide((other) => other.change === write.change);
     show({ isRunning: true });
     const output = await send();
+    written = { patient, isCommitted: (output as { height?: number } | undefined)?.height !== undefined };
     await (init.isComplete?.(output) === false && !isWatched() ? keep('') : dismissWrite(id));
     return output;
   } catch (error) {
@@ -104,6 +108,7 @@ export async function trackWrite<Output>(
     throw error;
   } finally {
     running.resolve();
+    endWrite(written);
   }
 }
 

@@ -5,7 +5,6 @@ import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import type { UploadResult } from '../worker/patient/uploads.ts';
-import { refreshChart } from './records-revision.ts';
 import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 import { dismissWritesOf, trackWrite } from './unsaved-writes.ts';
@@ -124,7 +123,6 @@ async function send(
     noted.delete(id);
     void rememberUpload(id, undefined);
     change(id, { state: 'done', written });
-    refreshChart();
   } catch (error) {
     // A lock is not a failure: the upload resumes when the user returns.
     const isFault = error instanceof CallError && error.code !== 'aborted';

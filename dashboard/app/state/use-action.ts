@@ -5,16 +5,18 @@ import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { showIfQueued } from './outbox.ts';
+import { WITHOUT_KEYS } from './repeated-call.ts';
 import { session } from './session.ts';
 import { currentPath, trackWrite, type WriteDescription } from './unsaved-writes.ts';
-import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
   /**
    * Resolves to undefined on failure, with the cause in `error`. Do not change or wipe `input` before then,
    * because a write is sent only after its reminder is stored.
+   *
+   * @param mayProceed a last check that can stop a write. If the form has closed by then, the reminder stays.
    */
-  run(input: I): Promise<O | undefined>;
+  run(input: I, mayProceed?: () => Promise<boolean>): Promise<O | undefined>;
   stop(): void;
   isRunning: boolean;
   step: ProgressStep | undefined;
@@ -77,15 +79,26 @@ export function useAction<N extends CallName>(
   const change = useRef('');
   // A form stores its draft before it calls `run`, and the user may have left by then.
   const path = currentPath();
-  const send = (input: InputOf<N>, signal: AbortSignal): Promise<OutputOf<N>> => {
+  const send = (
+    input: InputOf<N>,
+    signal: AbortSignal,
+    mayProceed?: () => Promise<boolean>,
+  ): Promise<OutputOf<N> | undefined> => {
     const once = () => call(name, input, { signal, onProgress: setStep }).then(showIfQueued);
     const { patient, person, submission, dryRun } = (input ?? {}) as CommonInput;
     if (READS.test(name) || UNTRACKED.has(name) || dryRun) return once();
     if (error === undefined) change.current = description.change ?? JSON.stringify([name, input]);
     const about = { change: change.current, patient: patient || person, submission, path };
-    return trackWrite({ ...about, ...description, signal, isFormOpen: () => isMounted.value }, once);
+    const isComplete = (output: OutputOf<N> | undefined): boolean =>
+      output === undefined ? mayProceed === undefined : description.isComplete?.(output) !== false;
+    const checked = async (): Promise<OutputOf<N> | undefined> =>
+      mayProceed === undefined || (await mayProceed()) ? await once() : undefined;
+    return trackWrite(
+      { ...about, ...description, isComplete, signal, isFormOpen: () => isMounted.value },
+      checked,
+    );
   };
-  const run = async (input: InputOf<N>): Promise<OutputOf<N> | undefined> => {
+  const run: ActionState<InputOf<N>, OutputOf<N>>['run'] = async (input, mayProceed) => {
     if (running.current !== undefined) return undefined;
     const controller = new AbortController();
     running.current = controller;
@@ -93,7 +106,7 @@ export function useAction<N extends CallName>(
     setStep(undefined);
     setError(undefined);
     try {
-      return await send(input, controller.signal);
+      return await send(input, controller.signal, mayProceed);
     } catch (failure) {
       setError(failure as CallError);
       return undefined;

@@ -73,7 +73,7 @@ export class OpenPage {
   async openChart(id: Uint8Array): Promise<void> {
     this.#chart = id;
     this.client.watch(id);
-    await this.#loadChart(['doctor.getPatientBanner', 'team.getCare', 'contact.listUpcomingAppointments']);
+    await this.#loadChart();
   }
 
   async watchRequest(watched: readonly Uint8Array[]): Promise<WatchRequest> {
@@ -121,9 +121,15 @@ export class OpenPage {
     await this.#openStream();
   }
 
-  /** Makes these calls, and those that `use-call.ts` repeats when a chart changes. */
-  async #loadChart(others: readonly string[] = []): Promise<void> {
-    const names = [...others, 'record.getKeyInformation', 'record.getLatestMeasurements'];
+  /** Makes the chart's calls, which the pages repeat when it changes. */
+  async #loadChart(): Promise<void> {
+    const names = [
+      'doctor.getPatientBanner',
+      'team.getCare',
+      'contact.listUpcomingAppointments',
+      'record.getKeyInformation',
+      'record.getLatestMeasurements',
+    ];
     await Promise.all(names.map((name) => this.#call(name, undefined, { patient: toHex(this.#chart!) })));
   }
 

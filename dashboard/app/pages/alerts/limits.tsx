@@ -22,7 +22,7 @@ import { measurementName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { LimitsView } from '../../worker/alerts/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -82,7 +82,7 @@ function parseLimits(
 
 /** The form in which a doctor sets a patient's alert thresholds. */
 export function LimitsForm(props: ChartFormProps) {
-  const limits = useCall('alerts.getLimits', { patient: props.chart.chartRef.patient });
+  const limits = useInitialCall('alerts.getLimits', { patient: props.chart.chartRef.patient });
   return <CallResult state={limits}>{(view) => <Limits {...props} view={view} />}</CallResult>;
 }
 

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { Link, Loading } from '../../design/index.ts';
+import { Link, Loading, OutdatedResult } from '../../design/index.ts';
 import { actingFor } from '../../state/profile.ts';
 import { session } from '../../state/session.ts';
 import type { CallState } from '../../state/use-call.ts';
@@ -10,7 +10,7 @@ import { LoadFailure } from './load-failure.tsx';
 export const isLockedOut = (state: CallState<unknown>): boolean =>
   state.kind === 'failed' && state.error.reason === 'keyring-shut';
 
-/** Renders a call's result, or a loading indicator or error until there is one. */
+/** Renders a call's result, or a loading indicator or error until there is one. Its panels say when it is out of date. */
 export function CallResult<T>({
   state,
   what,
@@ -23,7 +23,8 @@ export function CallResult<T>({
 }) {
   if (state.kind === 'loading')
     return <Loading step={state.step} {...(what === undefined ? {} : { what })} />;
-  if (state.kind === 'ready') return <>{children(state.value)}</>;
+  if (state.kind === 'ready')
+    return <OutdatedResult.Provider value={state.outdated}>{children(state.value)}</OutdatedResult.Provider>;
   const now = session.value;
   const isOwnRecord = now.kind === 'signed-in' && now.person.role === 'patient' && actingFor.value === '';
   const isSealed = isLockedOut(state) && isOwnRecord;

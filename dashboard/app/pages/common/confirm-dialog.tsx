@@ -4,6 +4,7 @@ import {
   Button,
   Dialog,
   DraftNotice,
+  ErrorSummary,
   fieldErrorIf,
   TextArea,
   type ButtonKind,
@@ -36,7 +37,7 @@ export function ConfirmDialog<N extends CallName>(props: {
   closeLabel?: string;
   /** Also called before `onDone`. */
   onClose: () => void;
-  onDone: (output: OutputOf<N>) => void;
+  onDone?: (output: OutputOf<N>) => void;
   /**
    * Asks for a reason, which is passed to the call as `reason`. `missing` is the error shown if a required
    * reason is blank.
@@ -44,6 +45,8 @@ export function ConfirmDialog<N extends CallName>(props: {
   reason?: { label: string; hint: string; missing?: string | undefined };
   /** Passes a `submission` to the call, and keeps it as a draft until the call succeeds. */
   hasSubmission?: boolean;
+  /** A last check against the network, as the change is sent. Any error stops it. */
+  recheck?: (() => Promise<FieldError[]>) | undefined;
   /** The consequences of the action. */
   children?: ComponentChildren;
 }) {
@@ -60,6 +63,11 @@ export function ConfirmDialog<N extends CallName>(props: {
   // The call was refused with a warning. Repeating it confirms the warning.
   const confirmation = CONFIRMATIONS[act.error?.reason ?? ''];
   const confirmed = useRef({});
+  const mayProceed = async (): Promise<boolean> => {
+    const late = (await props.recheck?.()) ?? [];
+    setProblems(late);
+    return late.length === 0;
+  };
   const run = async (): Promise<void> => {
     const missing = reason?.missing;
     const found = fieldErrorIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
@@ -74,14 +82,16 @@ export function ConfirmDialog<N extends CallName>(props: {
       Object.keys(answers).length === 0
         ? props.input
         : ({ ...(props.input as object), ...answers } as InputOf<N>),
+      props.recheck && mayProceed,
     );
     if (done === undefined) return;
     form.clear();
     onClose();
-    props.onDone(done);
+    props.onDone?.(done);
   };
   return (
     <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>
+      {props.recheck && <ErrorSummary problems={problems} />}
       {props.children}
       {form.restored && <DraftNotice restored={form.restored} onDiscard={form.clear} />}
       {reason === undefined ? null : (

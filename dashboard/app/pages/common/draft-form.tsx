@@ -15,6 +15,8 @@ interface DraftFormProps<N extends CallName, V> {
   /** The worker call that sends the form. */
   call: N;
   check: () => FieldError[];
+  /** A last check against the network, as the change is sent. Any error stops it. */
+  recheck?: (() => Promise<FieldError[]>) | undefined;
   /**
    * Builds the call's input. Both arguments stay the same when unchanged values are resubmitted. `nowMs` is
    * the default for a time field that was not edited.
@@ -39,13 +41,18 @@ export function DraftForm<N extends CallName, V>(props: DraftFormProps<N, V>) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const heading = useContext(FormHeading);
   const send = useAction(props.call, { title: props.title ?? heading ?? props.action, draft: form.name });
+  const mayProceed = async (): Promise<boolean> => {
+    const late = (await props.recheck?.()) ?? [];
+    setProblems(late);
+    return late.length === 0;
+  };
   const submit = async (): Promise<void> => {
     const found = props.check();
     setProblems(found);
     if (found.length > 0) return;
     const { id, nowMs } = await form.sending();
     const input = props.input(id, nowMs);
-    const sent = await send.run(input);
+    const sent = await send.run(input, props.recheck && mayProceed);
     if (sent === undefined) return;
     form.clear();
     props.onSent(sent, input);

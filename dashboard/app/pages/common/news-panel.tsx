@@ -1,7 +1,18 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { authorNamePhrase } from '#client/clinical';
-import { Button, Link, List, ListRow, Literal, Panel, Tag, Time } from '../../design/index.ts';
+import {
+  Button,
+  Link,
+  List,
+  ListRow,
+  Literal,
+  outdatedOf,
+  OutdatedResult,
+  Panel,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
@@ -41,29 +52,31 @@ export function NewsPanel({ state, baseOf, children }: NewsPanelProps) {
     </Button>
   ) : undefined;
   return (
-    <Panel title={t('news.title')} icon="view">
-      <div class="stack">
-        <CallResult state={state}>
-          {({ charts, remaining, sinceMs }) => (
-            <>
-              {charts.length + remaining === 0 ? <p class="soft">{t('news.none')}</p> : null}
-              {charts.map((chart) => (
-                <ChartChanges
-                  key={chart.patient}
-                  chart={chart}
-                  base={chart.grant ? `/doctor/shared/${chart.grant}` : baseOf(chart.patient)}
-                />
-              ))}
-              {sinceMs === undefined ? null : (
-                <p class="soft small">{t('news.since', { time: minuteText(sinceMs) })}</p>
-              )}
-            </>
-          )}
-        </CallResult>
-        {markSeen && <p>{markSeen}</p>}
-        {children}
-      </div>
-    </Panel>
+    <OutdatedResult.Provider value={outdatedOf(state)}>
+      <Panel title={t('news.title')} icon="view">
+        <div class="stack">
+          <CallResult state={state}>
+            {({ charts, remaining, sinceMs }) => (
+              <>
+                {charts.length + remaining === 0 ? <p class="soft">{t('news.none')}</p> : null}
+                {charts.map((chart) => (
+                  <ChartChanges
+                    key={chart.patient}
+                    chart={chart}
+                    base={chart.grant ? `/doctor/shared/${chart.grant}` : baseOf(chart.patient)}
+                  />
+                ))}
+                {sinceMs === undefined ? null : (
+                  <p class="soft small">{t('news.since', { time: minuteText(sinceMs) })}</p>
+                )}
+              </>
+            )}
+          </CallResult>
+          {markSeen && <p>{markSeen}</p>}
+          {children}
+        </div>
+      </Panel>
+    </OutdatedResult.Provider>
   );
 }
 

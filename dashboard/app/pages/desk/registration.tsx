@@ -49,7 +49,7 @@ export function Registration({
   const isWaiting =
     state.kind === 'ready' &&
     (state.value.isCardPending || state.value.card.state === 'unsealed' || state.value.stay?.isWakePending);
-  useReloadUntilDecided(state, isWaiting === true, [patient]);
+  useReloadUntilDecided(state, isWaiting === true, { pollMs: 10_000 });
   return (
     <CallResult state={state}>
       {(view) => (

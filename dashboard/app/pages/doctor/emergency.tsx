@@ -15,10 +15,12 @@ import {
   Tag,
   Time,
 } from '../../design/index.ts';
+import { followChanges } from '../../state/follow-changes.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useReloadUntilDecided } from '../../state/use-decision.ts';
+import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyRow } from '../../worker/emergencies.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
@@ -46,14 +48,12 @@ export function Page() {
   const [endedHeight, setEndedHeight] = useState<number>();
   const rows = state.kind === 'ready' ? state.value.rows : [];
   // Other people may countersign or end an access. One failed reload must not end the wait for them.
-  useReloadUntilDecided(
-    state,
-    state.kind === 'failed' || rows.some(isMoving),
-    rows.filter(isMoving).map(({ patient }) => patient),
-  );
+  useReloadUntilDecided(state, state.kind === 'failed' || rows.some(isMoving), {
+    patients: rows.filter(isMoving).map(({ patient }) => patient),
+  });
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
   const mine = rows.filter(({ doctor }) => doctor === me);
-  const [lastOpened, setOpened] = useState<{ id: string; content: EmergencyOpened }>();
+  const [lastOpened, setOpened] = useState<{ id: string; patient: string; content: EmergencyOpened }>();
   // Hide the summary when its emergency access ends.
   const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
@@ -67,7 +67,7 @@ export function Page() {
               row={row}
               isMine={row.doctor === me}
               isShown={row.id === opened?.id}
-              onOpened={(content) => setOpened(content && { id: row.id, content })}
+              onOpened={(content) => setOpened(content && { id: row.id, patient: row.patient, content })}
               onEnded={noting(setEndedHeight)}
             />
           ))}
@@ -93,7 +93,7 @@ export function Page() {
       <CommitNotice height={endedHeight} />
       {opened === undefined ? null : (
         <FocusOnMount key={opened.id}>
-          <Opened opened={opened.content} />
+          <Opened opened={opened.content} patient={opened.patient} />
         </FocusOnMount>
       )}
       {mine.some(({ phase }) => phase === 'waiting') ? <ApproversPanel /> : null}
@@ -218,12 +218,22 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
 }
 
 /** Shows the summary and any other entries that the patient has made available for emergencies. */
-function Opened({ opened }: { opened: EmergencyOpened }) {
+function Opened({ opened, patient }: { opened: EmergencyOpened; patient: string }) {
   const { summary, gap, records, livePatient } = opened;
+  useWatchedChart({ patient });
+  // Each opening involves the institutions and leaves a receipt, so only the doctor repeats it.
+  const [outdated, setOutdated] = useState<EmergencyOpened>();
+  useEffect(
+    () => followChanges({ patients: [patient] }, { onChange: (known) => known && setOutdated(opened) }).stop,
+    [opened],
+  );
   // An outdated summary is shown after the entries that it may be missing.
   const sheet = summary === null ? null : <PatientSummarySheet summary={summary} isLive={gap === 'live'} />;
   return (
     <div class="stack">
+      <div role="status">
+        {outdated === opened ? <Notice tone="wait" text={t('doctor.emergency.changed')} /> : null}
+      </div>
       {gap === null ? null : (
         <Notice tone={gap === 'behind' ? 'halt' : 'wait'} {...titleAndText(`doctor.emergency.${gap}`)} />
       )}

@@ -6,13 +6,15 @@ import {
   Link,
   Literal,
   Notice,
+  OutdatedMark,
   Table,
   Tag,
   type DataTableColumn,
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { useCall } from '../../state/use-call.ts';
+import { onClientEvent } from '../../state/live.ts';
+import { useRowsCall, type CallState } from '../../state/use-call.ts';
 import { urgentAlerts, worklist } from '../../state/worklist.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import type { LatestObservations } from '../../worker/team/latest-observations.ts';
@@ -31,7 +33,6 @@ import {
   type PatientFilter,
 } from './patient-list.ts';
 import { valueOf } from './use-patients.ts';
-import { useRefresh } from './use-refresh.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 
 const PATIENTS_PER_PAGE = 30;
@@ -78,13 +79,21 @@ export function PatientTable(props: PatientTableProps) {
   const ending = isSearching ? 0 : rows.filter(isEnding).length;
   const allergies: DataTableColumn<ListedPatient> = {
     label: formatPhrase({ word: 'section.allergies' }),
-    cell: ({ id }) => <Allergies banner={read.get(id)?.banner} />,
+    cell: ({ id }) => (
+      <div class="ward-cell">
+        <Allergies banner={read.get(id)?.banner} />
+        <RowMark patient={id} state={banners} />
+      </div>
+    ),
   };
   const values: DataTableColumn<ListedPatient> = {
     label: t('team.list.observations'),
     cell: (row) =>
       isReadable(row) ? (
-        <Observations latest={observed.get(row.id)} onView={(isInView) => onView(row.id, isInView)} />
+        <div class="ward-cell">
+          <Observations latest={observed.get(row.id)} onView={(isInView) => onView(row.id, isInView)} />
+          <RowMark patient={row.id} state={latest} />
+        </div>
       ) : (
         <span class="soft">{t(`team.list.observations.${hasChart(row) ? 'summary' : 'elsewhere'}`)}</span>
       ),
@@ -168,10 +177,14 @@ function useAttention() {
  */
 function useWardRows(rows: readonly ListedPatient[]) {
   const patients = rows.map(({ id }) => id).toSorted();
-  const banners = useCall('team.getWardList', { patients });
+  const { state: banners, reloadRows } = useRowsCall('team.getWardList', { patients });
   const { current: read } = useRef(new Map<string, WardRow>());
   for (const row of valueOf(banners) ?? [])
     if (row.banner.gap !== 'coming' || !read.has(row.id)) read.set(row.id, row);
+  useRetry(
+    patients.filter((id) => ['unread', 'incomplete'].includes(read.get(id)?.banner.gap ?? '')),
+    reloadRows,
+  );
   // Allergies load first, and that call unlocks the patients' keys.
   const isUnlocked = patients.every((id) => read.has(id) && read.get(id)?.banner.gap !== 'coming');
   return { read, isUnlocked, banners };
@@ -186,16 +199,29 @@ function useLatestValues(mayLoad: boolean) {
     window.clearTimeout(view.timer);
     view.timer = window.setTimeout(() => setPatients([...view.ids].toSorted()), SCROLL_PAUSE_MS);
   };
-  const latest = useCall('team.getLatestObservations', { patients: mayLoad ? patients : [] });
+  const wanted = mayLoad ? patients : [];
+  const { state: latest, reloadRows } = useRowsCall('team.getLatestObservations', { patients: wanted });
   const { current: observed } = useRef(new Map<string, LatestObservations>());
   for (const [id, found] of Object.entries(valueOf(latest) ?? {})) observed.set(id, found);
-  useRefresh(latest.reload);
-  // A row that has just become urgent must not keep showing the values from before.
-  const newestAlertMs = urgentAlerts.value[0]?.alert.lastMs;
-  useEffect(() => {
-    if (newestAlertMs !== undefined) latest.reload();
-  }, [newestAlertMs]);
+  useRetry(
+    wanted.filter((id) => observed.get(id) === 'unread'),
+    reloadRows,
+  );
   return { observed, onView, latest };
+}
+
+/** Asks again for the rows that could not be read, at each `time` event, since no change may follow. */
+function useRetry(unread: readonly string[], reloadRows: (patients: readonly string[]) => void): void {
+  useEffect(
+    () =>
+      unread.length === 0 ? undefined : onClientEvent(({ kind }) => kind === 'time' && reloadRows(unread)),
+    [unread.join()],
+  );
+}
+
+function RowMark({ patient, state }: { patient: string; state: CallState<unknown> }) {
+  const isOutdated = state.kind === 'ready' && state.outdatedPatients?.includes(patient) !== false;
+  return <OutdatedMark outdated={isOutdated ? state.outdated : undefined} />;
 }
 
 function Name({ row, person }: { row: ListedPatient; person: PatientIdentityView }) {

@@ -32,7 +32,6 @@ import {
 import { CardHolder, isWholeCard } from './patient-picker.tsx';
 import { PatientTable } from './patient-table.tsx';
 import { usePatients, valueOf, type Patients } from './use-patients.ts';
-import { useRefresh } from './use-refresh.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 
 const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
@@ -45,7 +44,6 @@ export function Page() {
   const teams = valueOf(ownTeams) ?? [];
   const isLoading = [...sources, ownTeams].some(({ kind }) => kind === 'loading');
   const { height, onDone } = useCommit(patients.reload);
-  useRefresh(patients.reload);
   const [query, setQuery] = useState('');
   const address = new URLSearchParams(currentQuery.value);
   const isSearching = query.trim() !== '';

@@ -2,7 +2,7 @@
 import { isClinicianKind, type ChangeAction } from '#client/clinical';
 import { fieldErrorIf, Link, Notice, TextField, WithheldWarning } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -12,7 +12,7 @@ import { resourceTitleText, resourceValueText } from '../record/resource-row.tsx
 import type { ChartFormProps } from './chart-forms.ts';
 import { writesAsClinician } from './writer.ts';
 import { SavedNotice } from './saved-notice.tsx';
-import { medicineWarning } from './allergy-check.tsx';
+import { useAllergyCheck } from './allergy-check.tsx';
 
 type Props = ChartFormProps & { action: ChangeAction };
 
@@ -33,7 +33,7 @@ export const standsBeside = (chart: ChartFormProps['chart'], entry: RecordView |
   !writesAsClinician(chart) && isClinicianKind(entry?.writerRole);
 
 function EntryChange(props: Props) {
-  const state = useCall('record.recordView', { ...props.chart.chartRef, record: props.record });
+  const state = useInitialCall('record.recordView', { ...props.chart.chartRef, record: props.record });
   return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
 }
 
@@ -50,14 +50,15 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
   const { name, dose, reason, when } = form.values;
   const isMedicine = action === 'stop' || action === 'dose';
   const isBeside = standsBeside(chart, entry);
-  if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
-  if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
   const confirmed = {
     value: form.values.confirmedWarning,
     onChange: (confirmedWarning: string) => form.set({ confirmedWarning }),
   };
-  const withheld = action === 'dose' ? medicineWarning(chart, { medicine: record }, confirmed) : undefined;
-  if (entry === undefined && withheld?.warning)
+  const [isDose, subject] = [action === 'dose', entry?.read ? resourceTitleText(entry.read) : name];
+  const allergyCheck = useAllergyCheck({ chart, isWanted: isDose }, isDose ? subject : '', confirmed);
+  if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
+  if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
+  if (entry === undefined && isDose && chart.treatment?.withheld.length)
     return (
       <Notice tone="halt" title={t('entry.change.by-name')}>
         <WithheldWarning patient={patient} />
@@ -68,30 +69,26 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     <DraftForm
       form={form}
       call="entry.changeEntry"
-      title={`${t(`entry.change.${action}.action`)}: ${entry?.read ? resourceTitleText(entry.read) : name}`}
+      title={`${t(`entry.change.${action}.action`)}: ${subject}`}
       check={() => [
         ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
         ...fieldErrorIf(action === 'dose' && dose.trim() === '', 'dose', t('entry.change.dose.missing')),
         ...fieldErrorIf(isMedicine && reason.trim() === '', 'reason', t('entry.change.reason.missing')),
         ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.change.date.wrong')),
-        ...(withheld?.problems ?? []),
+        ...allergyCheck.problems,
       ]}
-      input={(submission, nowMs) => {
-        // A change dated today includes the time, so that restarting the medicine later today does not
-        // conflict with it.
-        const date = when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
-        return {
-          ...chart.chartRef,
-          record,
-          action,
-          name,
-          dose,
-          reason,
-          date,
-          submission,
-          wasUncorrected: correction === undefined,
-        };
-      }}
+      recheck={allergyCheck.recheck}
+      input={(submission, nowMs) => ({
+        ...chart.chartRef,
+        record,
+        action,
+        name,
+        dose,
+        reason,
+        date: changeDate(when, nowMs),
+        submission,
+        wasUncorrected: correction === undefined,
+      })}
       onSent={(written) => {
         const title = t(isBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
         onSaved(<SavedNotice written={written} title={title} summaryOf={chart.chartRef} />);
@@ -114,7 +111,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         />
       )}
       {correction === undefined ? null : <Corrected to={`${chart.base}/records/${correction}`} />}
-      {withheld?.warning}
+      <div aria-live="assertive">{allergyCheck.warning}</div>
       {isBeside ? <Notice tone="wait" text={t('entry.change.beside')} /> : null}
       {action === 'dose' ? (
         <TextField
@@ -140,6 +137,10 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     </DraftForm>
   );
 }
+
+/** A change dated today includes the time, so that restarting the medicine later today does not conflict with it. */
+const changeDate = (when: string | null, nowMs: number): string =>
+  when === null || when === dateOrToday(null, nowMs) ? timeOrNow(null, nowMs) : when;
 
 function Corrected({ to }: { to: string }) {
   return (

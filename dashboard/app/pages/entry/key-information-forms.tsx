@@ -116,6 +116,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
       form={form}
       call="entry.saveEntry"
       check={() => [...problemsOf(values), ...(allergyCheck?.problems ?? [])]}
+      recheck={allergyCheck?.recheck}
       input={(submission) => ({ ...chartRef, record, entry, submission })}
       onSent={(written) => props.onSaved(<SavedNotice written={written} summaryOf={chartRef} />)}
       action={t('entry.save')}

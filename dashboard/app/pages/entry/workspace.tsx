@@ -7,7 +7,6 @@ import { Button, ErrorMessage, FocusOnMount, Literal, Loading, Notice } from '..
 import { t } from '../../i18n/translate.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
-import { refreshChart } from '../../state/records-revision.ts';
 import { CallError } from '../../worker/rpc/call-error.ts';
 import { FormHeading } from '../common/draft-form.tsx';
 import { chartPath, type ChartLocation } from '../record/chart-location.ts';
@@ -120,10 +119,7 @@ export function Workspace(props: {
 function Content({ chart, open: { form, record, close } }: { chart: ChartLocation; open: OpenForm }) {
   const { Form, hasFailed, retry } = useFormComponent(form);
   const [saved, setSaved] = useState<{ confirmation: ComponentChildren }>();
-  const onSaved = (confirmation: ComponentChildren): void => {
-    setSaved({ confirmation });
-    refreshChart();
-  };
+  const onSaved = (confirmation: ComponentChildren): void => setSaved({ confirmation });
   const addAnother = (): void => {
     setSaved(undefined);
     document.getElementById('workspace-title')?.focus();

@@ -43,7 +43,7 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
           {(ready) => (
             <>
               <Doctors doctors={ready.doctors} />
-              {ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
+              {ready.messages.length === 0 && state.kind === 'ready' && state.isPart ? null : (
                 <Messages conversation={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
               )}
               {isDoctor ? <NoReply about={about} messages={ready.messages} onDone={onChange} /> : null}

@@ -4,7 +4,6 @@ import './home.css';
 import type { ComponentChildren } from 'preact';
 import { GapNotice, Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
-import { recordsRevision } from '../../state/records-revision.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
@@ -17,25 +16,26 @@ import { NewsPanel } from '../common/news-panel.tsx';
 import { KeyHelp } from '../record/key-helpers.tsx';
 import { LatestReadings, LatestResults } from './home-measurements.tsx';
 
-/** A single error message covers all cards and the alerts above them, so a retry must reload them all. */
-function reloadRecord(): void {
-  recordsRevision.value += 1;
-}
-
 export interface CardsProps {
   ward: string;
   view: PatientHome;
+  reloadAlerts: () => void;
   /** Shown right after the changes. */
   children: ComponentChildren;
 }
 
-export function HomeCards({ ward, view, children }: CardsProps) {
+export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
   const base = patientBase(ward);
   const news = useCall('news.list', { patient: ward });
   const keyInformation = useCall('record.getKeyInformation', { patient: ward });
   const latest = useCall('record.getLatestMeasurements', { patient: ward });
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
-  const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
+  const hasNoReadings = latest.kind === 'ready' && !latest.isPart && latest.value.vitals.length === 0;
+  // A single error message covers all cards and the alerts above them, so a retry must reload them all.
+  const reloadRecord = (): void => {
+    for (const { reload } of [news, keyInformation, latest]) reload();
+    reloadAlerts();
+  };
   const cards =
     latest.kind === 'failed' && isLockedOut(latest) ? { ...latest, reload: reloadRecord } : keyInformation;
   // The changes come first, and must not push the cards away under a finger.

@@ -86,7 +86,7 @@ function Home({ ward, title, children }: { ward: string; title: string; children
               ward={ward}
               known={{ '/requests': view.requests, '/doctors': view.assignments, '/emergency': 0 }}
             />
-            <LazyCards ward={ward} view={view}>
+            <LazyCards ward={ward} view={view} reloadAlerts={alerts.reload}>
               <AlertPanels state={alerts} patient={ward} only="rest" />
             </LazyCards>
             <ProofStatus {...view.proof} />

@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks';
 import { Button, Link } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { refreshChart } from '../../state/records-revision.ts';
 import type { EntryRights } from '../../worker/record/authorship.ts';
 import type { EntryKind } from '../../worker/record/resource-view.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { useAllergyCheck } from '../entry/allergy-check.tsx';
 import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
@@ -44,16 +44,20 @@ export function ChangeLinks(props: {
   );
 }
 
-/** Lets a clinician accept a patient's correction, or keep the entry as it is. `text` is what the correction says. */
-export function CorrectionAnswers(props: {
+interface CorrectionProps {
   scope: ActionScope;
   record: string;
+  /** What the correction says. */
   text: string;
-  isMedicine: boolean;
-}) {
-  const { scope, record, text, isMedicine } = props;
+  /** The name of the medicine, if the entry is one. */
+  medicine: string | undefined;
+}
+
+/** Lets a clinician accept a patient's correction, or keep the entry as it is. */
+export function CorrectionAnswers(props: CorrectionProps) {
+  const { scope, medicine } = props;
   const [answer, setAnswer] = useState<'accept' | 'reject'>();
-  if (!scope.canReview || (isMedicine && !mayUseForm(CHART_FORMS.dose, scope.chart))) return null;
+  if (!scope.canReview || (medicine !== undefined && !mayUseForm(CHART_FORMS.dose, scope.chart))) return null;
   return (
     <>
       {(['accept', 'reject'] as const).map((one) => (
@@ -62,22 +66,40 @@ export function CorrectionAnswers(props: {
         </Button>
       ))}
       {answer === undefined ? null : (
-        <ConfirmDialog
-          title={t(`entry.correction.${answer}.title`)}
-          call="entry.answerCorrection"
-          hasSubmission
-          input={{ patient: scope.chart.chartRef.patient, record, isAccepted: answer === 'accept' }}
-          action={t(`entry.correction.${answer}`)}
-          onClose={() => setAnswer(undefined)}
-          kind="primary"
-          onDone={refreshChart}
-        >
-          <p>{t(`entry.correction.${answer}.lead`)}</p>
-          <p dir="auto">{text}</p>
-          <p>{t(`entry.correction.${answer}.text`)}</p>
-        </ConfirmDialog>
+        <AnswerDialog {...props} answer={answer} onClose={() => setAnswer(undefined)} />
       )}
     </>
+  );
+}
+
+function AnswerDialog(props: CorrectionProps & { answer: 'accept' | 'reject'; onClose: () => void }) {
+  const {
+    scope: { chart },
+    record,
+    text,
+    answer,
+    onClose,
+  } = props;
+  const isAccepted = answer === 'accept';
+  const medicine = (isAccepted && props.medicine) || '';
+  const [value, onChange] = useState('');
+  const allergyCheck = useAllergyCheck({ chart, isWanted: medicine !== '' }, medicine, { value, onChange });
+  return (
+    <ConfirmDialog
+      title={t(`entry.correction.${answer}.title`)}
+      call="entry.answerCorrection"
+      hasSubmission
+      input={{ patient: chart.chartRef.patient, record, isAccepted }}
+      action={t(`entry.correction.${answer}`)}
+      recheck={allergyCheck.recheck}
+      onClose={onClose}
+      kind="primary"
+    >
+      <p>{t(`entry.correction.${answer}.lead`)}</p>
+      <p dir="auto">{text}</p>
+      <p>{t(`entry.correction.${answer}.text`)}</p>
+      {allergyCheck.warning}
+    </ConfirmDialog>
   );
 }
 
@@ -100,7 +122,6 @@ export function ConfirmMedication({ scope, seen }: { scope: ActionScope; seen: s
           action={t('entry.confirm-list')}
           onClose={() => setAsked(undefined)}
           kind="primary"
-          onDone={refreshChart}
         >
           <p>{t('entry.confirm-list.text')}</p>
         </ConfirmDialog>

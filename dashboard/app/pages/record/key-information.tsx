@@ -177,6 +177,7 @@ function Section({
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
   const { remarks, reasons } = splitRemarks(view, shareGap);
+  const listed = [...items, ...remarks];
   const shown =
     isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
   const title = formatPhrase({ word: `section.${section}` });
@@ -215,9 +216,9 @@ function Section({
           data-section={section}
           data-grave={isGrave && items.some(({ isNote }) => isNote !== true) ? '' : undefined}
         >
-          {[...items, ...remarks].map((line, i) => (
+          {listed.map((line, i) => (
             <li
-              key={line.record === '' ? i : `${i} ${line.record}`}
+              key={lineKey(listed, i)}
               data-kind={line.kind}
               data-correction={line.isCorrection ? '' : undefined}
               class={line.isItem && i >= shown ? 'print-only' : undefined}
@@ -240,6 +241,12 @@ function Section({
       )}
     </Panel>
   );
+}
+
+/** A line keeps its key, and so its focus and its open dialog, when a reload puts another entry above it. */
+function lineKey(lines: KeyInformationSectionView['lines'], at: number): string {
+  const record = lines[at]?.record;
+  return `${record} ${lines.slice(0, at).filter((one) => one.record === record).length}`;
 }
 
 /** One entry, with its author and the actions available to the reader. */
@@ -273,7 +280,11 @@ function Line(
                 <ChangeLinks {...{ scope, record }} kind={entryKind} name={formatPhrase(head ?? text)} />
               )}
               {isCorrection && (
-                <CorrectionAnswers {...{ scope, record, isMedicine }} text={formatPhrase(text)} />
+                <CorrectionAnswers
+                  {...{ scope, record }}
+                  text={formatPhrase(text)}
+                  medicine={isMedicine ? formatPhrase(head ?? text) : undefined}
+                />
               )}
             </span>
           )}

@@ -2,9 +2,18 @@ import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { GapNotice, Panel, PatientBanner, ProofStatus, Tabs } from '../../design/index.ts';
+import {
+  GapNotice,
+  outdatedOf,
+  OutdatedResult,
+  Panel,
+  PatientBanner,
+  ProofStatus,
+  Tabs,
+} from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
@@ -57,6 +66,7 @@ export function PatientChart(props: PatientChartProps) {
 function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const { chart, open, categories, tabs = [], isSummary = false } = props;
   const [isWhole, setWhole] = useState(false);
+  useWatchedChart(chart.chartRef);
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const calls = useOverviewCalls(chart, !isSummary);
   const isLong = useIsReadingLongLog(state);
@@ -78,7 +88,9 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
-      {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
+      <OutdatedResult.Provider value={outdatedOf(state)}>
+        {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
+      </OutdatedResult.Provider>
       {props.notices}
       <RecordAccessGuard state={state} chart={chart}>
         {(keyInformation) => (
@@ -137,7 +149,11 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
           key={open.key}
           {...{ chart, open }}
           name={banner?.name}
-          banner={banner && <PatientBanner banner={banner} />}
+          banner={
+            <OutdatedResult.Provider value={outdatedOf(state)}>
+              {banner && <PatientBanner banner={banner} />}
+            </OutdatedResult.Provider>
+          }
         />
       )}
     </>
@@ -209,7 +225,9 @@ function Overview({ chart, keyInformation, latest, appointments, openMeasurement
                 <UnopenedNote kind="measurements" count={unopened} onOpen={openMeasurements} />
                 {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
                 {isShared ? null : (
-                  <AppointmentsPanel state={appointments} base={base} isComplete={isComplete} />
+                  <OutdatedResult.Provider value={outdatedOf(appointments)}>
+                    <AppointmentsPanel state={appointments} base={base} isComplete={isComplete} />
+                  </OutdatedResult.Provider>
                 )}
                 {keyInformation.proof === null || (isComplete && isPart) ? null : <ProofStatus {...proof} />}
               </>

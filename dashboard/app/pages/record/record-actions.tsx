@@ -47,7 +47,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
         <CorrectionAnswers
           {...{ scope, record }}
           text={`${name} ${resourceValueText(read)}`}
-          isMedicine={type.startsWith('Medication')}
+          medicine={type.startsWith('Medication') ? name : undefined}
         />
       </div>
     );

@@ -22,6 +22,7 @@ import {
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { ErasureView } from '../../worker/patient/erase.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
@@ -51,6 +52,7 @@ import { PatientSummarySheet } from './patient-summary.tsx';
 /** The full view of one record, for any user who may read it. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
+  useWatchedChart(chart.chartRef);
   const state = useCall('record.recordView', { ...chart.chartRef, record: parameters['id'] ?? '' });
   const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
   if (erasure !== undefined && erasure.record === parameters['id'])
@@ -103,7 +105,7 @@ function Opened({
       )}
       {read === null ? null : <CorrectionNotice read={read} base={base} />}
       {record.attachments.map((attachment, i) => (
-        <Attachment key={i} attachment={attachment} pageTitle={titleOf(record)} />
+        <Attachment key={`${record.id} ${i}`} attachment={attachment} pageTitle={titleOf(record)} />
       ))}
       {record.file === null ? null : <StoredFileDownload file={record.file} chartRef={chart.chartRef} />}
       <Panel>
@@ -338,11 +340,12 @@ function Attachment({
 }) {
   const { mediaType, title, bytes } = attachment;
   const [url, setUrl] = useState<string>();
+  // A record never changes. A new address after each reload would take the reader back to a PDF's first page.
   useEffect(() => {
     const made = URL.createObjectURL(new Blob([bytes as BlobPart], { type: mediaType }));
     setUrl(made);
     return () => URL.revokeObjectURL(made);
-  }, [bytes, mediaType]);
+  }, [bytes.length, mediaType]);
   const name = title === '' ? t('record.file') : title;
   const suffix = mediaType.split('/')[1] ?? 'bin';
   return (

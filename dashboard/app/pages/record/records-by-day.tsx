@@ -2,7 +2,15 @@ import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
 import { authorNamePhrase } from '#client/clinical';
-import { categoryIcon, List, ListRow, Literal, ResultFlags, type IconName } from '../../design/index.ts';
+import {
+  categoryIcon,
+  List,
+  ListRow,
+  Literal,
+  OutdatedMark,
+  ResultFlags,
+  type IconName,
+} from '../../design/index.ts';
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
@@ -31,6 +39,7 @@ export function RecordsByDay(props: { rows: readonly Row[]; base: string; childr
       })}
       {children}
       {undated.length === 0 ? null : <Group title={t('record.list.undated')} rows={undated} base={base} />}
+      <OutdatedMark />
     </section>
   );
 }

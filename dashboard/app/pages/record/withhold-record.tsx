@@ -2,7 +2,6 @@ import '../common/common.css';
 import { useState } from 'preact/hooks';
 import { Button, Literal, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { refreshChart } from '../../state/records-revision.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import type { WithholdingPlan } from '../../worker/sharing/withholding.ts';
@@ -41,10 +40,7 @@ export function WithholdRecord({ chart, view }: { chart: ChartLocation; view: Re
           call="share.setWithheld"
           input={{ ...entry, isWithheld: asked.isWithheld }}
           onClose={() => setAsked(undefined)}
-          onDone={({ isComplete }) => {
-            setPartial(!isComplete);
-            refreshChart();
-          }}
+          onDone={({ isComplete }) => setPartial(!isComplete)}
         >
           <Consequences {...asked} />
         </ConfirmDialog>

@@ -9,7 +9,7 @@ import { textFor } from '../patient/ward-text.ts';
 import { ConfirmButton } from './confirm-button.tsx';
 
 export function Page() {
-  const state = useCall('team.getCardStatus', {});
+  const state = useCall('team.getCardStatus', { patient: '' });
   return (
     <PageLayout title={t('account.card')} lead={t('account.card.text')}>
       <CallResult state={state}>

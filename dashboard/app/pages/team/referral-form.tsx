@@ -13,7 +13,7 @@ import {
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { ReferralKind } from '../../worker/team/care.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -26,7 +26,10 @@ import type { TeamChoices } from '../../worker/team/team-choices.ts';
 /** Refers a patient to a team, or transfers the patient to a new home team. */
 export function ReferralForm({ chart, onSaved }: ChartFormProps) {
   const { patient } = chart.chartRef;
-  const [care, teams] = [useCall('team.getCare', { patient }), useCall('team.listAllTeams', undefined)];
+  const [care, teams] = [
+    useInitialCall('team.getCare', { patient }),
+    useCall('team.listAllTeams', undefined),
+  ];
   return (
     <CallResult state={care}>
       {({ periods, isHomeDoctor, canRefer }) =>

@@ -1,7 +1,6 @@
 import { signal } from '@preact/signals';
 import { act } from 'preact/test-utils';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { refreshChart } from '../../../../dashboard/app/state/records-revision.ts';
 import { tasksRevision } from '../../../../dashboard/app/state/tasks.ts';
 import { useCall } from '../../../../dashboard/app/state/use-call.ts';
 import { mountHook } from './hooks.ts';
@@ -21,9 +20,8 @@ describe('a running call', () => {
   it.each([
     ['reloads', (state) => state.reload()],
     ['new tasks', () => void (tasksRevision.value += 1)],
-    ['writes to the chart', refreshChart],
   ])('shows its result despite %s, and is then repeated once', async (_, disturb) => {
-    const hook = await mountHook(() => useCall('contact.listUpcomingAppointments', { patient: '' }));
+    const hook = await mountHook(() => useCall('contact.listContacts', undefined));
     for (let i = 0; i < 5; i += 1) await act(() => disturb(hook.current));
     await act(async () => calls[0]!.resolve('first'));
     expect(hook.current).toMatchObject({ value: 'first', isReloading: true });

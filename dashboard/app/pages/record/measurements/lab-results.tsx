@@ -13,6 +13,10 @@ import { Sparkline } from './sparkline.tsx';
 export function LabResults(props: { results: readonly LabResultView[]; base: string; caption?: string }) {
   const { results, base, caption = t('record.results.title') } = props;
   if (results.length === 0) return null;
+  // A test keeps its row, and so the focus, when a newer result arrives.
+  const byTest = Map.groupBy(results, ({ course }) => course.code);
+  const keyOf = (row: LabResultView): string =>
+    `${row.course.code} ${byTest.get(row.course.code)?.indexOf(row)}`;
   return (
     <Panel title={caption} icon="laboratory">
       <div class="lab-results">
@@ -20,7 +24,7 @@ export function LabResults(props: { results: readonly LabResultView[]; base: str
           caption={caption}
           isCaptionHidden
           rows={results}
-          keyOf={({ record, course }) => `${record} ${course.code}`}
+          keyOf={keyOf}
           columns={[
             {
               label: t('record.results.test'),

@@ -11,6 +11,7 @@ import {
 } from '../../../design/index.ts';
 import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
+import { useWatchedChart } from '../../../state/use-watched-chart.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
@@ -32,6 +33,7 @@ export function Page({ parameters }: PageProps) {
   const code = parameters['code'] ?? '';
   const [chosen, setChosen] = useState<Period>();
   const period = chosen ?? 'month';
+  useWatchedChart(chart.chartRef);
   const state = useCall('record.loadSeriesPlots', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
   const title =
     code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
