@@ -5,6 +5,7 @@ import type { ComponentChildren } from 'preact';
 import { GapNotice, Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import { useCall } from '../../state/use-call.ts';
+import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult, isLockedOut } from '../common/call-result.tsx';
@@ -26,6 +27,8 @@ export interface CardsProps {
 
 export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
   const base = patientBase(ward);
+  // Home is the patient's own view of her chart, where she looks for the reading that she has just taken.
+  useWatchedChart({ patient: ward });
   const news = useCall('news.list', { patient: ward });
   const keyInformation = useCall('record.getKeyInformation', { patient: ward });
   const latest = useCall('record.getLatestMeasurements', { patient: ward });
