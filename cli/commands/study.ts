@@ -164,10 +164,14 @@ async function exportStudy(args: CommandArgs): Promise<ExitCode> {
   if (dates !== 'years') io.err(DATES_WARNING);
   if (made.unread > 0)
     io.err(`Warning: ${made.unread} participants could not be read. Export again later.\n`);
+  if (made.unavailable > 0)
+    io.err(
+      `Warning: some records of ${made.unavailable} participants are unavailable. Export again later.\n`,
+    );
   if (made.incomplete > 0)
     io.err(`Warning: the shares of ${made.incomplete} participants may lack entries.\n`);
   printResult(args, report, reportText(made));
-  return made.unread === 0 ? EXIT.ok : EXIT.degraded;
+  return made.unread + made.unavailable === 0 ? EXIT.ok : EXIT.degraded;
 }
 
 const reportText = (made: StudyExport): string =>

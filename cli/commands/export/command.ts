@@ -90,9 +90,15 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
     throw error;
   }
   display.end();
-  spool.close({ isKept: false });
+  const isPartial = report.gaps.includes('unavailable');
+  const isKept = isPartial && !spool.isEmpty;
+  spool.close({ isKept });
   const ms = Math.round(performance.now() - begun);
   for (const gap of report.gaps) io.err(gapWarning(gap));
+  if (isKept)
+    io.err(
+      `Progress is saved, encrypted, in ${exportSpoolPath(file)}: move the export away and run the same command later to complete it, or delete that file.\n`,
+    );
   if (report.partOf !== undefined)
     io.err(
       `Warning: this is one part of a share. Grant ${report.partOf} exports all parts, so do not use both.\n`,
@@ -104,7 +110,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
       : reportText(report),
   );
   // The rest has been written, but a script must know to try again later.
-  return report.gaps.includes('unavailable') ? EXIT.unavailable : EXIT.ok;
+  return isPartial ? EXIT.unavailable : EXIT.ok;
 }
 
 function reportText(report: ExportReport): string {

@@ -176,6 +176,7 @@ function rowsOf(made: Exported): (SummaryRow | false)[] {
     { label: t('researcher.made.uncoded'), value: number(made.uncoded) },
     { label: t('researcher.made.accesses'), value: number(made.accesses) },
     made.incomplete !== 0 && { label: t('researcher.made.incomplete'), value: number(made.incomplete) },
+    made.unavailable !== 0 && { label: t('researcher.made.unavailable'), value: number(made.unavailable) },
     made.withoutNodes.length !== 0 && {
       label: t('researcher.made.without'),
       value: <bdi translate={false}>{listText(made.withoutNodes)}</bdi>,
