@@ -40,9 +40,10 @@ export function Observations(props: {
   );
 }
 
-function Values({ moments, news2 }: Exclude<LatestObservations, string>) {
+function Values({ moments, news2, isPartial }: Exclude<LatestObservations, string>) {
   return (
     <>
+      {isPartial && <div class="small">{t('team.list.observations.partial')}</div>}
       {news2 && (
         <div>
           <News2 score={news2} />{' '}

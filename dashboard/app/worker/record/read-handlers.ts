@@ -109,7 +109,7 @@ async function latestOf(chart: ChartAccess, isWhole = false): Promise<LatestView
   };
 }
 
-/** The rows of the records with these hex ids; an erased record has none. */
+/** The rows of the records with these hex ids; an erased or unavailable record has none. */
 export async function listRecordsById(
   chart: ChartAccess,
   input: { ids: string[] },
@@ -117,7 +117,7 @@ export async function listRecordsById(
   const { hits } = await findHits(chart, {});
   const wanted = new Set(input.ids);
   const records = await openHits(
-    chart,
+    allowingGaps(chart),
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
   // The access history must name every record that was read, so do not group any of them under their report.

@@ -30,7 +30,7 @@ import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
 import { parseRecordJson, recordFacts, type RecordFacts } from './resource-view.ts';
 import { openReportParts, openUnreadColumns } from './report-parts.ts';
-import { proofAtHeight, type ProofView } from './proof.ts';
+import { proofAtHeight, withUnavailable, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
   decodeAttachment,
@@ -96,20 +96,25 @@ export async function recordView(
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(originalOf(hit).writer);
+  const tolerant = allowingGaps(chart);
   const [author, withholding, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     withholdingView(chart, hit.recordId),
     proofAtHeight(chart.client, hit.height, chart.options),
     loadKeyInformation(chart, { shown: [opened] }),
-    attachmentsOf(chart, opened),
+    attachmentsOf(tolerant, opened),
     openReportParts(chart, opened),
-    openCounterpart(chart, hit),
+    openCounterpart(tolerant, hit),
     openUnreadColumns(allowingGaps(chart), [opened]),
   ]);
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
+  const facts = recordFacts(chart.client, opened, displayContext);
+  // The ledger shows that the entry was corrected, even if the correction cannot be opened.
+  const correction = toHex(hit.upheld?.recordId ?? new Uint8Array());
+  if (facts.read && tolerant.unavailable?.has(correction)) facts.read.correction = correction;
   return {
-    ...recordFacts(chart.client, opened, displayContext),
+    ...facts,
     banner,
     withholding,
     isOwn,
@@ -132,7 +137,7 @@ export async function recordView(
             patient: toHex(hit.patient),
             grant: input.grant ?? '',
           }),
-    proof,
+    proof: withUnavailable(proof, tolerant),
   };
 }
 

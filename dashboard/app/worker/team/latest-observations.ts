@@ -25,6 +25,7 @@ import {
   recordVersion,
   scoredSets,
   tolerateFailure,
+  withoutAudit,
   type Hit,
   type KnownValue,
   type ScoredSet,
@@ -61,6 +62,8 @@ export type LatestObservations =
       /** The newest value of each sign, grouped by their time, newest first. */
       moments: { timeMs: number; values: Pick<VitalView, 'code' | 'value' | 'flags' | 'unchecked'>[] }[];
       news2: ScoredSet | undefined;
+      /** Set if a recent record could not be opened, which may have a newer value. */
+      isPartial?: true;
     }
   | 'none'
   | 'unread';
@@ -89,12 +92,16 @@ export async function getLatestObservations(
   const versions = new Map(
     patients.map((id) => {
       const entry = index.find(id);
-      // Undoing a merge writes no record, but changes the revision. Its last part only counts audit lines.
-      return [id, entry ? `${recordVersion(entry)} ${entry.facts.revision.replace(/\/\d+$/, '')}` : ''];
+      // Undoing a merge writes no record, but changes the revision.
+      return [id, entry ? `${recordVersion(entry)} ${withoutAudit(entry.facts.revision)}` : ''];
     }),
   );
-  const isOutdated = (id: string): boolean =>
-    last.get(id)?.version !== versions.get(id) || last.get(id)?.latest === 'unread';
+  const isOutdated = (id: string): boolean => {
+    const { version, latest = 'unread' } = last.get(id) ?? {};
+    return (
+      version !== versions.get(id) || latest === 'unread' || (latest !== 'none' && 'isPartial' in latest)
+    );
+  };
   for (const [id, latest] of await readLatest(context, patients.filter(isOutdated)))
     last.set(id, { version: versions.get(id) ?? '', latest });
   return Object.fromEntries(patients.map((id) => [id, last.get(id)?.latest ?? 'unread']));
@@ -163,11 +170,11 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
   const { opened } = chartOf(chart).records;
   // One patient's failure fails the shared batch, so the others are then opened by themselves.
   if (hits.some(({ recordId }) => !opened.has(toHex(recordId)))) await openTogether(chart, hits);
-  const cached = hits.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
-  if (cached.length < hits.length) return 'unread';
+  const available = hits.filter(({ recordId }) => opened.has(toHex(recordId)));
+  const cached = available.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
   // Opening a copy again checks whether its merge has been undone.
   const records = cached.some(({ merges }) => merges)
-    ? await chartOf(chart).records.open(hits, chart.options)
+    ? await chartOf(chart).records.open(available, chart.options)
     : cached;
   // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
   const context = await loadDisplayContext(chart, records);
@@ -182,5 +189,9 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
       ...(unchecked && { unchecked }),
     })),
   }));
-  return { moments: moments.toSorted((a, b) => b.timeMs - a.timeMs), news2: scoredSets(records, context)[0] };
+  return {
+    moments: moments.toSorted((a, b) => b.timeMs - a.timeMs),
+    news2: scoredSets(records, context)[0],
+    ...(available.length < hits.length && { isPartial: true }),
+  };
 }

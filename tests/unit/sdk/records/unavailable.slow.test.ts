@@ -1,9 +1,13 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { studyPurpose } from '#client/clinical';
 import { FhirRouter, TeamAccount } from '#client/fhir';
 import type { PhrClient, UploadedRecord } from '#client/sdk';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
 
 /** Takes a record off every node, and returns a function that brings it back. */
@@ -140,4 +144,40 @@ it("keeps a deposit's other records, a resource's id and version, and a colleagu
     `MedicationStatement/${toHex(first.recordId)}`,
   );
   expect(body).toMatchObject({ medicationCodeableConcept: { text: 'zqsecond' }, meta: { versionId: '2' } });
+});
+
+it("keeps the rest of a ward's row, an entry's page, the access history and a study", async () => {
+  using world = await World.open();
+  await world.assign('gp');
+  const [pat, patient] = [await world.as('pat'), toHex(world.patient)];
+  const pulse = await world.write('gp', 'pulse', 'zqpulse');
+  const urgent = await world.write('gp', 'urgent', 'zqlost');
+  const allergy = await world.write('gp', 'allergy', 'zqlatex');
+  const correction = await world.write('pat', 'allergy', 'zqrubber', { amends: allergy });
+  await pat.carePeriods.open({ patient: world.patient, team: await world.team('ward'), scope: 'full' });
+  await world.share('pat', 'rosa', {
+    purpose: studyPurpose({ protocol: 'HR-1', title: 'Pulse' }),
+    includeNew: false,
+  });
+  const restore = [urgent, correction].map((record) => lose(world, record));
+
+  const nurse = fakeWorkerContext(await world.fresh('nurse'), 'staff');
+  const row = async () => (await getLatestObservations(nurse, { patients: [patient] }))[patient];
+  expect(await row()).toMatchObject({ moments: [{ values: [{ flags: [] }] }], isPartial: true });
+  const own = fakeWorkerContext(await world.fresh('pat'));
+  const ids = [pulse, urgent].map(({ recordId }) => toHex(recordId));
+  expect(await recordCalls['record.listRecordsById'](own, { patient: '', ids })).toMatchObject([
+    { id: ids[0] },
+  ]);
+  expect(
+    await recordCalls['record.recordView'](own, { patient: '', record: toHex(allergy.recordId) }),
+  ).toMatchObject({
+    read: { correction: toHex(correction.recordId) },
+    proof: { gap: 'unavailable' },
+  });
+  const { studies } = await world.fresh('rosa');
+  expect(await studies.export('HR-1', {})).toMatchObject({ complete: false, patients: 1, unavailable: 1 });
+
+  for (const bringBack of restore) bringBack();
+  expect(await row()).not.toHaveProperty('isPartial');
 });
