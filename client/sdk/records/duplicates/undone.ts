@@ -80,7 +80,13 @@ export async function checkCopies(
   // An imported export keeps the tag that it came with.
   const isImport = claim === undefined && hit.previous === null;
   const tagged = isImport && undone.length === 0 ? resource : setOtherPatientTag(resource, undone.length > 0);
-  return { ...record, merges, origin: { ...origin, ...(copy && { copy }) }, resource: tagged };
+  return {
+    ...record,
+    merges,
+    isMergeUndone: undone.length > 0,
+    origin: { ...origin, ...(copy && { copy }) },
+    resource: tagged,
+  };
 }
 
 /** Makes a doctor's new version of a tagged entry the patient's own, by dropping its link to the duplicate. */

@@ -85,6 +85,8 @@ export interface OpenedRecord extends RecordContent {
   readonly writerRole?: Person['role'] | undefined;
   /** The state of the merges that its content came from, when it was opened; see `Records.hasMergeChanged`. @internal */
   readonly merges?: readonly string[];
+  /** True for a copy whose merge was undone. Content that is not FHIR cannot carry the tag. @internal */
+  readonly isMergeUndone?: boolean;
 }
 
 /**

@@ -6,6 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import {
   CommitStatus,
   DownloadButton,
+  GapNotice,
   Link,
   List,
   ListRow,
@@ -95,6 +96,8 @@ function Opened({
   return (
     <>
       <PatientBanner banner={record.banner} />
+      <GapNotice proof={record.proof} />
+      {record.mayBeOtherPatient && <Notice tone="wait" text={formatPhrase({ word: 'other-patient' })} />}
       {read?.struck == null ? null : (
         <Notice tone="halt" title={formatPhrase(read.struck)}>
           <p>{t('record.struck')}</p>

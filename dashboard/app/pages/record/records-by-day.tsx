@@ -142,6 +142,7 @@ function RecordRow({ row, base }: { row: Row; base: string }) {
           clockOf(read),
           categoryName(category),
           sourceText(row),
+          row.mayBeOtherPatient ? formatPhrase({ word: 'other-patient' }) : '',
           row.isWithheld ? t('sharing.withheld') : '',
         ].filter(Boolean),
       )}

@@ -96,6 +96,8 @@ export interface RecordFacts {
   mediaType: string;
   /** Null if it is not a FHIR resource. */
   read: ResourceDisplayView | null;
+  /** Set if it is not a FHIR resource, and a merge that was undone copied it. */
+  mayBeOtherPatient?: true;
 }
 
 /**
@@ -165,6 +167,7 @@ export function recordFacts(
     period: hit.compartment.period,
     mediaType,
     read: resource === undefined ? null : resourceDisplayView(resource, displayContext, isReplaced(hit)),
+    ...(resource === undefined && record.isMergeUndone && { mayBeOtherPatient: true }),
   };
 }
 

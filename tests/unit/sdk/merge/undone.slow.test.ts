@@ -9,7 +9,9 @@ import {
 } from '#client/clinical';
 import { FhirRouter, TeamAccount } from '#client/fhir';
 import { buildDisplayContext, type Chart, type PhrClient } from '#client/sdk';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { createRouterCaller } from '../../fhir/router-fixture.ts';
 import { openScene } from './scene.ts';
 
@@ -136,4 +138,39 @@ it('marks the copies of an undone merge for every reader, until a doctor keeps o
     search: ['zqpulse'],
   });
   expect(tokensIn(await linesOf(chart))).toEqual(['zqlatex', 'zqletter', 'zqpenicillin']);
+});
+
+it('marks the plots and scores that use a copied value, and a copy that is not FHIR', async () => {
+  using scene = await openScene();
+  const { world, twin, gp, chief } = scene;
+  const pulse = resourceOf('pulse', 'zqpulse', world.now);
+  const breathing = {
+    ...pulse,
+    code: { coding: [{ system: 'http://loinc.org', code: '9279-1' }] },
+    valueQuantity: { value: 16, system: 'http://unitsofmeasure.org', code: '/min' },
+  };
+  for (const resource of [pulse, breathing, resourceOf('lab', 'zqresult', world.now)])
+    await chief.createResource(resource, { patient: twin });
+  const note = { resource: new Uint8Array(1), mediaType: 'text/plain', category: 'document', month: 'all' };
+  await chief.records.upload({ patient: twin, records: [{ ...note, keywords: ['note'] }] });
+  await scene.close();
+  await gp.cards.merge(twin);
+
+  const [page, patient] = [fakeWorkerContext(gp, 'doctor'), toHex(scene.patient)];
+  const marks = async () => {
+    const { vitals, observations, results } = await recordCalls['record.getLatestMeasurements'](page, {
+      patient,
+    });
+    const { found } = await recordCalls['record.loadSeriesPlots'](page, { patient, code: 'all', days: 0 });
+    const { rows } = await recordCalls['record.buildRecordList'](page, { patient, count: 20 });
+    const plots = [...found, ...vitals.map(({ recent }) => recent), ...results.map(({ course }) => course)];
+    return [
+      ...plots.map(({ hasOtherPatient }) => hasOtherPatient),
+      ...observations.sets.flatMap(({ news2 }) => (news2 ? news2.mayBeOtherPatient === true : [])),
+      ...rows.flatMap((row) => (row.mediaType === note.mediaType ? row.mayBeOtherPatient === true : [])),
+    ];
+  };
+  expect(await marks()).toEqual(Array(7).fill(false));
+  await world.close('chief', null, 'twin');
+  expect(await marks()).toEqual(Array(7).fill(true));
 });

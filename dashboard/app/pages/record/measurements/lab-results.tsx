@@ -73,10 +73,15 @@ export function LabValue({ result: { value, flags, unchecked, status } }: { resu
   );
 }
 
-function TrendSparkline({ course: { timesMs, lines } }: { course: TrendSeries }) {
+function TrendSparkline({ course: { timesMs, lines, hasOtherPatient } }: { course: TrendSeries }) {
   const [line] = lines;
   if (line === undefined || timesMs.length < 2) return null;
-  return <Sparkline timesMs={timesMs} values={line.values} usual={line.usual ?? undefined} />;
+  return (
+    <>
+      <Sparkline timesMs={timesMs} values={line.values} usual={line.usual ?? undefined} />
+      {hasOtherPatient && <div class="small">{t('record.series.other-patient')}</div>}
+    </>
+  );
 }
 
 function Range({ course: { lines } }: { course: TrendSeries }) {

@@ -1,5 +1,6 @@
 import { NEWS2_URGENT_MIN, type News2Score } from '#client/clinical';
 import { LevelTag } from '../../../design/index.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 
@@ -10,11 +11,12 @@ export const news2Text = ({ total, isComplete, saturationScale }: News2Score): s
     ...(saturationScale === 2 ? [t('news2.scale.2')] : []),
   ]);
 
-export function News2({ score }: { score: News2Score }) {
+export function News2({ score }: { score: News2Score & { mayBeOtherPatient?: true } }) {
   return (
     <>
       <strong>{news2Text(score)}</strong>{' '}
       {score.total >= NEWS2_URGENT_MIN ? <LevelTag level="urgent" /> : null}
+      {score.mayBeOtherPatient && <span class="small"> ({formatPhrase({ word: 'other-patient' })})</span>}
     </>
   );
 }

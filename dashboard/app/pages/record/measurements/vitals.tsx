@@ -56,6 +56,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         values={recent.values}
         usual={hasReferenceRange(code) ? usual : undefined}
       />
+      {recent.hasOtherPatient && <span class="small">{t('record.series.other-patient')}</span>}
       <span class="vital-time soft small">
         <Time atMs={timeMs} /> {origin === 'sensed' ? <span>{t('record.origin.sensed')}</span> : null}
       </span>

@@ -1,6 +1,7 @@
 import { DAY_MS } from '#base';
 import {
   DIASTOLIC,
+  mayBeOtherPatient,
   signScale,
   SYSTOLIC,
   type LabResultSeries,
@@ -39,6 +40,8 @@ export interface SeriesView {
   }[];
   /** The number of readings that the gateway flagged as doubtful. */
   doubted: number;
+  /** Whether it has a value that was copied by a merge that was undone. */
+  hasOtherPatient: boolean;
 }
 
 export interface SeriesPage {
@@ -111,6 +114,7 @@ function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; t
       isEntered: Uint8Array.from(rows, (row) => (row[i]?.origin === 'entered' ? 1 : 0)),
     })),
     doubted: rows.filter((row) => row.some((reading) => (reading?.flags.length ?? 0) > 0)).length,
+    hasOtherPatient: rows.some((row) => row.some((reading) => reading?.mayBeOtherPatient)),
   };
 }
 
@@ -145,6 +149,7 @@ export function labResultPlot(
       },
     ],
     doubted: 0,
+    hasOtherPatient: numbers.some(({ resource }) => mayBeOtherPatient(resource)),
   };
 }
 

@@ -33,7 +33,7 @@ export interface VitalView {
   /** The normal range at the patient's age; undefined if no fixed range applies. */
   usual: readonly [number, number] | undefined;
   /** A few earlier values for the sparkline, oldest first. */
-  recent: { timesMs: number[]; values: number[] };
+  recent: { timesMs: number[]; values: number[]; hasOtherPatient: boolean };
 }
 
 const RECENT_MAX = 240;
@@ -96,6 +96,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
     recent: {
       timesMs: recent.map((one) => one.timeMs),
       values: recent.map(({ value }) => value),
+      hasOtherPatient: recent.some((one) => one.mayBeOtherPatient),
     },
   };
 }
