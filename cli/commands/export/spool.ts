@@ -14,7 +14,7 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
-import { parseOrigin, type JsonObject } from '#client/clinical';
+import { parseOrigin, textOf, type JsonObject } from '#client/clinical';
 import type { ExportSpool, Hit, RecordContent } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
@@ -141,5 +141,8 @@ function decodeRecord(hit: Hit, bytes: Uint8Array): RecordContent {
   const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
   const [mediaType = '', origin] = new TextDecoder().decode(bytes.subarray(2, end)).split('\n');
   const record = { hit, mediaType, resource: bytes.subarray(end) };
-  return origin === undefined ? record : { ...record, origin: parseOrigin(JSON.parse(origin) as JsonObject) };
+  if (origin === undefined) return record;
+  const stored = JSON.parse(origin) as JsonObject;
+  const duplicate = textOf(stored['duplicate']);
+  return { ...record, origin: { ...parseOrigin(stored), ...(duplicate && { duplicate }) } };
 }

@@ -128,7 +128,10 @@ async function* openUnreplaced(
 ): AsyncGenerator<RecordContent> {
   const wanted = withoutRepeatedHits(hits).filter((hit) => !isReplaced(hit));
   for (const [i, batch] of chunks(wanted, spool.batchSize).entries()) {
-    const spooled = batch.map((hit) => spool.load(hit));
+    // A copy is opened again, because its merge may have been undone since.
+    const spooled = batch
+      .map((hit) => spool.load(hit))
+      .map((one) => (one?.origin?.duplicate ? undefined : one));
     const fresh = batch.filter((_, at) => spooled[at] === undefined);
     const before = i * spool.batchSize + batch.length - fresh.length;
     const onProgress: CallOptions['onProgress'] = (step) =>

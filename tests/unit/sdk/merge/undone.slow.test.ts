@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import {
@@ -9,6 +12,7 @@ import {
 } from '#client/clinical';
 import { FhirRouter, TeamAccount } from '#client/fhir';
 import { buildDisplayContext, type Chart, type PhrClient } from '#client/sdk';
+import { FileSpool } from '../../../../cli/commands/export/spool.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { resourceOf, tokensIn, TREATING_CATEGORIES } from '../../../sim/lifetimes/entries.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
@@ -140,7 +144,7 @@ it('marks the copies of an undone merge for every reader, until a doctor keeps o
   expect(tokensIn(await linesOf(chart))).toEqual(['zqlatex', 'zqletter', 'zqpenicillin']);
 });
 
-it('marks the plots and scores that use a copied value, and a copy that is not FHIR', async () => {
+it('marks the copies in plots, scores and a resumed export, and a copy that is not FHIR', async () => {
   using scene = await openScene();
   const { world, twin, gp, chief } = scene;
   const pulse = resourceOf('pulse', 'zqpulse', world.now);
@@ -157,7 +161,13 @@ it('marks the plots and scores that use a copied value, and a copy that is not F
   await gp.cards.merge(twin);
 
   const [page, patient] = [fakeWorkerContext(gp, 'doctor'), toHex(scene.patient)];
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'phr-export-'));
   const marks = async () => {
+    const spool = new FileSpool(join(folder.path, 'spool'), gp.keys);
+    const { entry } = await (
+      await gp.chart({ patient: scene.patient }).export({ categories: ['laboratory'] }, { spool })
+    ).bundle();
+    spool.close({ isKept: true });
     const { vitals, observations, results } = await recordCalls['record.getLatestMeasurements'](page, {
       patient,
     });
@@ -165,12 +175,13 @@ it('marks the plots and scores that use a copied value, and a copy that is not F
     const { rows } = await recordCalls['record.buildRecordList'](page, { patient, count: 20 });
     const plots = [...found, ...vitals.map(({ recent }) => recent), ...results.map(({ course }) => course)];
     return [
+      entry.some(({ resource }) => mayBeOtherPatient(resource)),
       ...plots.map(({ hasOtherPatient }) => hasOtherPatient),
       ...observations.sets.flatMap(({ news2 }) => (news2 ? news2.mayBeOtherPatient === true : [])),
       ...rows.flatMap((row) => (row.mediaType === note.mediaType ? row.mayBeOtherPatient === true : [])),
     ];
   };
-  expect(await marks()).toEqual(Array(7).fill(false));
+  expect(await marks()).toEqual(Array(8).fill(false));
   await world.close('chief', null, 'twin');
-  expect(await marks()).toEqual(Array(7).fill(true));
+  expect(await marks()).toEqual(Array(8).fill(true));
 });
