@@ -68,13 +68,13 @@ export interface KeyInformation extends Completeness {
 export async function readKeyInformation(
   context: ChartContext,
   { isWhole = false, ...given }: KeyInformationOptions,
-): Promise<KeyInformation> {
+): Promise<{ information: KeyInformation; isCheckpointDue: boolean }> {
   const { client, records: chart, emergency, now } = context;
   const options = withView(given);
   const reading: Reading & Partial<KeyRecords> = emergency
     ? await readEmergency(client, emergency, options)
     : await readKeyRecords(chart, { isWhole }, options);
-  const { records, missing, urls, history, checkpoint } = reading;
+  const { records, missing, urls, history, checkpoint, isCheckpointDue = false } = reading;
   // Repeat the search so that it throws `no-access` if the caller may read none of these categories.
   // Otherwise a program would get an empty result.
   if (!emergency && records.length === 0 && checkpoint === undefined)
@@ -107,11 +107,12 @@ export async function readKeyInformation(
     ? (await (await loadErasure()).readRemovedEntries(context, {}, options)).entries
     : [];
   const unshared = (await chart.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options)) ?? [];
-  return {
+  const information = {
     sections,
     ...(confirmation && { confirmation }),
     ...(removed.length > 0 && { removed }),
     ...(checkpoint && { checkpoint: { author: checkpoint.author, timeMs: checkpoint.timeMs } }),
     ...completenessOf(missing, unshared),
   };
+  return { information, isCheckpointDue };
 }

@@ -373,3 +373,19 @@ it('shares results without the rest of their message, and no document that its s
   expect(await seenIn(chart)).toEqual(words);
   expect(await seenIn(ward.bob.chart({ grant }))).toEqual(['Potassium', 'recovered']);
 });
+
+it('warns a colleague without documents of a letter that names an allergy, and of no other', async () => {
+  const patient = fromHex((await ward.create(person('Jon'))).replace('Patient/', ''));
+  const { grant } = await ward.alice.chart({ patient }).share({
+    delegate: ward.bob.keys.id,
+    categories: ['allergy'],
+    expiresAtMs: ward.network.timeMs + 86_400_000,
+  });
+  const file = async (number: string, text: string) => {
+    const header = [msh({ 9: 'MDM^T02', 10: number }), pid('Jon'), segment('TXA', { 2: 'PC', 12: number })];
+    expect(await deliver(message(...header, `OBX|1|TX|N^Note||${text}||||||F`))).toEqual([]);
+    return JSON.stringify((await ward.bob.chart({ grant }).keyInformation()).sections);
+  };
+  expect(await file('J1', 'Recovered well.')).not.toContain('not shown');
+  expect(await file('J2', 'Penicillin anaphylaxis.')).toContain('not shown: contents of documents');
+});

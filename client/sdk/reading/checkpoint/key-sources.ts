@@ -1,5 +1,5 @@
 /** Searches for the records from which a chart's key information is built. */
-import { toHex } from '#crypto';
+import { normaliseKeyword, toHex } from '#crypto';
 import {
   ALLERGY_KEYWORDS,
   KEY_INFORMATION_CATEGORIES,
@@ -55,6 +55,16 @@ export async function findSources(
   const doses = new Set(hasDoses ? (await find({ categories, anyOf: SINGLE_DOSES })).hits.map(idOf) : []);
   const hits = [...byKeyword.hits, ...others.filter((hit) => !doses.has(idOf(hit)))];
   return { found: { ...(byKeyword.complete ? all : byKeyword), hits }, written: all.hits };
+}
+
+/** Whether `findSources` will find a record that is not stored yet. */
+export function isKeySource({ hit: { compartment }, keywords }: OpenedRecord): boolean {
+  const own = new Set(keywords.map(({ keyword }) => normaliseKeyword(keyword)));
+  const hasAny = (wanted: readonly string[]): boolean => wanted.some((one) => own.has(normaliseKeyword(one)));
+  if (LIST_CATEGORIES.includes(compartment.category) && !hasAny(SINGLE_DOSES)) return true;
+  const isSearched =
+    KEY_INFORMATION_CATEGORIES.includes(compartment.category) || isNotesCompartment(compartment);
+  return isSearched && hasAny(KEY_INFORMATION_KEYWORDS);
 }
 
 export const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>

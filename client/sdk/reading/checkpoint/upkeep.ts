@@ -77,20 +77,22 @@ async function isAccurate(
   return true;
 }
 
-/** See `Chart.updateCheckpoint`. */
-export async function updateCheckpointAndSummary(
-  { client, records: chart }: ChartContext,
-  options: Parameters<typeof updateCheckpoint>[1],
-): Promise<boolean> {
-  const isWritten = await updateCheckpoint(chart, options);
-  if (!contradicted.has(chart)) return isWritten;
-  const patient = await chart.source.patient(options);
-  if ((await findListed(chart, 'summaries', options)).hits.length > 0) {
+/** Rewrites the emergency summary if this chart has found an incorrect checkpoint. */
+export async function replaceContradictedSummary(
+  { client, records: chart }: Pick<ChartContext, 'client' | 'records'>,
+  options: CallOptions,
+): Promise<void> {
+  // The refresh below may write a checkpoint, and come back here.
+  if (!contradicted.delete(chart)) return;
+  try {
+    if ((await findListed(chart, 'summaries', options)).hits.length === 0) return;
+    const patient = await chart.source.patient(options);
     await client.emergencies.replaceSummary(patient, [], options);
     await client.emergencies.refresh(patient, options);
+  } catch (error) {
+    contradicted.add(chart);
+    throw error;
   }
-  contradicted.delete(chart);
-  return isWritten;
 }
 
 /** Writes a checkpoint if one is due, and says whether it did. */

@@ -3,8 +3,7 @@ import { faultBound } from '#consensus';
 import { readRecord, stateKeys } from '#consensus/ledger';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import type { Keyrings } from '../../keys/keyring/keyring.ts';
-import { Uploader, type QueuedRecord, type UploadedRecord, type UploadInit } from './seal-and-upload.ts';
+import type { QueuedRecord, UploadedRecord, Uploader, UploadInit } from './seal-and-upload.ts';
 
 interface FingerprintedRecord {
   record: QueuedRecord;
@@ -20,13 +19,13 @@ interface FingerprintedRecord {
  */
 export class IdempotentUploader {
   readonly #connection: Connection;
-  readonly #uploader: Uploader;
+  readonly #uploader: Pick<Uploader, 'upload'>;
   readonly #nonces: Map<string, Uint8Array>;
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(connection: Connection, uploader: Pick<Uploader, 'upload'>) {
     this.#connection = connection;
     this.#nonces = connection.unansweredNonces;
-    this.#uploader = new Uploader(connection, keyrings);
+    this.#uploader = uploader;
   }
 
   /** See `Uploader.upload`. */

@@ -1,9 +1,10 @@
 /** Keeps the marks of the records that quote entries in step with the marks of those entries. */
 import { toHex } from '#crypto';
+import { isNotice } from '#client/clinical';
 import type { ChartContext } from '../../reading/entries/context.ts';
-import { findSummaries } from '../../reading/entries/copies.ts';
-import { CopyFinder } from '../../reading/entries/copy-finder.ts';
+import { findExtractCopies, findSummaries } from '../../reading/entries/copies.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { parseRecordResource } from '../../records/store/versions.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { hidesEntry, isWithheld, setMarks } from '../../records/marks/marks.ts';
 
@@ -16,7 +17,13 @@ export async function withholdQuotes(
   options: CallOptions,
 ): Promise<void> {
   if (entries.length === 0) return;
-  const extracts = await new CopyFinder(context.records, options).extracts(entries);
+  const ids = new Set(entries.map(({ hit }) => toHex(hit.recordId)));
+  // A notice quotes nothing, and is all that warns the colleague.
+  const extracts = await findExtractCopies(
+    context.records,
+    (one) => !isNotice(parseRecordResource(one)) && one.sources.some(({ id }) => ids.has(toHex(id))),
+    options,
+  );
   const patient = await context.records.source.patient(options);
   await setMarks(
     context.client,

@@ -10,6 +10,7 @@ import { currentRecords } from '../../records/store/versions.ts';
 import { updateExtracts } from '../../reading/extracts/update-extracts.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
 import { isWithheld, setMarks } from '../../records/marks/marks.ts';
 import { markSummaries, withholdQuotes } from './quotes.ts';
 import { idOf, isEvidence, RelatedRecords, type Related } from './related-records.ts';
@@ -64,6 +65,14 @@ export async function markEntry(
   if (found.isReserved || (isLiftedByDoctor && (await wasReserved(context, records, options))))
     throw errorFor('withheld-by-patient');
   if (!dryRun) {
+    // The extracts go first, so that an entry never counts as withheld while a colleague still reads it there.
+    // A failure must not delay the mark, and is thrown by the second attempt.
+    const areReplaced =
+      mark === 'chosen' &&
+      (await updateExtracts(context, unlogged(options), { withheld: found.all }).then(
+        () => true,
+        tolerateFailure(options),
+      ));
     for (let attempt = 0; found.due.length > 0; attempt += 1) {
       if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'marks' });
       await setMarks(client, { patient, records: found.due, mark }, options);
@@ -76,7 +85,7 @@ export async function markEntry(
       const summaries = await survey(await markSummaries(context, options));
       if (!summaries.isReserved) await setMarks(client, { patient, records: summaries.due, mark }, options);
     }
-    await updateExtracts(context, unlogged(options));
+    if (!areReplaced) await updateExtracts(context, unlogged(options));
   }
   const entries = await entriesOf(context, currentRecords(records), options);
   return { entries: [...entries.values()], records: found.all, ...completenessOf(related.finder.gaps) };

@@ -1,10 +1,7 @@
 import { toHex } from '#crypto';
-import type { Ground } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpTeams } from '../team/teams.ts';
-import type { ChartAccess } from './chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 
 export interface KeyHelpers {
@@ -30,20 +27,4 @@ export async function getKeyHelpers(context: WorkerContext, input: WriteTarget):
   ]);
   const others = [...[...ids].map(person), ...missing.teams.map(team)];
   return { hasPatient, others: others.map(({ id, name }) => ({ id, name })) };
-}
-
-/**
- * A team has too many patients to check at each sign-in, so its members repair a patient's keys when they
- * open the chart.
- */
-export function repairKeysInBackground({
-  client,
-  patient,
-  grounds = [],
-}: ChartAccess & { grounds?: readonly Ground[] }): void {
-  if (!grounds.some((ground) => ['home-doctor', 'team-doctor', 'nurse', 'cover'].includes(ground))) return;
-  void client.care.renewKeys(patient).catch((error: unknown) => {
-    // The next write tries again, and reports a failure.
-    if (!(error instanceof ClientError)) throw error;
-  });
 }

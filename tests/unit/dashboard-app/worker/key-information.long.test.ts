@@ -16,7 +16,6 @@ import {
   type Resource,
 } from '#client/clinical';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
-import { tryRefreshSummary } from '../../../../dashboard/app/worker/record/refresh-summary.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
@@ -140,8 +139,7 @@ describe('an emergency summary', () => {
       { patient, records: [uploadRecordFixture(allergyFixture('Latex'))] },
       { summary: 'later' },
     );
-    const self = { client, patient, options: fakeWorkerContext(client) as never };
-    await Promise.all([tryRefreshSummary(self), tryRefreshSummary(self)]);
+    await Promise.all([client.emergencies.refresh(patient), client.chart({ patient }).keepUp()]);
     const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
     expect(hits).toHaveLength(1);
   });

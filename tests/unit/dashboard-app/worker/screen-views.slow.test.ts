@@ -86,9 +86,9 @@ it('after a lock interrupts the summary, an emergency shows the new allergy and 
   expect(opened).toMatchObject({ summary: 'behind', complete: false, isLive: true });
   expect(opened.records.map(({ resource }) => new TextDecoder().decode(resource)).join()).toContain('Latex');
 
-  await signIn().emergencies.resumeSummaries();
+  await signIn().upkeep.resume();
   expect(await alice.emergencies.summaryStatus(patient)).toBe('current');
   network.requests.length = 0;
-  await signIn().emergencies.resumeSummaries();
+  await signIn().upkeep.resume();
   expect(network.requests).toEqual([]);
 });

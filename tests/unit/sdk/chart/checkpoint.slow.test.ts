@@ -173,7 +173,6 @@ it('applies a correction to an entry listed in the checkpoint, and reads the who
     text: expect.stringContaining('39 ended'),
     isShort: false,
   });
-  expect(await chart.updateCheckpoint()).toBe(true);
   expect(await readOnNewDevice()).toMatchObject({
     text: expect.stringContaining('Chronic sinusitis'),
     isShort: true,
@@ -239,8 +238,7 @@ it.each(['key', 'banner', 'summaries'])(
     const chart = chartOf(consultant);
     expect((await chart.keyInformation()).checkpoint?.author).toEqual(dayNurse.keys.id);
     expect(linesOf(await chart.keyInformation({ isWhole: true })).join()).toContain('Penicillin');
-    expect((await chart.keyInformation()).checkpoint).toBeUndefined();
-    expect(await chart.updateCheckpoint()).toBe(true);
+    expect((await chart.keyInformation()).checkpoint?.author).toEqual(consultant.keys.id);
     expect((await fresh(gp).checkpoints.load(patient)).checkpoint?.lists[list]).toHaveLength(rest.length + 1);
   },
 );
@@ -255,7 +253,6 @@ it('a false checkpoint is repaired, together with any summary that was written f
   const summary = async () => JSON.stringify((await chart.search({ categories: ['emergency'] })).entries);
   expect(await summary()).not.toContain('Penicillin');
   await chart.keyInformation({ isWhole: true });
-  await chart.updateCheckpoint();
   expect(await openEmergency()).toMatchObject({
     text: expect.stringContaining('Penicillin'),
     complete: true,

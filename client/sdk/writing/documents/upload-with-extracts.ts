@@ -1,0 +1,195 @@
+/**
+ * Anchors a document's extracts in the document's own transaction, so that no interruption leaves a colleague unwarned.
+ * Where that is impossible he gets notices, which have no content and are made from the upload alone.
+ */
+import { RECORD_NONCE_BYTES, recordIdOf, toHex } from '#crypto';
+import { RecordsError } from '#client/clinical';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import type { Connection } from '../../network/connection.ts';
+import { withoutView, withView } from '../../network/ledger/proven-view.ts';
+import { throwIfAborted, unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
+import { idOf, isKeySource } from '../../reading/checkpoint/key-sources.ts';
+import type { ChartRecords } from '../../reading/entries/chart-records.ts';
+import { readChains } from '../../reading/entries/copies.ts';
+import { findExtracts, isOutdated, openExtracts } from '../../reading/extracts/find-extracts.ts';
+import {
+  addressed,
+  assumeWithheld,
+  beginUpdate,
+  compareExtracts,
+  emptyVersionOf,
+  findStudies,
+  noticesFor,
+  type Update,
+} from '../../reading/extracts/update-extracts.ts';
+import type { ReadingClient } from '../../reading/reading-client.ts';
+import { isWithheld } from '../../records/marks/marks.ts';
+import { findDocumentOriginals } from '../../records/store/document-originals.ts';
+import type { OpenedRecord } from '../../records/store/open-record.ts';
+import {
+  fitsOneAnchor,
+  type QueuedRecord,
+  type UploadedRecord,
+  type Uploader,
+  type UploadInit,
+  type UploadRecord,
+} from '../../records/store/seal-and-upload.ts';
+import { asStored } from '../drafts.ts';
+import { mayChangeExtracts } from './document-uploader.ts';
+
+export interface DocumentWriter {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly uploader: Pick<Uploader, 'upload'>;
+  readonly client: ReadingClient;
+  readonly chartOf: (patient: Uint8Array) => ChartRecords;
+}
+
+export async function uploadWithExtracts(
+  writer: DocumentWriter,
+  given: UploadInit,
+  options: CallOptions,
+): Promise<UploadedRecord[]> {
+  const { connection, keyrings, uploader, client } = writer;
+  const { patient } = given;
+  // An extract names its document's id, which follows from the nonce.
+  const records = given.records.map((one) => ({
+    ...one,
+    nonce: one.nonce ?? client.backend.random(RECORD_NONCE_BYTES),
+  }));
+  const init = { ...given, records };
+  const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
+  const drafts = asStored(client, init, ids);
+  const now = (): number => connection.clock.now();
+  const notices = noticesFor(await sourcesAmong(drafts), now());
+  const { seeds } = keyrings.remembered(patient);
+  const reading = withView(withoutView(unlogged(options)));
+  const update =
+    seeds.length > 0 && (notices.length > 0 || records.some(mayChangeExtracts))
+      ? await beginUpdate({ client, now, records: writer.chartOf(patient) }, reading)
+      : undefined;
+  const studies = update && (await findStudies(update));
+  if (update === undefined || !studies?.hasColleague) return await uploader.upload(init, options);
+
+  const ready = (extracts: readonly UploadRecord[]): QueuedRecord[] =>
+    extracts
+      .filter(({ category }) => seeds.some((seed) => seed.category === category))
+      .map((one) => addressed(client, one, studies.grants));
+  const send = async (extracts: readonly QueuedRecord[]): Promise<UploadedRecord[]> => {
+    const own = new Set(ids.map((id) => toHex(id)));
+    const isOwn = ({ recordId }: UploadedRecord): boolean => own.has(toHex(recordId));
+    const onUploaded = (one: UploadedRecord): void => void (isOwn(one) && init.onUploaded?.(one));
+    const all = { ...init, records: [...records, ...extracts], onUploaded };
+    return (await uploader.upload(all, options)).filter(isOwn);
+  };
+  // The rest of a series may still bring a restricted entry that a section quotes, or a newer list.
+  const isWhole = options.summary !== 'later' || init.endsSeries === true;
+  const planned = isWhole && fitsOneAnchor(records) ? await tryPlan(update, init, drafts) : undefined;
+  const extracts = planned && ready(planned);
+  if (extracts && fitsOneAnchor([...records, ...extracts])) {
+    try {
+      return await send(extracts);
+    } catch (error) {
+      // Another writer may have replaced the same extract.
+      if (!extracts.some(({ amends }) => amends) || !isLedgerRefusal(error, 'previous-amended')) throw error;
+    }
+  }
+  const warnings = ready(notices);
+  if (warnings.length === 0 || fitsOneAnchor([...records, ...warnings])) return await send(warnings);
+  // Until its document follows, a reader reports a notice as a gap.
+  await uploader.upload({ patient, records: warnings }, unlogged(options));
+  return await send([]);
+}
+
+/** Undefined if the chart cannot be read in full now. */
+async function tryPlan(...args: Parameters<typeof plan>): ReturnType<typeof plan> {
+  try {
+    return await plan(...args);
+  } catch (error) {
+    throwIfAborted(args[0].options);
+    if (error instanceof ClientError || error instanceof RecordsError) return undefined;
+    throw error;
+  }
+}
+
+/** Plans the extracts of the chart as it will be with this upload. */
+async function plan(
+  update: Update,
+  { records }: UploadInit,
+  anonymous: readonly OpenedRecord[],
+): Promise<UploadRecord[] | undefined> {
+  const { client, records: chart, marks, options } = update;
+  const [roles, versions] = await Promise.all([
+    chart.writerRoles([{ writer: client.keys.id }], options),
+    readChains(
+      client,
+      records.flatMap(({ amends }) => amends?.recordId ?? []),
+      options,
+    ),
+  ]);
+  const writerRole = roles.get(toHex(client.keys.id));
+  // A patient's or guardian's version may stand beside a clinician's, which only a search can tell.
+  const isBeside = writerRole === 'patient' && versions.some(({ writer }) => !isSelf(client, writer));
+  if (writerRole === undefined || isBeside) return undefined;
+  const drafts = anonymous.map((one) => ({ ...one, resource: one.resource.subarray(), writerRole }));
+  const stored = await openExtracts(chart, await findExtracts(chart, options), options);
+  const reading = await readKeyRecords(chart, { shown: drafts }, options);
+  if (!reading.complete) return undefined;
+
+  const replaced = new Set(versions.map(({ id }) => toHex(id)));
+  const earlier = reading.records.filter(({ hit }) => !replaced.has(idOf(hit)));
+  const sources = await sourcesAmong(drafts, { chart, earlier, replaced, options });
+  const withheld = drafts.filter(
+    ({ hit: { previous } }, i) => records[i]?.mark !== undefined || (previous && isWithheld(marks, previous)),
+  );
+  const { missing, obsolete } = await compareExtracts(
+    assumeWithheld(
+      update,
+      withheld.map(({ hit }) => hit.recordId),
+    ),
+    { stored, sources, isComplete: true },
+  );
+  // The ledger shows a reader that a source was corrected, but not that an import or a newer list has superseded it.
+  const unnoticed = obsolete.filter(
+    (one) =>
+      one.hit.amendedBy === null &&
+      !isOutdated(one) &&
+      !one.sources.some(({ id }) => replaced.has(toHex(id))),
+  );
+  return [...missing, ...unnoticed.map(({ hit }) => emptyVersionOf(hit, update.now()))];
+}
+
+const isSelf = ({ keys }: ReadingClient, id: Uint8Array): boolean => toHex(id) === toHex(keys.id);
+
+interface StoredChart {
+  readonly chart: ChartRecords;
+  /** Its sources of key information, without the versions whose hex ids are in `replaced`. */
+  readonly earlier: readonly OpenedRecord[];
+  readonly replaced: ReadonlySet<string>;
+  readonly options: CallOptions;
+}
+
+/** The records that a reading of the key information will open, once the drafts are stored. */
+async function sourcesAmong(drafts: readonly OpenedRecord[], stored?: StoredChart): Promise<OpenedRecord[]> {
+  const sources = [...(stored?.earlier ?? []), ...drafts.filter(isKeySource)];
+  const files = drafts.filter(({ keywords }) =>
+    keywords.some(({ keyword }) => /^type:binary$/i.test(keyword)),
+  );
+  const originals = await findDocumentOriginals(sources, async (query) => [
+    ...((await stored?.chart.find({ ...query, isByPeople: true }, stored.options))?.hits ?? []),
+    ...files
+      .map(({ hit }) => hit)
+      .filter(({ compartment }) => query.categories.includes(compartment.category)),
+  ]);
+  const known = new Set([
+    ...[...sources, ...drafts].map(({ hit }) => idOf(hit)),
+    ...(stored?.replaced ?? []),
+  ]);
+  const unopened = originals.filter((hit) => !known.has(idOf(hit)));
+  return [
+    ...new Set([...sources, ...files.filter(({ hit }) => originals.includes(hit))]),
+    ...((await stored?.chart.open(unopened, stored.options)) ?? []),
+  ];
+}

@@ -1,0 +1,169 @@
+/** The steps of a chart's upkeep, in order. Each compares what is with what should be, so it can be interrupted and repeated. */
+import { concatBytes, equalBytes, sha256, toHex, utf8 } from '#crypto';
+import { listCountKey, readCount, readKitSerial, rulesAt, STATE, stateKeys } from '#consensus/ledger';
+import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import type { Connection } from '../../network/connection.ts';
+import type { ProvenValues } from '../../network/ledger/proven-state.ts';
+import { withoutView } from '../../network/ledger/proven-view.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import { isCheckpointBehind } from '../../reading/checkpoint/thresholds.ts';
+import { readSummaryState } from '../../reading/emergency/summary-audience.ts';
+import { computeSummaryStatus } from '../../reading/emergency/summary-status.ts';
+import type { EmergencySummaryUpdater } from '../../reading/emergency/summary-updater.ts';
+import { markStateKeys } from '../../records/marks/marks.ts';
+import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
+import { checkpointKeys } from '../../records/store/prefetch.ts';
+import type { RepairContext } from '../repair/repair-run.ts';
+
+export interface UpkeepParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly summaries: EmergencySummaryUpdater;
+}
+
+/** One walk through the steps, for one patient. */
+export interface Pass extends UpkeepParts, RepairContext {
+  readonly patient: Uint8Array;
+  /** With a view, so that the steps decide from one proof until one of them writes. */
+  readonly options: CallOptions;
+  /** Set if nobody has opened the chart. Getting its keys can add an audit line, so only proof of work counts. */
+  readonly isUnopened?: boolean;
+  /** Set by a reading that the checkpoint did not serve, although the ledger's counts may look right. */
+  isCheckpointDue: boolean;
+}
+
+export interface Step {
+  readonly name: 'keys' | 'shares' | 'summary' | 'checkpoint';
+  /**
+   * A digest of the proven state that the step depends on, or undefined if that state shows nothing to do. The step
+   * is due until it has finished for this revision.
+   */
+  revision(pass: Pass): Promise<Uint8Array | undefined>;
+  /** Resolves to false if it could not finish. */
+  run(pass: Pass, revision: Uint8Array): Promise<boolean>;
+  /** Set if the step can fall due while its revision stays the same, and checks for itself. */
+  readonly isContinual?: boolean;
+}
+
+/** Renews the keys if somebody's access has ended, and gives them to the readers and shares that lack them. */
+const keys: Step = {
+  name: 'keys',
+  isContinual: true,
+  async revision({ connection, patient, options, isUnopened }) {
+    const { get } = await connection.state.read([stateKeys.kits(patient)], options);
+    const serial = readKitSerial(get, patient);
+    return serial === 0 || isUnopened ? undefined : digest([serial]);
+  },
+  async run({ keyrings, patient, options }) {
+    await keyrings.loadToSeal(patient, options);
+    return true;
+  },
+};
+
+/** Makes the running shares open what their terms say, and writes their extracts. */
+const shares: Step = {
+  name: 'shares',
+  async revision(pass) {
+    const { connection, patient, options, isUnopened } = pass;
+    const proven = await connection.state.read(shareStateKeys(patient), options);
+    const { get, height } = proven;
+    if (readCount(get, 'grants-of', patient) === 0 || (isUnopened && !(await isShared(pass))))
+      return undefined;
+    const marks = [listCountKey('grants-of', patient), ...markStateKeys(patient)];
+    return digest(
+      [...changesOf(proven, patient), rulesAt(get, height + 1), connection.vault.term],
+      marks.map(get),
+    );
+  },
+  async run(pass, revision) {
+    const { connection, client, records, now, patient, options } = pass;
+    // A repair reads much of the chart, so the device remembers it beyond this sign-in.
+    const [cache, name] = [await connection.keptKeyrings?.(), `repaired/${toHex(patient)}`];
+    if (equalBytes((await cache?.get(name)) ?? new Uint8Array(), revision)) return true;
+    if (await isShared(pass)) {
+      if (!(await client.care.standing(patient, options)).acts.has('share')) return false;
+      const { repairChart } = await import('../repair/repair.ts').catch(throwUnreachable);
+      if (!(await repairChart({ client, records, now }, undefined, withoutView(options))).isSettled)
+        return false;
+    }
+    void cache?.keep(name, revision);
+    return true;
+  },
+};
+
+/** Rewrites or confirms the emergency summary, and renews a deposit. */
+const summary: Step = {
+  name: 'summary',
+  async revision({ connection, keyrings, summaries, patient, options, isUnopened }) {
+    const serial = keyrings.kitSerial(patient);
+    const state = await readSummaryState(connection, patient, serial, options);
+    if (state === undefined) return undefined;
+    const { audience, counts, coverage } = state;
+    if (isUnopened && (counts === undefined || computeSummaryStatus(state, counts) !== 'behind'))
+      return undefined;
+    const proven = await connection.state.read(shareStateKeys(patient), options);
+    const byDevices = summaries.hasClinicalDevice(patient) && counts?.byDevices;
+    return digest(
+      [...changesOf(proven, patient), byDevices, serial, audience.isOutdated, coverage?.height],
+      [audience.emergencyAccess],
+    );
+  },
+  async run(pass) {
+    const { summaries, patient, records, options } = pass;
+    summaries.borrow(patient, records);
+    if (await summaries.refresh(patient, options)) pass.isCheckpointDue = true;
+    return true;
+  },
+};
+
+/** Writes a long chart's checkpoint. It comes last, because it counts the records that the other steps write. */
+const checkpoint: Step = {
+  name: 'checkpoint',
+  async revision({ connection, patient, options, isCheckpointDue }) {
+    const wanted = [...checkpointKeys(patient), stateKeys.chartHead(patient)];
+    const proven = await connection.state.read(wanted, options);
+    if (!isCheckpointDue && !isCheckpointBehind(proven.get, patient)) return undefined;
+    return digest(
+      [...changesOf(proven, patient), isCheckpointDue],
+      [proven.get(stateKeys.checkpoint(patient))],
+    );
+  },
+  async run(pass) {
+    await writeCheckpoint(pass, pass.options);
+    return true;
+  },
+};
+
+export const STEPS: readonly Step[] = [keys, shares, summary, checkpoint];
+
+export const shareStateKeys = (patient: Uint8Array): Uint8Array[] => [
+  listCountKey('grants-of', patient),
+  ...markStateKeys(patient),
+  stateKeys.recordCounts(patient),
+  stateKeys.chartHead(patient),
+];
+
+/** See `Chart.updateCheckpoint`. */
+export async function writeCheckpoint(
+  { client, records, summaries, patient }: Pick<Pass, 'client' | 'records' | 'summaries' | 'patient'>,
+  options: CallOptions & { readonly isForced?: boolean },
+): Promise<boolean> {
+  const upkeep = await import('../../reading/checkpoint/upkeep.ts').catch(throwUnreachable);
+  // Writes follow up outside the queue, and two at once would each write one.
+  const isWritten = await summaries.inTurn(patient, () => upkeep.updateCheckpoint(records, options));
+  await upkeep.replaceContradictedSummary({ client, records }, withoutView(options));
+  return isWritten;
+}
+
+const isShared = async ({ client, patient, now, options }: Pass): Promise<boolean> =>
+  hasLiveGrants(await client.sharing.grantsOf(patient, options), now());
+
+/** The number of people's records, and of erasures. Rules before version 5 count nothing, so every block is a change. */
+const changesOf = ({ get, height }: ProvenValues, patient: Uint8Array): unknown[] => [
+  STATE.recordCounts.read(get, patient)?.byPeople ?? height,
+  STATE.chartHead.read(get, patient)?.erasures,
+];
+
+const digest = (facts: readonly unknown[], values: readonly (Uint8Array | undefined)[] = []): Uint8Array =>
+  sha256(concatBytes(utf8(facts.join()), ...values.flatMap((value) => value ?? [])));
