@@ -6,9 +6,8 @@ import { currentInstitutions } from '../institutions.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
-import type { ChartAccess } from '../record/chart-access.ts';
+import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
-import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { readEmergencySetting, type EmergencySetting } from '../emergency-setting.ts';
 
@@ -134,6 +133,6 @@ export async function endEmergencyAsPatient(
 ): Promise<{ height: number }> {
   const chart = await requireWriteAccess(context, patient);
   const { height } = await chart.client.emergencies.end(parseHexId(id), chart.options);
-  refreshSummaryInBackground(chart);
+  void chartOf(chart).keepUp();
   return { height };
 }

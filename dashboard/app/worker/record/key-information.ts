@@ -33,7 +33,6 @@ import {
 import { entryRights, type EntryRights } from './authorship.ts';
 import { openEntryKind, type EntryKind } from './resource-view.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { refreshSummaryInBackground } from './refresh-summary.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 
 /**
@@ -123,7 +122,7 @@ export async function keyInformationRecords(
   // The patient's cached view may have been built from a checkpoint that has just proved to be wrong.
   if (scope.isWhole && reading.isCheckpointDue && equalBytes(chart.patient, client.keys.id))
     saveCachedView(client, RECORD_VIEW_NAMES.keyInformation, undefined);
-  if (reading.isCheckpointDue) refreshSummaryInBackground(chart, true);
+  if (reading.isCheckpointDue) void chartOf(chart).keepUp({ isCheckpointDue: true });
   // A document outside the share is no fault of the reading. Each list that it concerns has its own mark.
   const gaps = reading.missing.filter(({ reason }) => reason !== 'not-shared');
   return { ...reading, proof: withGaps(await proofAtHeight(client, reading.height, options), gaps) };

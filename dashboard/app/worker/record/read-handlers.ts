@@ -28,8 +28,6 @@ import { labResultViews, type LabResultView } from './measurements/lab-results.t
 import { observationSets, type ObservationSet } from './measurements/observation-sets.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { withheldEntries } from './withheld.ts';
-import { repairKeysInBackground } from './key-helpers.ts';
-import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
 /** The number of device records opened under a share, which covers a few days of data from a wearable. */
@@ -161,8 +159,7 @@ async function currentKeyInformation(
       context.part(last === undefined ? await identityOnlyView(chart, 'coming') : asStaleView(last));
     },
   );
-  if (chart.share === undefined) refreshSummaryInBackground(chart);
-  repairKeysInBackground(chart);
+  void chartOf(chart).keepUp();
   return view;
 }
 
