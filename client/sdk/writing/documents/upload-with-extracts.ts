@@ -37,7 +37,7 @@ import {
   type UploadRecord,
 } from '../../records/store/seal-and-upload.ts';
 import { asStored } from '../drafts.ts';
-import { mayChangeExtracts } from './document-uploader.ts';
+import { mayChangeExtracts } from './queued-documents.ts';
 
 export interface DocumentWriter {
   readonly connection: Connection;

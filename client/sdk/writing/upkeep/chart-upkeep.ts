@@ -19,7 +19,7 @@ import type { ReadingClient } from '../../reading/reading-client.ts';
 import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
 import { beginWrite, summaryStateKeys } from '../../records/store/prefetch.ts';
 import type { UploadedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
-import { mayChangeExtracts } from '../documents/document-uploader.ts';
+import { mayChangeExtracts } from '../documents/queued-documents.ts';
 import { shareStateKeys, STEPS, writeCheckpoint, type Pass, type Step, type UpkeepParts } from './steps.ts';
 
 const ATTEMPTS_MAX = 4 * 4096;

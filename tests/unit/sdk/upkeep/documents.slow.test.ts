@@ -172,7 +172,7 @@ it.each([0, 64])('finishes an import of a letter and %i more records whose answe
     if (isCut) throw new TypeError('fetch failed');
     return response!;
   };
-  await expect(scene.doctors.import(file)).rejects.toThrow();
+  await expect(scene.doctors.import(file)).rejects.toMatchObject({ code: 'unreachable' });
   world.wire.intercept = undefined;
   await (await world.fresh('alice')).chart({ patient }).import(file);
   expect(await seenBy(shared)).toBe('zqpenicillin');
