@@ -10,7 +10,7 @@ import type { DocumentWriter } from './upload-with-extracts.ts';
 export async function uploadDocuments(
   writer: DocumentWriter,
   init: UploadInit,
-  options: CallOptions,
+  options: CallOptions = {},
 ): Promise<UploadedRecord[]> {
   const { connection, uploader } = writer;
   const { patient, records, keys } = init;
