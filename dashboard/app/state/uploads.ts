@@ -112,14 +112,14 @@ async function send(
     isFormOpen: () => address() === formAddress,
     signal: stop,
   };
+  const upload = async (): Promise<UploadResult> => {
+    // The id is the submission key, so it must survive a reload before anything is stored.
+    if (input.resumes === undefined) await remember(id, '', 0);
+    const onProgress = (step: ProgressStep): void => advance(id, step);
+    return await call('patient.uploadDocument', { upload: id, ...input }, { signal: stop, onProgress });
+  };
   try {
-    const written = await trackWrite(write, () =>
-      call(
-        'patient.uploadDocument',
-        { upload: id, ...input },
-        { signal: stop, onProgress: (step) => advance(id, step) },
-      ),
-    );
+    const written = await trackWrite(write, upload);
     noted.delete(id);
     void rememberUpload(id, undefined);
     change(id, { state: 'done', written });
@@ -135,22 +135,18 @@ function advance(id: string, step: ProgressStep): void {
   // Other steps do not count bytes.
   if (!step.what.startsWith('file-')) return;
   change(id, { step });
-  const upload = find(id);
-  if (upload === undefined || step.file === undefined) return;
+  if (find(id) === undefined || step.file === undefined) return;
   const before = noted.get(id);
   if (before !== undefined && step.done - before < REMEMBERED_STEP_BYTES) return;
   noted.set(id, step.done);
+  void remember(id, step.file, step.done);
+}
+
+async function remember(id: string, file: string, stored: number): Promise<void> {
+  const upload = find(id);
+  if (upload === undefined) return;
   const { patient, title, date, name, size } = upload;
-  void rememberUpload(id, {
-    patient,
-    title,
-    date,
-    name,
-    size,
-    file: step.file,
-    stored: step.done,
-    atMs: Date.now(),
-  });
+  await rememberUpload(id, { patient, title, date, name, size, file, stored, atMs: Date.now() });
 }
 
 /** Parts already in transit still arrive, but no more are sent. */
