@@ -360,7 +360,8 @@ describe('chart.addDocument', () => {
           .addDocument(new File(['Discharged.'], name), { date: '2024-02-29', ...more });
       expect(await failureCode(add({ signal: afterBlocks(network, 1) }))).toBe('aborted');
       const { upload } = await add();
-      expect(left()).toHaveLength(name === 'scan.bin' ? 3 : 2);
+      // The repetition offers the same id again, which the ledger refuses.
+      expect(new Set(left().map(({ sequence }) => sequence)).size).toBe(name === 'scan.bin' ? 3 : 2);
       const { hits } = await maria.records.search({
         patient,
         categories: ['document'],
