@@ -59,6 +59,8 @@ export function useLiveTimers() {
         for (let turn = 0; turn < TURNS; turn += 1) await setImmediate();
       }
     },
+    /** Moves the clock without running anything. The next `pass` fires the timers that fell due. */
+    skip: (ms: number): void => void (nowMs += ms),
     pending: (): number => timers.size,
     async [Symbol.asyncDispose](): Promise<void> {
       await Promise.all(clients.map((client) => client.stop()));

@@ -1,0 +1,194 @@
+/** What happens to an entry, and through which front end. */
+import { toHex } from '#crypto';
+import type { Resource } from '#client/clinical';
+import { DAY_MS, type World } from '../../../sim/lifetimes/world.ts';
+import { cdaFileOf, LISTS, RESOURCE_KINDS, resourceOf, type Entry, type Kind } from './entries.ts';
+import type { StoredEntry } from './reference.ts';
+import type { Tab } from './tab.ts';
+
+/** What an act is given. It is the same when the act is repeated. */
+export interface Submission {
+  /** The entry as the actor saw it; undefined for a new one. */
+  readonly before: StoredEntry | undefined;
+  /** The entry with a new word, for an act that writes one. */
+  readonly next: Entry;
+  readonly date: string;
+  readonly key: string;
+}
+
+export interface Actor {
+  readonly who: string;
+  /** A program never starts its client, while the pages do. */
+  readonly isProgram?: boolean;
+}
+
+export interface Event extends Actor {
+  /** The actor and the act, as they appear in the name of a row. */
+  readonly by: string;
+  readonly does: string;
+  readonly kind: Kind;
+  /** Whether to ask the readers of other kinds of entry too, whom it must not cost a gap. */
+  readonly concernsAll?: true;
+  /** The event that first adds the entry. */
+  readonly follows?: Event;
+  readonly prepare?: (world: World) => Promise<unknown>;
+  /** @throws unless the actor is told that it is done */
+  readonly act: (tab: Tab, submission: Submission) => Promise<unknown>;
+  /** The entry afterwards, given its present state. */
+  readonly effect: (now: Entry | undefined, submission: Submission) => Entry | undefined;
+}
+
+interface Writer extends Actor {
+  /** Stores a first or a later version. */
+  readonly write: (tab: Tab, entry: Entry, submission: Submission) => Promise<unknown>;
+}
+
+/** Uses the pages' forms for the lists, and otherwise the calls behind them. */
+async function writeOnPages(tab: Tab, entry: Entry, { before, date, key }: Submission): Promise<unknown> {
+  const [{ kind, name, word, isEnded }, { patient }] = [entry, tab.world];
+  const form = { record: before ? toHex(before.record) : '', submission: key };
+  if (before && (isEnded || kind === 'medicine')) {
+    const action = kind !== 'medicine' ? 'resolve' : isEnded ? 'stop' : 'dose';
+    const change = { action, name: '', date: date.slice(0, 10), reason: '', dose: word };
+    return await tab.call('entry.changeEntry', { ...form, ...change });
+  }
+  if (LISTS.includes(kind)) {
+    const fields =
+      kind === 'medicine' ? { kind: 'drug', name, detail: word } : { kind, name: word, detail: '' };
+    const blank = { severity: '', since: '', isOver: false, note: '', isNone: false };
+    const saved = await tab.call('entry.saveEntry', { ...form, entry: { ...blank, ...fields } });
+    return confirm(!('pending' in saved));
+  }
+  const resource = resourceOf(entry, patient, date);
+  if (before) return await tab.chart.update(before.record, resource, { key });
+  const share = tab.grant && { grant: tab.grant };
+  const saved = await tab.client.outbox.create({ patient, key, share, resources: [resource] });
+  return confirm(saved.kind === 'stored');
+}
+
+function confirm(isDone: boolean): void {
+  if (!isDone) throw new Error('not confirmed');
+}
+
+/** A hospital's export of one version of a resource. */
+const exportOf = (resource: Resource, lastUpdated: string): Resource => ({
+  resourceType: 'Bundle',
+  type: 'collection',
+  entry: [
+    {
+      fullUrl: `https://hospital.example/fhir/${resource.resourceType}/${resource['id'] as string}`,
+      resource: { ...resource, meta: { versionId: String(Date.parse(lastUpdated)), lastUpdated } },
+    },
+  ],
+});
+
+const WRITERS: Readonly<Record<string, Writer>> = {
+  'the patient': { who: 'pat', write: writeOnPages },
+  'the doctor': { who: 'alice', write: writeOnPages },
+  'the colleague': { who: 'carl', write: writeOnPages },
+  'an import': {
+    who: 'nurse',
+    isProgram: true,
+    write: ({ chart, world }, entry, { date }) =>
+      chart.import(
+        entry.kind === 'CDA letter'
+          ? cdaFileOf(entry, date)
+          : exportOf(resourceOf(entry, world.patient, date), date),
+      ),
+  },
+  FHIR: {
+    who: 'alice',
+    isProgram: true,
+    async write({ fhir, world }, entry, { date }) {
+      const { status, text } = await fhir.put(resourceOf(entry, world.patient, date));
+      if (status >= 300) throw new Error(`${status} ${text}`);
+    },
+  },
+};
+
+const stopped = ({ before }: Submission): Entry => ({ ...before!, isEnded: true });
+
+function writes(by: string, kind: Kind): Event[] {
+  const { write, ...actor } = WRITERS[by]!;
+  const add: Event = {
+    ...actor,
+    by,
+    does: `adds ${kind}`,
+    kind,
+    act: (tab, submission) => write(tab, submission.next, submission),
+    effect: (_, { next }) => next,
+  };
+  const correct: Event = {
+    ...add,
+    does: `corrects ${kind}`,
+    follows: add,
+    effect: (now, { next }) => now && { ...next, isWithheld: now.isWithheld },
+  };
+  const stop: Event = {
+    ...correct,
+    does: `stops ${kind}`,
+    act: (tab, submission) => write(tab, stopped(submission), submission),
+    effect: (now, submission) => now && { ...stopped(submission), isWithheld: now.isWithheld },
+  };
+  return LISTS.includes(kind) ? [add, correct, stop] : [add, correct];
+}
+
+const withholds = (by: string, follows: Event): Event => ({
+  who: WRITERS[by]!.who,
+  by,
+  does: `withholds ${follows.kind}`,
+  kind: follows.kind,
+  concernsAll: true,
+  follows,
+  act: (tab, { before }) =>
+    tab.call('share.setWithheld', { record: toHex(before!.record), isWithheld: true }),
+  effect: (now) => now && { ...now, isWithheld: true },
+});
+
+const erases = (follows: Event): Event => ({
+  who: 'pat',
+  by: 'the patient',
+  does: `erases ${follows.kind}`,
+  kind: follows.kind,
+  follows,
+  act: ({ chart }, { before }) => chart.erase(before!.record),
+  effect: () => undefined,
+});
+
+/** It changes no entry, but the patient's keys. */
+const endsShare: Event = {
+  who: 'pat',
+  by: 'the patient',
+  does: 'ends another share',
+  kind: 'allergy',
+  async prepare(world) {
+    const terms = {
+      delegate: await world.id('locum'),
+      categories: ['allergy'],
+      expiresAtMs: world.now + DAY_MS,
+    };
+    world.grants.set('locum', (await (await world.fresh('pat')).chart().share(terms)).grant);
+  },
+  act: (tab, { key }) =>
+    tab.call('patient.revokeShare', { grant: toHex(tab.world.grants.get('locum')!), submission: key }),
+  effect: (now) => now,
+};
+
+const importsCda = writes('an import', 'CDA letter')[0]!;
+
+export const EVENTS: readonly Event[] = [
+  ...Object.keys(WRITERS).flatMap((by) => RESOURCE_KINDS.flatMap((kind) => writes(by, kind))),
+  ...RESOURCE_KINDS.map((kind) => erases(writes('the doctor', kind)[0]!)),
+  ...RESOURCE_KINDS.map((kind) => withholds('the patient', writes('the doctor', kind)[0]!)),
+  withholds('the doctor', writes('an import', 'medicine')[0]!),
+  importsCda,
+  erases(importsCda),
+  withholds('the patient', importsCda),
+  endsShare,
+];
+
+/** What a doctor on the ward does at the same moment: he corrects the same entry, or adds another. */
+export function rivalOf({ kind, follows }: Event): Event {
+  const [add, correct] = writes('the doctor', kind);
+  return { ...(follows ? correct! : add!), who: 'chief', by: 'a rival' };
+}
