@@ -1,6 +1,6 @@
 /**
- * Writes one table of cases into one chart through every front end, and reads it back as every kind of
- * reader.
+ * Writes one table of cases into one chart through the front ends that `views/` leaves out, corrects imports through
+ * every front end, and reads the chart back as every kind of reader.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -94,7 +94,7 @@ const importer =
     return { id, version: version + 1 };
   };
 
-/** Each writer returns what it needs to write the next version. */
+/** Those that are also `WRITERS` return what they need to write the next version. */
 const CORRECTORS = {
   async pages(entry, before) {
     const form = {
@@ -108,7 +108,7 @@ const CORRECTORS = {
     };
     return await entryCalls['entry.saveEntry'](page(alice), {
       patient: toHex(patient),
-      record: before?.id ?? '',
+      record: before.id,
       entry: form,
     });
   },
@@ -119,17 +119,16 @@ const CORRECTORS = {
   createResource: (entry, amends) => alice.createResource(resourceOf(entry), { patient, amends }),
   upload: async (entry, amends) =>
     (await maria.records.upload({ patient, records: [{ ...resourceRecord(resourceOf(entry)), amends }] }))[0],
-  async fhir(entry, before) {
-    const answer = await (before
-      ? fhir.put({ ...resourceOf(entry), id: before.id })
-      : fhir.post(resourceOf(entry)));
-    expect(answer.status, answer.text).toBe(before ? 200 : 201);
-    return answer.body;
+  async fhir(entry, { id }) {
+    const answer = await fhir.put({ ...resourceOf(entry), id });
+    expect(answer.status, answer.text).toBe(200);
   },
 };
+const importEntry = importer((bundle) => alice.chart({ patient }).import(bundle));
 const WRITERS = {
-  ...CORRECTORS,
-  chartImport: importer((bundle) => alice.chart({ patient }).import(bundle)),
+  chart: CORRECTORS.chart,
+  createResource: CORRECTORS.createResource,
+  upload: CORRECTORS.upload,
   pagesImport: importer((bundle) =>
     patientCalls['patient.importFile'](page(maria), {
       file: new File([JSON.stringify(bundle)], 'portal.json'),
@@ -212,11 +211,11 @@ async function correctImports() {
   for (const [writer, write] of Object.entries(CORRECTORS))
     for (const last of ['corrected', 'reimported']) {
       const drug = (name) => ({ kind: 'drug', name: `Entry-${writer}-${name}`, isOver: true });
-      const first = await WRITERS.chartImport({ ...drug(`${last}1`), isOver: false });
-      const second = await WRITERS.chartImport(drug(`${last}2`), first);
+      const first = await importEntry({ ...drug(`${last}1`), isOver: false });
+      const second = await importEntry(drug(`${last}2`), first);
       const [{ hit }] = (await maria.chart().search({ type: 'MedicationStatement', limit: 1 })).entries;
       await write(drug('corrected'), { ...hit, id: toHex(hit.recordId) });
-      if (last === 'reimported') await WRITERS.chartImport(drug(last), second);
+      if (last === 'reimported') await importEntry(drug(last), second);
       expected.ended.push(drug(last).name);
       // These two front ends write as the guardian and the patient, whose corrections appear alongside the
       // doctor's import.
@@ -290,7 +289,7 @@ it.each(Object.entries(CHARTS))('the chart of %s has the newest version of each 
     expected.current.toSorted(),
   );
   const authorOf = (name) => found.entries.find(({ resource }) => namesIn(resource).includes(name)).author;
-  expect(authorOf('Entry-fhir-weekly')).toMatchObject({ id: alice.keys.id, role: 'doctor' });
+  expect(authorOf('Entry-fhir-corrected')).toMatchObject({ id: alice.keys.id, role: 'doctor' });
   expect(authorOf('Entry-chart-weekly').id).toEqual(gwen.keys.id);
 });
 
