@@ -1,6 +1,14 @@
 /** The steps of a chart's upkeep, in order. Each compares what is with what should be, so it can be interrupted and repeated. */
 import { concatBytes, equalBytes, sha256, toHex, utf8 } from '#crypto';
-import { listCountKey, readCount, readKitSerial, rulesAt, STATE, stateKeys } from '#consensus/ledger';
+import {
+  listCountKey,
+  readCount,
+  readGenerations,
+  readKitSerial,
+  rulesAt,
+  STATE,
+  stateKeys,
+} from '#consensus/ledger';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { ProvenValues } from '../../network/ledger/proven-state.ts';
@@ -51,9 +59,13 @@ const keys: Step = {
   name: 'keys',
   isContinual: true,
   async revision({ connection, patient, options, isUnopened }) {
-    const { get } = await connection.state.read([stateKeys.kits(patient)], options);
-    const serial = readKitSerial(get, patient);
-    return serial === 0 || isUnopened ? undefined : digest([serial]);
+    if (isUnopened) return undefined;
+    const { get } = await connection.state.read(
+      [stateKeys.generations(patient), stateKeys.kits(patient)],
+      options,
+    );
+    // A reading must not make a patient's first keys.
+    return readGenerations(get, patient) === undefined ? undefined : digest([readKitSerial(get, patient)]);
   },
   async run({ keyrings, patient, options }) {
     await keyrings.loadToSeal(patient, options);
