@@ -10,7 +10,7 @@ import { mapConcurrently } from '../network/transport/concurrency.ts';
 import { isClinicalCompartment } from '../records/sharing/treating-scope.ts';
 import type { ChartContext } from '../reading/entries/context.ts';
 import { readAuthors, type ChartAuthor } from '../reading/entries/entry.ts';
-import { readEntries } from '../reading/entries/copies.ts';
+import { readEntries } from '../reading/entries/entry-copies.ts';
 import { completenessOf, searchGaps, type Completeness } from '../reading/entries/gaps.ts';
 import type { RecordQuery } from '../reading/entries/source.ts';
 

@@ -25,7 +25,7 @@ import type { ChartRecords } from './chart-records.ts';
 import { recordGaps, searchGaps, type ChartGap } from './gaps.ts';
 import type { RecordQuery } from './source.ts';
 import { correctionChains, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
-import { copiesOf, findExtractCopies, findReadable, type FoundCopy } from './copies.ts';
+import { copiesOf, findExtractCopies, findReadable, type FoundCopy } from './entry-copies.ts';
 
 /** The resource types that are searched for other references to a file. */
 const ATTACHING_TYPES = [

@@ -4,7 +4,7 @@ import { errorFor } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
-import { requireCurrentRecord } from '../duplicates/gap.ts';
+import { requireCurrentRecord } from '../duplicates/uncopied-entries.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
 /** Refuses the writes that the ledger cannot tell from valid ones. Call it after loading the keys. */

@@ -9,7 +9,7 @@ import { RULES, rulesAt, STATE } from '#consensus/ledger';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { mapPerClient } from '../../reading/cache/per-client.ts';
 import { reuse } from '../../reading/cache/reuse.ts';
-import { nowOf } from '../../network/host.ts';
+import { nowOf } from '../../network/environment.ts';
 import type { CareIndex } from './care-index.ts';
 import type { Candidate } from './watched-charts.ts';
 import type { FoundWork } from './source.ts';

@@ -1,7 +1,7 @@
 /** Warns before a patient's last care expires. */
 import { DAY_MS } from '#base';
 import { fromHex } from '#crypto';
-import { nowOf } from '../../network/host.ts';
+import { nowOf } from '../../network/environment.ts';
 import { reuse } from '../../reading/cache/reuse.ts';
 import { readPatientName, type PatientName } from '../teams/patient-name.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';

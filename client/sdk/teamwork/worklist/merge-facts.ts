@@ -1,7 +1,7 @@
 /** Takes a merged duplicate off its clinicians' lists. Its teams keep their access, so that a mistake can be undone. */
 import { HOUR_MS } from '#base';
 import { standing } from '#consensus/ledger';
-import { nowOf } from '../../network/host.ts';
+import { nowOf } from '../../network/environment.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { CareFacts, Clinician } from './care-facts.ts';

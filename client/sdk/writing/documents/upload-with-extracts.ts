@@ -12,7 +12,7 @@ import { throwIfAborted, unlogged, type CallOptions } from '../../network/transp
 import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';
 import { idOf, isKeySource } from '../../reading/checkpoint/key-sources.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
-import { readChains } from '../../reading/entries/copies.ts';
+import { readChains } from '../../reading/entries/entry-copies.ts';
 import { findExtracts, isOutdated, openExtracts } from '../../reading/extracts/find-extracts.ts';
 import {
   addressed,
@@ -36,7 +36,7 @@ import {
   type UploadInit,
   type UploadRecord,
 } from '../../records/store/seal-and-upload.ts';
-import { asStored } from '../drafts.ts';
+import { asStored } from '../as-stored.ts';
 import { mayChangeExtracts } from './queued-documents.ts';
 
 export interface DocumentWriter {

@@ -2,7 +2,7 @@
 import { toHex } from '#crypto';
 import { isNotice } from '#client/clinical';
 import type { ChartContext } from '../../reading/entries/context.ts';
-import { findExtractCopies, findSummaries } from '../../reading/entries/copies.ts';
+import { findExtractCopies, findSummaries } from '../../reading/entries/entry-copies.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';

@@ -20,7 +20,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
-import type { FoundCopy } from '../../reading/entries/copies.ts';
+import type { FoundCopy } from '../../reading/entries/entry-copies.ts';
 import { attachmentsOf, CopyFinder } from '../../reading/entries/copy-finder.ts';
 import { buildDisplayContext, currentRecords, parseRecordResource } from '../../records/store/versions.ts';
 import { readKeyRecords } from '../../reading/checkpoint/checked-reading.ts';

@@ -4,7 +4,7 @@ import { STATE, stateKeys, withholds } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import { patientToChange, type ChartContext } from '../../reading/entries/context.ts';
 import { entriesOf, type ChartEntry } from '../../reading/entries/entry.ts';
-import { readChains } from '../../reading/entries/copies.ts';
+import { readChains } from '../../reading/entries/entry-copies.ts';
 import { completenessOf, type Completeness } from '../../reading/entries/gaps.ts';
 import { currentRecords } from '../../records/store/versions.ts';
 import { updateExtracts } from '../../reading/extracts/update-extracts.ts';

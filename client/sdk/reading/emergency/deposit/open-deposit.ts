@@ -35,7 +35,7 @@ import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts'
 import { hasOtherFormat } from '../summary-document.ts';
 import { readSummaryStatus } from '../summary-status.ts';
 import { uniqueBy } from '../../../network/collections.ts';
-import { hasEntriesElsewhere } from '../../../records/duplicates/gap.ts';
+import { hasEntriesElsewhere } from '../../../records/duplicates/uncopied-entries.ts';
 
 interface OpenedBatch {
   readonly records: readonly OpenedRecord[];

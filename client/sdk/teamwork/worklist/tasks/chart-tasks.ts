@@ -1,7 +1,7 @@
 /** Puts messages, corrections and referrals on the worklist. A chart is searched again only after a change. */
 import { DAY_MS, MINUTE_MS } from '#base';
 import { fromHex } from '#crypto';
-import { nowOf } from '../../../network/host.ts';
+import { nowOf } from '../../../network/environment.ts';
 import { mapPerClient } from '../../../reading/cache/per-client.ts';
 import type { ChartRecords } from '../../../reading/entries/chart-records.ts';
 import { LETTER_LEAD_MS } from '../../referrals/read-referrals.ts';

@@ -3,7 +3,7 @@ import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { homePeriods, readCare, standing, type Act } from '#consensus/ledger';
 import { CONVERSATION_KEYWORD, messageKeyword } from '#client/clinical';
-import { nowOf } from '../../../network/host.ts';
+import { nowOf } from '../../../network/environment.ts';
 import { loadCachedView } from '../../../reading/cache/view-cache.ts';
 import type { AuthoredEntry } from '../../../reading/entries/authored-entries.ts';
 import type { ChartRecords } from '../../../reading/entries/chart-records.ts';

@@ -2,6 +2,6 @@
 import type { NetworkClient } from './network-client.ts';
 import type { ConnectionInit } from './connection.ts';
 
-export const hosts = new WeakMap<NetworkClient, Pick<ConnectionInit, 'clock' | 'keptKeyrings'>>();
+export const environments = new WeakMap<NetworkClient, Pick<ConnectionInit, 'clock' | 'keptKeyrings'>>();
 
-export const nowOf = (client: NetworkClient): number => (hosts.get(client)?.clock ?? Date).now();
+export const nowOf = (client: NetworkClient): number => (environments.get(client)?.clock ?? Date).now();
