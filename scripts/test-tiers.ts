@@ -10,6 +10,8 @@ export const CHOSEN_FILES: readonly string[] = [
   'tests/e2e/latest-release.test.ts',
   'tests/unit/ledger/recorded-chains.slow.test.ts',
   'tests/vectors/crypto/frozen.test.ts',
+  // Every view follows the chart.
+  'tests/unit/sdk/views/events-and-readers.slow.test.ts',
   // Data privacy.
   'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
   // Conditional authorization. The attack tests for it and for collusion resistance are in the quick tier.
