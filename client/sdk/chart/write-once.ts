@@ -26,22 +26,30 @@ type WriteOptions = FilingOptions & SubmissionKey & CallOptions;
 
 /** Runs `write`, which calls `upload` once. If an earlier attempt has stored the records, it does what follows a write. */
 export async function writeOnce(
-  { client, records: through }: ChartContext<ChartClient>,
+  context: ChartContext<ChartClient>,
   act: Act,
   write: (upload: Upload) => Promise<UploadedRecord[]>,
   options: CallOptions,
 ): Promise<UploadedRecord[]> {
-  const { patient } = act;
+  const [{ client, records: through }, { patient }] = [context, act];
   const { records, isRepeat } = await client.records.uploadAct(
     act,
     (withId) => write((all) => client.records.upload({ patient, records: withId(all), through }, options)),
     options,
   );
-  if (isRepeat && !through.share) {
-    await client.chart({ patient }).repairShares(options);
-    if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
-  }
+  if (isRepeat) await finishWrite(context, patient, options);
   return records;
+}
+
+/** Does what follows a write, for records that an earlier attempt has stored. */
+export async function finishWrite(
+  { client, records }: ChartContext<ChartClient>,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<void> {
+  if (records.share) return;
+  await client.chart({ patient }).repairShares(options);
+  if (options.summary !== 'later') await bestEffort(client.emergencies.refresh(patient, options));
 }
 
 /** See `Chart.create`. */

@@ -203,3 +203,17 @@ it('stores a small document once: with a key after a reload, and without one in 
     expect(entries.map(({ id }) => id)).toEqual([recordId]);
   }
 });
+
+it.each([false, true])('updates the summary when a document is repeated (in parts: %s)', async (isFile) => {
+  await (await world.as('pat')).emergencies.allow(patient);
+  const alice = await world.fresh('alice');
+  const add = (more = {}) =>
+    alice
+      .chart({ patient })
+      .addDocument(new File([`Seen ${isFile}`], 'a.txt'), { key: 'k', isFile, ...more });
+  // Like an interruption after the document's transaction.
+  await add({ summary: 'later' });
+  expect(await alice.emergencies.summaryStatus(patient)).toBe('behind');
+  await add();
+  expect(await alice.emergencies.summaryStatus(patient)).toBe('current');
+});
