@@ -135,45 +135,53 @@ export class GrantIssuer {
 
   /** See `Sharing.grant`. */
   async issue(init: CheckedInit, given: CallOptions): Promise<Granted> {
-    return await this.#once(init, given, (part, _, options) => this.#issue(init, part, options));
+    return await this.#attempt(init, (grants) =>
+      this.#complete(init, grants, given, (part, _, options) => this.#issue(init, part, options)),
+    );
   }
 
   /** See `Sharing.grantInParts`. */
   async issueInParts(init: CheckedInit, options: CallOptions): Promise<Granted> {
-    const share = await this.#once(init, options, (...args) => this.#issueParts(init, ...args));
-    // The right to treat comes last, so that nobody treats with half a share.
-    if (init.mayTreat)
-      await this.#connection.submission.submit('grant.treat', { grant: share.grant }, options);
-    return share;
+    return await this.#attempt(init, async (grants) => {
+      const share = await this.#complete(init, grants, options, (...args) => this.#issueParts(init, ...args));
+      // The right to treat comes last, so that nobody treats with half a share.
+      if (init.mayTreat)
+        await this.#connection.submission.submit('grant.treat', { grant: share.grant }, options);
+      return share;
+    });
+  }
+
+  #attempt(init: CheckedInit, run: (grants: ActGrants) => Promise<Granted>): Promise<Granted> {
+    const { patient, key, input = { ...init, withheld: undefined } } = init;
+    return attemptAct(this.#connection, { patient, key, content: ['grant', input] }, (attempt) =>
+      run(new ActGrants(this.#connection, patient, attempt)),
+    );
   }
 
   /** Calls `finish` with the grants that earlier attempts have created, unless they complete the share. */
-  #once(
+  async #complete(
     init: CheckedInit,
+    grants: ActGrants,
     given: CallOptions,
     finish: (whole: Part, earlier: readonly Grant[], options: CallOptions) => Promise<Granted>,
   ): Promise<Granted> {
-    const { patient, key, input = { ...init, withheld: undefined } } = init;
-    return attemptAct(this.#connection, { patient, key, content: ['grant', input] }, async (attempt) => {
-      const grants = new ActGrants(this.#connection, patient, attempt);
-      const prepare = async (): Promise<[Plan, CallOptions]> => {
-        const options = await this.#begin(init, given);
-        return [await this.#plan(init, options), options];
-      };
-      for (let round = 1; ; round += 1) {
-        const [earlier, [plan, options]] = await Promise.all([grants.find(given), prepare()]);
-        const [head, last] = [earlier[0], earlier.find((grant) => grants.has(grant, 'last'))];
-        // The state does not name a grant's transaction, so the grant's id stands for its hash.
-        if (head && last) return { hash: last.id, height: last.height, grant: head.id };
-        try {
-          return await finish({ ...plan, grants, place: 'last' }, earlier, options);
-        } catch (error) {
-          const isOvertaken =
-            error instanceof ClientError && error.code === 'contended' && error.facts['what'] === 'grant';
-          if (!isOvertaken || round === ROUNDS_MAX) throw error;
-        }
+    const prepare = async (): Promise<[Plan, CallOptions]> => {
+      const options = await this.#begin(init, given);
+      return [await this.#plan(init, options), options];
+    };
+    for (let round = 1; ; round += 1) {
+      const [earlier, [plan, options]] = await Promise.all([grants.find(given), prepare()]);
+      const [head, last] = [earlier[0], earlier.find((grant) => grants.has(grant, 'last'))];
+      // The state does not name a grant's transaction, so the grant's id stands for its hash.
+      if (head && last) return { hash: last.id, height: last.height, grant: head.id };
+      try {
+        return await finish({ ...plan, grants, place: 'last' }, earlier, options);
+      } catch (error) {
+        const isOvertaken =
+          error instanceof ClientError && error.code === 'contended' && error.facts['what'] === 'grant';
+        if (!isOvertaken || round === ROUNDS_MAX) throw error;
       }
-    });
+    }
   }
 
   /** Issues as many grants as it takes to cover what the `earlier` ones lack. */
