@@ -48,9 +48,9 @@ import {
 } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
 import { expandScope, splitScope } from './scope.ts';
-import { ActGrants, type Place } from './act-grants.ts';
+import type { ActGrants, Place } from './act-grants.ts';
 import type { GivenShares } from './given-shares.ts';
-import { attemptAct } from '../../network/submission-key.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
@@ -151,11 +151,10 @@ export class GrantIssuer {
     });
   }
 
-  #attempt(init: CheckedInit, run: (grants: ActGrants) => Promise<Granted>): Promise<Granted> {
+  async #attempt(init: CheckedInit, run: (grants: ActGrants) => Promise<Granted>): Promise<Granted> {
     const { patient, key, input = { ...init, withheld: undefined } } = init;
-    return attemptAct(this.#connection, { patient, key, content: ['grant', input] }, (attempt) =>
-      run(new ActGrants(this.#connection, patient, attempt)),
-    );
+    const { attemptShare } = await import('./act-grants.ts').catch(throwUnreachable);
+    return await attemptShare(this.#connection, { patient, key, content: ['grant', input] }, run);
   }
 
   /** Calls `finish` with the grants that earlier attempts have created, unless they complete the share. */
