@@ -9,7 +9,8 @@ import type { Backend } from './backend.ts';
  *
  * @throws Error if its SHA-256 is faulty
  */
-export function usePrimitives({ sha256, xWing, argon2id }: Backend): void {
+export function usePrimitives(backend: Backend): void {
+  const { sha256, xWing, argon2id } = backend;
   if (sha256) useSha256(sha256);
   if (xWing) useXWing(xWing);
   if (argon2id) useArgon2id(argon2id);

@@ -56,8 +56,9 @@ export async function finishWrite(
 export async function createEntry(
   context: ChartContext<ChartClient>,
   resource: ResourceInput,
-  { key, input, ...options }: WriteOptions,
+  given: WriteOptions,
 ): Promise<UploadedRecord> {
+  const { key, input, ...options } = given;
   const { client, records: chart } = context;
   const patient = await chart.source.patient(options);
   // The uploader itself recognises the same bytes.
@@ -75,8 +76,9 @@ export async function updateEntry(
   context: ChartContext<ChartClient>,
   { id, seen }: SeenVersion,
   resource: ResourceInput,
-  { key, input, ...options }: WriteOptions,
+  given: WriteOptions,
 ): Promise<UploadedRecord> {
+  const { key, input, ...options } = given;
   const patient = await patientToTreat(context, options);
   const { records } = await prepareResource(context.client, resource, { ...options, patient });
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
