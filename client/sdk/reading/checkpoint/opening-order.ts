@@ -10,7 +10,7 @@ import type { ChartRecords } from '../entries/chart-records.ts';
 import type { RecordQuery } from '../entries/source.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit } from '../../records/search/search.ts';
-import { TREATMENT } from '../../records/sharing/grant-issuer.ts';
+import { TREATMENT } from '../../records/sharing/running-grants.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { idOf } from './key-sources.ts';
 

@@ -11,7 +11,7 @@ import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
 import { viewOf, withoutView } from '../../network/ledger/proven-view.ts';
-import { attemptAct, type Act, type Attempt } from '../../network/submission-key.ts';
+import type { Attempt } from '../../network/submission-key.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { readShareStates } from './given-shares.ts';
 
@@ -19,15 +19,6 @@ const SALT_BYTES = GRANT_NONCE_BYTES / 2;
 
 /** Whether a grant completes its share. */
 export type Place = 'part' | 'last';
-
-/** Runs one attempt of a share. */
-export function attemptShare<T>(
-  connection: Connection,
-  act: Act,
-  run: (grants: ActGrants) => Promise<T>,
-): Promise<T> {
-  return attemptAct(connection, act, (attempt) => run(new ActGrants(connection, act.patient, attempt)));
-}
 
 export class ActGrants {
   readonly #connection: Connection;

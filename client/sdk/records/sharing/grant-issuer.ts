@@ -1,5 +1,4 @@
-/** Issues grants, and extends running ones to later key generations (SCHEME 5). */
-import { HOUR_MS } from '#base';
+/** Issues grants, and extends running ones to later key generations (SCHEME 5). Loaded on demand. */
 import {
   createGrant,
   equalBytes,
@@ -26,7 +25,7 @@ import {
   type Person,
   type RunningGrant,
 } from '#consensus/ledger';
-import { CATEGORIES, monthsBetween, purposeOf, sealedConsentRecord } from '#client/clinical';
+import { CATEGORIES, purposeOf, sealedConsentRecord } from '#client/clinical';
 import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { Consortium } from '../../network/consortium/consortium.ts';
@@ -36,7 +35,7 @@ import { searchSeedsFor } from '../search/search-compartments.ts';
 import type { Records } from '../store/records.ts';
 import { encodeCompleteLists } from './complete-lists.ts';
 import { encodeCoveringLetter, encodeField } from './covering-letter.ts';
-import { readExtensibleGrant, type ExtensibleGrant } from '../../keys/keyring/extensible-grant.ts';
+import { monthsUntil, TREATMENT, type RunningGrants } from './running-grants.ts';
 import {
   compartmentsOfGeneration,
   compartmentsUpTo,
@@ -48,23 +47,18 @@ import {
 } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
 import { expandScope, splitScope } from './scope.ts';
-import type { ActGrants, Place } from './act-grants.ts';
+import { ActGrants, type Place } from './act-grants.ts';
 import type { GivenShares } from './given-shares.ts';
-import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import { attemptAct } from '../../network/submission-key.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
-import { followState } from '../../network/ledger/follow-state.ts';
 import { setMarks } from '../marks/marks.ts';
 
-/** The treatment purpose. By default, only grants with this purpose are extended to new key generations. */
-export const TREATMENT = 'TREAT';
 /**
  * Maximum number of compartments in one running part of a share. A sealed condition has room for that many
  * months.
  */
 const RUNNING_PART_SIZE_MAX = 1536;
-/** The furthest that any time zone is ahead of UTC. */
-const ZONE_AHEAD_MS = 14 * HOUR_MS;
 /** How often a share starts again because another attempt of it has got further. */
 const ROUNDS_MAX = 4;
 
@@ -104,10 +98,13 @@ interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'p
   readonly threshold: (least: number, members: number) => number;
 }
 
-/** The months that records written from `nowMs` until `expiresAtMs` can be dated in. */
-export function monthsUntil(nowMs: number, expiresAtMs: number): string[] {
-  const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
-  return monthsBetween(monthOf(nowMs), monthOf(Math.max(nowMs, expiresAtMs + ZONE_AHEAD_MS)));
+export interface IssuerParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly records: Records;
+  readonly given: GivenShares;
+  readonly running: RunningGrants;
+  readonly checkConsent: ConsentCheck;
 }
 
 export class GrantIssuer {
@@ -116,17 +113,11 @@ export class GrantIssuer {
   readonly #records: Records;
   readonly #checkConsent: ConsentCheck;
   readonly #given: GivenShares;
-  /** The state keys that the last grant's check needed. An extension in parts checks it before each part. */
-  #hints = { id: '', keys: new Set<string>() };
+  readonly #running: RunningGrants;
 
-  constructor(
-    connection: Connection,
-    keyrings: Keyrings,
-    records: Records,
-    given: GivenShares,
-    checkConsent: ConsentCheck,
-  ) {
+  constructor({ connection, keyrings, records, given, running, checkConsent }: IssuerParts) {
     this.#given = given;
+    this.#running = running;
     this.#checkConsent = checkConsent;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -151,10 +142,11 @@ export class GrantIssuer {
     });
   }
 
-  async #attempt(init: CheckedInit, run: (grants: ActGrants) => Promise<Granted>): Promise<Granted> {
+  #attempt(init: CheckedInit, run: (grants: ActGrants) => Promise<Granted>): Promise<Granted> {
     const { patient, key, input = { ...init, withheld: undefined } } = init;
-    const { attemptShare } = await import('./act-grants.ts').catch(throwUnreachable);
-    return await attemptShare(this.#connection, { patient, key, content: ['grant', input] }, run);
+    return attemptAct(this.#connection, { patient, key, content: ['grant', input] }, (attempt) =>
+      run(new ActGrants(this.#connection, patient, attempt)),
+    );
   }
 
   /** Calls `finish` with the grants that earlier attempts have created, unless they complete the share. */
@@ -374,28 +366,9 @@ export class GrantIssuer {
     return { condition, isRunning: conditionSeed(this.#keyrings.remembered(patient)) !== undefined };
   }
 
-  /** See `Sharing.running`. */
-  async running(patient: Uint8Array, options: CallOptions): Promise<Uint8Array[]> {
-    const listed = await this.#listed(patient, options);
-    const all = await Promise.all(listed.map(({ grant }) => this.#extensible(grant, options)));
-    return all.flatMap((one) => (one === undefined ? [] : [one.grant.id]));
-  }
-
-  async #listed(patient: Uint8Array, options: CallOptions): Promise<ReturnType<typeof readRunningGrants>> {
-    const { genesis, state } = this.#connection;
-    const { get, header } = await state.read([stateKeys.runningGrants(patient)], options);
-    return readRunningGrants(get, patient, header?.time ?? genesis.timeMs);
-  }
-
-  /**
-   * Extends every running grant of a patient that lacks a generation. A failure for one grant does not block
-   * the others.
-   */
-  async extendAll(patient: Uint8Array, options: CallOptions): Promise<void> {
-    for (const { grant, nextSerial } of await this.#listed(patient, options)) {
-      if (nextSerial <= this.#keyrings.kitSerial(patient))
-        await this.#extend(grant, options).catch(ignoreClientError);
-    }
+  /** Extends a running grant to the generations that it lacks. A failure is left to the next writer. */
+  async tryExtend(grant: Uint8Array, options: CallOptions): Promise<void> {
+    await this.#extend(grant, options).catch(ignoreClientError);
   }
 
   /** `rounds` has the compartments that are listed already, by the serial of their round. */
@@ -405,7 +378,7 @@ export class GrantIssuer {
     rounds = new Map<number, readonly CompartmentName[]>(),
   ): Promise<void> {
     for (;;) {
-      const found = await this.#extensible(id, options);
+      const found = await this.#running.extensible(id, options);
       if (found === undefined) return;
       const { grant, running, delegate } = found;
       const { patient, expiresAtMs } = grant;
@@ -439,15 +412,6 @@ export class GrantIssuer {
         throw error;
       }
     }
-  }
-
-  async #extensible(id: Uint8Array, options: CallOptions): Promise<ExtensibleGrant | undefined> {
-    const hints = this.#hints.id === toHex(id) ? this.#hints.keys : new Set<string>();
-    this.#hints = { id: toHex(id), keys: hints };
-    return await followState(this.#connection.state, (get, moment) => readExtensibleGrant(get, id, moment), {
-      ...options,
-      hints,
-    });
   }
 
   /**
