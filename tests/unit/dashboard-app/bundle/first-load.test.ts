@@ -44,7 +44,7 @@ describe('the first load', () => {
     'consensus/ledger/execute.ts',
     'client/sdk/chart/export/export.ts',
     'client/sdk/chart/import/undo.ts',
-  'client/sdk/records/sharing/grant-issuer.ts',
+    'client/sdk/records/sharing/grant-issuer.ts',
     'client/sdk/reading/checkpoint/upkeep.ts',
     'client/sdk/reading/emergency/summary-composer.ts',
     'crypto/backend/libsodium-group.ts',

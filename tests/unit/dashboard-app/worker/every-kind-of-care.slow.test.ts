@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import { readNotices } from '#consensus/ledger';
 import { HEART_RATE, measure } from '#client/clinical';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
+import { IS_LONG } from '../../../tier.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -114,10 +115,12 @@ const CARE: Record<string, [begin: (clinic: Clinic, one: Patient) => Promise<unk
 const CASES = [
   ['in charge', 'an account', withAccount],
   ['in charge', 'only a card', withCardAndGuardian],
-  ...['home team', 'admission', 'referral', 'cover', 'share'].flatMap((care) => [
-    [care, 'an account', withAccount] as const,
-    [care, 'only a card', withCard] as const,
-  ]),
+  ...['home team', 'admission', 'referral', 'cover', 'share'].flatMap((care, i) =>
+    // The smaller tiers alternate between the two kinds of patient.
+    [[care, 'an account', withAccount] as const, [care, 'only a card', withCard] as const].filter(
+      (_, k) => IS_LONG || k === i % 2,
+    ),
+  ),
   ['stay', 'only a card', withCardForStay],
 ] as const;
 

@@ -11,6 +11,7 @@ import {
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { fc } from '../../../seeded.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
+import { byTier } from '../../../tier.ts';
 import { failureCode } from '../support/clinic.ts';
 import { letter } from '../withholding/letters.ts';
 import {
@@ -116,7 +117,7 @@ describe('chart.viewShare', () => {
       includeNew: fc.boolean(),
       purpose: fc.constantFrom('TREAT', 'HRESCH'),
     });
-    for (const scope of fc.sample(scopes, 8)) await scene.compare(scene.own, scope);
+    for (const scope of fc.sample(scopes, byTier(2, 8))) await scene.compare(scene.own, scope);
   });
 
   it("equals the colleague's chart with extracts and with refiled records of release 0.4.0", async () => {

@@ -4,10 +4,12 @@ import { World } from '../../../sim/lifetimes/world.ts';
 import { byTier } from '../../../tier.ts';
 import { PlantedChart } from './planted-chart.ts';
 
-it.each([
+const RELEASES = [
   ['0.3.0', 4],
   ['0.4.0', 5],
-] as const)(
+] as const;
+
+it.each(RELEASES.slice(byTier(-1, 0)))(
   'a share of what %s stored opens exactly the planted words that its form promises',
   async (release, rules) => {
     using world = await World.open(rules);
