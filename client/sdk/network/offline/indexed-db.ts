@@ -72,6 +72,8 @@ export function indexedDbRequests<Store extends string>(
     return await new Promise((resolve, reject) => {
       const transaction = database.transaction(store, mode, options);
       const asked = request(transaction.objectStore(store));
+      // Otherwise the commit waits for this thread, and a worker that is frozen or ended meanwhile blocks the store.
+      transaction.commit();
       transaction.addEventListener('complete', () => resolve(asked.result));
       transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('storage refused')));
     });

@@ -36,7 +36,7 @@ export function useBrowserStorage(storage: BrowserStorage): Disposable {
       keyPaths.set(name, keyPath);
       return { createIndex() {} };
     },
-    transaction: () => firing(['complete'], { objectStore }),
+    transaction: () => firing(['complete'], { objectStore, commit() {} }),
     close() {},
   });
   const globals = {
