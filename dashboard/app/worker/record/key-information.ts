@@ -112,21 +112,18 @@ const owners = mapPerClient<Resource>();
 /** See `readKeyRecords`. */
 type KeyInformationScope = Parameters<typeof readKeyRecords>[1];
 
-/**
- * Opens all records, of any age, that may still be current.
- * @param upkeep limits the upkeep that follows if the checkpoint is due
- */
+/** Opens all records, of any age, that may still be current. */
 export async function keyInformationRecords(
   chart: ChartAccess,
   scope: KeyInformationScope = {},
-  upkeep: { only?: 'checkpoint' } = {},
 ): Promise<KeyRecords & { proof: ProofView }> {
   const { client, options } = chart;
   const reading = await readKeyRecords(chartOf(chart).records, scope, options);
   // The patient's cached view may have been built from a checkpoint that has just proved to be wrong.
   if (scope.isWhole && reading.isCheckpointDue && equalBytes(chart.patient, client.keys.id))
     saveCachedView(client, RECORD_VIEW_NAMES.keyInformation, undefined);
-  if (reading.isCheckpointDue) void chartOf(chart).keepUp({ ...upkeep, isCheckpointDue: true });
+  // Plots, lists and forms come here too. Only the overview asks for the other steps.
+  if (reading.isCheckpointDue) void chartOf(chart).keepUp({ only: 'checkpoint', isCheckpointDue: true });
   // A document outside the share is no fault of the reading. Each list that it concerns has its own mark.
   const gaps = reading.missing.filter(({ reason }) => reason !== 'not-shared');
   return { ...reading, proof: withGaps(await proofAtHeight(client, reading.height, options), gaps) };
@@ -134,9 +131,7 @@ export async function keyInformationRecords(
 
 /** Opens the key information, which every list of records needs as its context. */
 export const readListContext = (chart: ChartAccess): Promise<KeyRecords | undefined> =>
-  keyInformationRecords(chart, { defersDocuments: true }, { only: 'checkpoint' }).catch(
-    tolerateFailure(chart.options),
-  );
+  keyInformationRecords(chart, { defersDocuments: true }).catch(tolerateFailure(chart.options));
 
 /** The patient's identity from the account application, or from its copy in the record. */
 export async function patientIdentity(
