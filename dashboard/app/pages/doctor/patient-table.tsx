@@ -204,11 +204,14 @@ function useLatestValues(mayLoad: boolean) {
   const { current: observed } = useRef(new Map<string, LatestObservations>());
   for (const [id, found] of Object.entries(valueOf(latest) ?? {})) observed.set(id, found);
   useRetry(
-    wanted.filter((id) => observed.get(id) === 'unread'),
+    wanted.filter((id) => lacksValues(observed.get(id))),
     reloadRows,
   );
   return { observed, onView, latest };
 }
+
+const lacksValues = (latest: LatestObservations | undefined): boolean =>
+  typeof latest === 'object' ? latest.isPartial === true : latest === 'unread';
 
 /** Asks again for the rows that could not be read, at each `time` event, since no change may follow. */
 function useRetry(unread: readonly string[], reloadRows: (patients: readonly string[]) => void): void {
