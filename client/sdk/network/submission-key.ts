@@ -10,7 +10,7 @@ export interface SubmissionKey {
    * on any device. Without a key, only this client recognises the repetition of a call that failed.
    */
   readonly key?: string | undefined;
-  /** What the user entered. It stands for arguments that differ between attempts, such as generated ids. @internal */
+  /** The user's input, which stands for arguments that differ between attempts, such as generated ids. @internal */
   readonly input?: unknown;
 }
 

@@ -2,7 +2,7 @@
  * Anchors a document's extracts in the document's own transaction, so that no interruption leaves a colleague unwarned.
  * Where that is impossible he gets notices, which have no content and are made from the upload alone.
  */
-import { RECORD_NONCE_BYTES, recordIdOf, toHex } from '#crypto';
+import { equalBytes, RECORD_NONCE_BYTES, recordIdOf, toHex } from '#crypto';
 import { RecordsError } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
@@ -131,7 +131,8 @@ async function plan(
   ]);
   const writerRole = roles.get(toHex(client.keys.id));
   // A patient's or guardian's version may stand beside a clinician's, which only a search can tell.
-  const isBeside = writerRole === 'patient' && versions.some(({ writer }) => !isSelf(client, writer));
+  const isBeside =
+    writerRole === 'patient' && versions.some(({ writer }) => !equalBytes(writer, client.keys.id));
   if (writerRole === undefined || isBeside) return undefined;
   const drafts = anonymous.map((one) => ({ ...one, resource: one.resource.subarray(), writerRole }));
   const stored = await openExtracts(chart, await findExtracts(chart, options), options);
@@ -160,8 +161,6 @@ async function plan(
   );
   return [...missing, ...unnoticed.map(({ hit }) => emptyVersionOf(hit, update.now()))];
 }
-
-const isSelf = ({ keys }: ReadingClient, id: Uint8Array): boolean => toHex(id) === toHex(keys.id);
 
 interface StoredChart {
   readonly chart: ChartRecords;

@@ -3,7 +3,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import type { AllergenList } from '../../worker/entry/entries.ts';
 
-/** What a medicine is checked against. */
+/** The allergies and medicines against which a medicine is checked. */
 export interface Allergens {
   /** The last list that could be read. */
   list: AllergenList | undefined;

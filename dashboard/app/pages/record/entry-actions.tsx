@@ -47,7 +47,7 @@ export function ChangeLinks(props: {
 interface CorrectionProps {
   scope: ActionScope;
   record: string;
-  /** What the correction says. */
+  /** The text of the correction. */
   text: string;
   /** The name of the medicine, if the entry is one. */
   medicine: string | undefined;
