@@ -6,8 +6,8 @@ import {
   connect,
   isSecureOrigin,
   openVault,
+  type ConnectionInit,
   type PhrClient,
-  type ReportStore,
   type Unlock,
   type Vault,
 } from '#client/sdk';
@@ -90,13 +90,16 @@ export const RETRY_OPTION = {
 export const retryTimeoutOption = (options: Options): number =>
   (options.integer('patience', { min: 0, max: 10_000 }) ?? RETRY_MINUTES) * MINUTE_MS;
 
+/** Stores that replace the one in `--offline-dir`. */
+export type OfflineStores = Pick<ConnectionInit, 'offlineStore' | 'reportStore'>;
+
 /**
  * Connects the user's client to the user's home node. Keys stay in this process. The node must be in the
  * genesis, or be a proven current member.
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
-export async function connectPerson(context: CommandContext, reportStore?: ReportStore): Promise<PhrClient> {
-  const client = await openPersonClient(context, reportStore);
+export async function connectPerson(context: CommandContext, stores?: OfflineStores): Promise<PhrClient> {
+  const client = await openPersonClient(context, stores);
   await warnOfRestart(client, context.io);
   if (context.options.text('offline-dir') !== undefined) await sendOfflineWork(client, context);
   return client;
@@ -125,7 +128,7 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
 /** Like `connectPerson`, but does not send queued offline work. */
 export async function openPersonClient(
   { options, io }: CommandContext,
-  reportStore?: ReportStore,
+  stores: OfflineStores = {},
 ): Promise<PhrClient> {
   const node = parseNodeOrigin(options.requiredText('node'));
   // Validate the option before reading a key or contacting a node.
@@ -152,7 +155,7 @@ export async function openPersonClient(
           members,
           journalStore: journalStoreOf(io),
           offlineStore,
-          reportStore,
+          ...stores,
           ...codes,
           ...credential,
         },
@@ -180,9 +183,16 @@ export async function openPersonClient(
 }
 
 /** Connects to the same node with a different credential from the one on the command line. */
-export function connectAs({ options, io }: CommandContext, credential: OptionValues): Promise<PhrClient> {
+export function connectAs(
+  { options, io }: CommandContext,
+  credential: OptionValues,
+  stores?: OfflineStores,
+): Promise<PhrClient> {
   const { node, genesis, members } = options.values;
-  return connectPerson({ options: new Options({ node, genesis, members, ...credential }, io.cwd), io });
+  return connectPerson(
+    { options: new Options({ node, genesis, members, ...credential }, io.cwd), io },
+    stores,
+  );
 }
 
 /** Wraps an action that needs the person's client as a command. */

@@ -2,28 +2,16 @@
 import { join } from 'node:path';
 import { ClientError, type PhrClient, type OfflineStore } from '#client/sdk';
 import type { CliIo } from './command.ts';
-import { lazyOfflineDirectory } from './files/offline-directory.ts';
+import { lazyOfflineDirectory, warningOnce } from './files/offline-directory.ts';
 
 export function journalStoreOf(io: CliIo): OfflineStore | undefined {
   if (io.stateDir === undefined) return undefined;
   const directory = join(io.stateDir, 'journal');
-  const store = lazyOfflineDirectory(directory);
-  let hasWarned = false;
-  return {
-    ...store,
-    put: async (name, box) => {
-      try {
-        await store.put(name, box);
-      } catch (error) {
-        if (!hasWarned)
-          io.err(
-            `Warning: cannot write to ${directory}, so "phr lost" will not know of this change. Set PHR_STATE_DIR.\n`,
-          );
-        hasWarned = true;
-        throw error;
-      }
-    },
-  };
+  return warningOnce(lazyOfflineDirectory(directory), () =>
+    io.err(
+      `Warning: cannot write to ${directory}, so "phr lost" will not know of this change. Set PHR_STATE_DIR.\n`,
+    ),
+  );
 }
 
 /**

@@ -13,6 +13,7 @@ import { obtainPassphrase } from '../passphrase.ts';
 import { whenAborted } from '../wait.ts';
 import { requireServerUser } from '../servers/layout.ts';
 import { backupMonitor, gatewayMonitor, readMetricsAddress } from '../servers/monitoring.ts';
+import { serverOfflineStore } from '../servers/offline-store.ts';
 import { ServerBackup } from '../servers/server-backup.ts';
 
 export const PORT_DEFAULT = 7_480;
@@ -72,8 +73,9 @@ export async function serveApps(args: CommandArgs): Promise<ExitCode> {
     genesis: readGenesisFile(options.requiredPath('genesis')),
     members: options.text('members'),
   };
-  using backup = await ServerBackup.open({ kind: 'gateway', options }, io);
-  const client = await connectPerson(args);
+  const server = { kind: 'gateway', options } as const;
+  using backup = await ServerBackup.open(server, io);
+  const client = await connectPerson(args, { offlineStore: serverOfflineStore(server, io) });
   const institution = await InstitutionGateway.open({ ...init, client });
   const parts = [gatewayMonitor(institution, certificateExpiresAtMs), backupMonitor('gateway', backup)];
   const metrics =

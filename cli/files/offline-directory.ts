@@ -12,3 +12,20 @@ export function lazyOfflineDirectory(directory: string): OfflineStore {
     delete: async (name) => await open().delete(name),
   };
 }
+
+/** Calls `warn` at the first write that fails, for stores whose failures the SDK tolerates. */
+export function warningOnce(store: OfflineStore, warn: () => void): OfflineStore {
+  let hasWarned = false;
+  return {
+    ...store,
+    put: async (name, box) => {
+      try {
+        await store.put(name, box);
+      } catch (error) {
+        if (!hasWarned) warn();
+        hasWarned = true;
+        throw error;
+      }
+    },
+  };
+}

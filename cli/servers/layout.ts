@@ -1,6 +1,7 @@
 /** The files of a FHIR server or a gateway, as its options name them. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, parse, resolve } from 'node:path';
+import { KNOWN_DEVICE_BYTES } from '#client/sdk';
 import { UsageError } from '../command.ts';
 import { isWithin } from '../files/disks.ts';
 import { requireOwner } from '../files/owner.ts';
@@ -16,6 +17,9 @@ export interface Server {
 
 /** The part that is an SQLite file. Every other part is a small file, or a directory of them. */
 export const DATABASE_PART = 'database';
+
+/** The server's offline store inside its state directory, unless `--offline-dir` names another. */
+export const OFFLINE_DIRECTORY = 'offline';
 
 const UNLOCKING_OPTIONS = ['passphrase-file', 'registrar-passphrase-file', 'recovery-code-file'];
 const SETTINGS_FILE_OPTIONS = [
@@ -55,7 +59,7 @@ export const writtenDirectories = (server: Server): string[] => [
   ...pathsOf(server, WRITTEN_FILE_OPTIONS).map((file) => dirname(file)),
 ];
 
-/** The directory beside the options file for the server's lock, its journal and its note of the backup. */
+/** The directory beside the options file for the server's lock, journal, offline store and note of the backup. */
 export function stateDirectory({ options }: Server): string {
   const { dir, name } = parse(options.requiredPath('options'));
   return join(dir, `${name}.state`);
@@ -91,6 +95,7 @@ export function dataParts(server: Server): ReadonlyMap<string, string> {
     subscriptions: options.path('subscriptions'),
     'audit-queue': options.path('audit-queue'),
     offline: options.path('offline-dir'),
+    'default-offline': join(stateDirectory(server), OFFLINE_DIRECTORY),
     journal: join(stateDirectory(server), 'journal'),
   }).filter((part): part is [string, string] => part[1] !== undefined);
   const apart = [...unlockingFiles(server), ...pathsOf(server, ['codes', 'backup', 'index'])];
@@ -105,6 +110,13 @@ export function dataParts(server: Server): ReadonlyMap<string, string> {
       throw new UsageError(`${backup} holds the passphrase, which must be kept apart from what it opens`);
   return new Map(parts);
 }
+
+/**
+ * Whether a file of a part is the server's known-device entry. It belongs in no backup, because together with the
+ * node's disk it lets a thief test passphrases.
+ */
+export const isKnownDeviceEntry = (part: string, bytes: number): boolean =>
+  ['offline', 'default-offline', 'audit-queue'].includes(part) && bytes === KNOWN_DEVICE_BYTES;
 
 /** An empty file counts as lost, because SQLite would take it for a new database. */
 export const hasData = (path: string): boolean =>

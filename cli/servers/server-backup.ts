@@ -28,6 +28,7 @@ import {
   DATABASE_PART,
   dataParts,
   hasData,
+  isKnownDeviceEntry,
   requireServerUser,
   stateDirectory,
   type Server,
@@ -247,7 +248,7 @@ export class ServerBackup {
       for (const path of paths.filter((one) => !one.endsWith('.new'))) {
         const file = join(root, path);
         const stats = await stat(file).catch(unlessDeleted);
-        if (!stats?.isFile()) continue;
+        if (!stats?.isFile() || isKnownDeviceEntry(part, stats.size)) continue;
         const stamp = `${file} ${stats.ino} ${stats.size} ${stats.ctimeMs}`;
         let digest = this.#digests.get(stamp);
         if (digest === undefined || !isCopied(digest)) {

@@ -83,11 +83,11 @@ export function toFhirError(error: unknown): FhirError {
     return fhirError(403, 'forbidden', 'this account has no keys for records of this category and month');
   const isAway =
     error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
+  const diagnostics =
+    isAway && error.facts['needs'] === 'keys'
+      ? `this server does not hold the patient's keys, and cannot get them until the network is back (${code})`
+      : `the network is not responding (${code}): try again`;
   return isAway
-    ? new FhirError(
-        503,
-        { code: 'transient', diagnostics: `the network is not responding (${code}): try again` },
-        { 'retry-after': '5' },
-      )
+    ? new FhirError(503, { code: 'transient', diagnostics }, { 'retry-after': '5' })
     : fhirError(500, 'exception', `internal server error: ${code}`);
 }

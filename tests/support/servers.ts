@@ -60,7 +60,7 @@ export async function startServer(words: string[]) {
   return { ...addresses, stop, monitor };
 }
 
-/** Sends a critical potassium result for somebody who is not in care, and returns the acknowledgement's code. */
+/** Sends a critical potassium result for Ove Lindqvist with this patient number, and returns the acknowledgement's code. */
 export async function sendCriticalResult(
   address: string,
   number: number,

@@ -22,6 +22,7 @@ import { openTeamAccount } from './team-account.ts';
 import { whenAborted } from '../../wait.ts';
 import { OPTIONS_FILE_OPTION } from '../../options-file.ts';
 import { backupMonitor, METRICS_OPTIONS, readMetricsAddress } from '../../servers/monitoring.ts';
+import { serverOfflineStore } from '../../servers/offline-store.ts';
 import { SERVER_BACKUP_OPTION, ServerBackup } from '../../servers/server-backup.ts';
 
 const PORT_DEFAULT = 7_490;
@@ -45,7 +46,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     '--notify <origins>': 'origins besides this machine that may receive notifications, separated by commas',
     '--subscriptions <file>': 'where to store subscriptions and their headers across restarts',
     '--audit-queue <directory>':
-      'where to queue encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
+      'where to queue encrypted audit entries while the network has no quorum (default: --offline-dir, or else inside PHR_STATE_DIR)',
     '--index <directory>':
       "serve the patients of the account's care teams, and keep their encrypted index here; recommended for an institution",
     '--data <directory>':
@@ -96,12 +97,14 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
   const personAccount = async () => {
     const queue = options.path('audit-queue');
-    const client = await connectPerson(args, queue === undefined ? undefined : directoryStore(queue));
+    const offlineStore = serverOfflineStore({ kind: 'fhir', options }, io);
+    const reportStore = queue === undefined ? undefined : directoryStore(queue);
+    const client = await connectPerson(args, { offlineStore, reportStore });
     void logRestarts([client], args.io);
     const shared = await openSharedStore(client, args);
     const account =
       index === undefined
-        ? new PersonAccount(client, onFailure, await openRegistrar(client, args))
+        ? new PersonAccount(client, onFailure, await openRegistrar(client, args, { offlineStore }))
         : await openTeamAccount(client, index, io, onFailure);
     return { account, shared, numberSystems };
   };

@@ -9,7 +9,7 @@ import { createClient, emptyVault, type PhrClient } from '#client/sdk';
 import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
 import { UsageError, type CommandArgs } from '../../command.ts';
 import { readGenesisFile } from '../../membership/genesis-file.ts';
-import { connectAs, parseNodeOrigin } from '../../connect.ts';
+import { connectAs, parseNodeOrigin, type OfflineStores } from '../../connect.ts';
 import { writeNewPrivateFile } from '../../files/small-file.ts';
 
 export const REGISTRAR_OPTIONS = {
@@ -26,13 +26,14 @@ export const REGISTRAR_OPTIONS = {
 export async function openRegistrar(
   doctor: PhrClient,
   { options, io }: CommandArgs,
+  stores: OfflineStores,
 ): Promise<PatientRegistration | undefined> {
   const account = options.text('registrar');
   if (account === undefined) return undefined;
   const codes = options.requiredPath('codes');
   const option = 'registrar-passphrase-file';
   const passphrase = io.askSecret ? options.text(option) : options.requiredText(option);
-  const administrator = await connectAs({ options, io }, { account, 'passphrase-file': passphrase });
+  const administrator = await connectAs({ options, io }, { account, 'passphrase-file': passphrase }, stores);
   const people = [administrator, doctor].map((one) => one.people.myself({ signal: io.signal }));
   const [registrarPerson, ownPerson] = await Promise.all(people);
   const isFit =

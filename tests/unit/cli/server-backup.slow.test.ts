@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
 import { QueueDatabase } from '#client/gateway';
-import type { PhrClient } from '#client/sdk';
+import { KNOWN_DEVICE_BYTES, type PhrClient } from '#client/sdk';
 import { refusalResponse } from '#testing/fake-responses.ts';
 import { healthConnectBody, sendAsApp } from '../../support/phone-apps.ts';
 import {
@@ -114,6 +114,17 @@ describe('the backup of a FHIR server', () => {
       err: expect.stringContaining('Stop it first'),
     });
     await server.stop();
+  });
+
+  it('leaves the known-device entry out of a named offline directory, but not its queued lines', async () => {
+    await install(region.gp, { ...HL7_SERVER_OPTIONS, 'offline-dir': 'offline' });
+    mkdirSync(join(folder, 'offline'));
+    writeFileSync(join(folder, 'offline', 'aa'), new Uint8Array(KNOWN_DEVICE_BYTES));
+    writeFileSync(join(folder, 'offline', 'bb'), new Uint8Array(KNOWN_DEVICE_BYTES + 100));
+    await (await start()).stop();
+    await loseDisk(region.gp);
+    await backup('restore', '--yes');
+    expect(readdirSync(join(folder, 'offline'))).toEqual(['bb']);
   });
 
   it('is overwritten neither by a server that lost a part of its data nor by an old image of its disk', async () => {

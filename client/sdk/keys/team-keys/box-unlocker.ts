@@ -46,6 +46,12 @@ function sharedView([first, ...others]: readonly Opening[]): CallOptions {
   return first?.view && others.every(({ view }) => view === first.view) ? { known: first.view } : {};
 }
 
+/** Adds the fact `needs` to an outage's error, so that a front end can say why the chart does not open. */
+function namingKeys(error: unknown): unknown {
+  if (!(error instanceof ClientError) || error.api?.code !== 'no-quorum') return error;
+  return new ClientError(error.code, { ...error.facts, needs: 'keys' }, { api: error.api, cause: error });
+}
+
 export class BoxUnlocker {
   readonly teamKeys: TeamKeys;
   readonly #connection: Connection;
@@ -119,7 +125,7 @@ export class BoxUnlocker {
       // One patient who was just discharged or erased must not block the others.
       if (batch.length > 1 && ledgerRefusalOf(error) !== undefined)
         await Promise.all(batch.map((opening) => this.#settle(networkKey, [opening], options)));
-      else for (const opening of batch) opening.reject(error);
+      else for (const opening of batch) opening.reject(namingKeys(error));
     }
   }
 

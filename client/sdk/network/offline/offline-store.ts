@@ -11,6 +11,7 @@ import {
   toHex,
   utf8,
   type DraftKeys,
+  type Scope,
 } from '#crypto';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -127,9 +128,15 @@ export class SealedTable<Row> {
  * of `Records.digest`. An entry has at most 256 KiB.
  */
 export interface KeyringCache {
-  get(name: string): Promise<Uint8Array | undefined>;
+  get(name: string, keys?: CachedKeys): Promise<Uint8Array | undefined>;
   /** Never rejects: a keyring that could not be cached is simply opened again. */
-  keep(name: string, contents: Uint8Array): Promise<void>;
+  keep(name: string, contents: Uint8Array, keys?: CachedKeys): Promise<void>;
+}
+
+/** Given for an entry that holds a patient's keys, so that the cache can delete it when her care has ended. */
+export interface CachedKeys {
+  readonly patient: Uint8Array;
+  readonly scope: Scope;
 }
 
 /** An `OfflineStore` that is used for audit lines only. */

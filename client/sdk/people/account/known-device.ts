@@ -8,6 +8,9 @@ import type { OfflineStore } from '../../network/offline/offline-store.ts';
 
 const KEY_BYTES = 32;
 
+/** The size of an entry. Every other entry of an offline store is sealed, and so larger. @internal */
+export const KNOWN_DEVICE_BYTES = 2 * KEY_BYTES;
+
 interface DeviceAccount extends AccountPlace {
   readonly offlineStore?: OfflineStore | undefined;
   readonly name: string;
@@ -38,6 +41,6 @@ export async function recallHardening(
 ): Promise<Hardening | undefined> {
   const name = entryName(account);
   const entry = (await account.offlineStore?.list(name))?.get(name);
-  if (entry?.length !== 2 * KEY_BYTES) return undefined;
+  if (entry?.length !== KNOWN_DEVICE_BYTES) return undefined;
   return maskHardening(secrets, { publicKey: entry.subarray(0, KEY_BYTES), tag: entry.subarray(KEY_BYTES) });
 }
