@@ -2,6 +2,7 @@ import './jitless.ts';
 import { ClientError } from '#client/sdk';
 import { AccountState } from './account/state.ts';
 import { loadFastGroup } from './account/worker-backend.ts';
+import { deleteExpiredRows } from './cache/keyring-rows.ts';
 import { COMMON_HANDLERS, loadStaffHandlers, type CallName } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
@@ -87,6 +88,9 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
     void account.saveHeight();
   }
 }
+
+// A browser without storage has nothing to delete.
+deleteExpiredRows().catch(() => undefined);
 
 scope.addEventListener('message', ({ data }) => {
   if (data.kind === 'abort') running.get(data.id)?.abort();

@@ -156,13 +156,13 @@ export async function loadGenerations(
     const wasOmitted = isSinceRestart && wasEverReader && links.length === 0;
     if (links.length === 0 && !mayUnlock && !wasOmitted) return undefined;
     const name = `generation/${toHex(generation.commitments[scope])}`;
-    const cached = await cache?.get(name);
+    const cached = await cache?.get(name, { patient, scope });
     if (cached !== undefined && fitsCommitment(generation, scope, cached)) return cached;
     const secret =
       (await openOwn(generation, links)) ??
       (mayUnlock ? await openLocked(generation, isCovered) : undefined) ??
       (wasOmitted ? await openSuspended(generation) : undefined);
-    if (secret !== undefined) void cache?.keep(name, secret.slice());
+    if (secret !== undefined) void cache?.keep(name, secret.slice(), { patient, scope });
     return secret;
   };
   const all = serialsOf(get, patient, generations).flatMap((serial) => {

@@ -65,7 +65,7 @@ async function openKeyringBox(
 ): Promise<KeyringContents> {
   const isOfOthers = recipient === keys.seal && !equalBytes(patient, keys.id);
   const cache = isOfOthers ? await keptKeyrings?.() : undefined;
-  const cached = await cache?.get(name);
+  const cached = await cache?.get(name, { patient, scope: 'full' });
   if (cached !== undefined) return decodeKeyringContents(cached);
   const box = await blocks.get(entry.box, options);
   const context = keyringEntryContext(chainId, patient, keys.id);
@@ -80,7 +80,7 @@ async function openKeyringBox(
       'signature',
     );
     const contents = decodeKeyringContents(plaintext);
-    void cache?.keep(name, plaintext);
+    void cache?.keep(name, plaintext, { patient, scope: 'full' });
     return contents;
   } catch (cause) {
     throw errorFor('keyring-shut', {}, { cause });

@@ -9,13 +9,13 @@ import {
   type Unlock,
 } from '#client/sdk';
 import { loadInstitutions } from '../institutions.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import type { SignedIn, WorkerContext } from '../rpc/context.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';
 import { loadVault } from '../browser-store/verified-heights.ts';
 import { loadLocalCodes } from './local-codes.ts';
 import { getServingNode } from './serving-node.ts';
 import { copyCorrectionLater } from './copy-correction.ts';
-import { browserKeyringCache } from '../cache/keyring-cache.ts';
+import { browserKeyringCache, clearKeyringCache, holdsKeys } from '../cache/keyring-cache.ts';
 import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import { fullName } from '../directory.ts';
 
@@ -79,6 +79,7 @@ export async function activateAccount(
   const { signal } = context;
   const client = await createWorkerClient(context, keys);
   const refusal = from === 'sign-in' ? await openAccountSession(client, signal) : undefined;
+  if (refusal?.kind === 'closed' && refusal.state === 'revoked') await clearKeyringCache(keys);
   if (refusal !== undefined) return refusal;
   const chart = await client.people.myself({ signal });
   await loadInstitutions(client, { signal });
@@ -99,7 +100,15 @@ export async function activateAccount(
   signal.throwIfAborted();
   context.account.enter({ client, person });
   copyCorrectionLater(context);
+  // After a failure the keys keep their date, and the next sign-in tries again.
+  renewKeys({ client, person }).catch(() => undefined);
   return { kind: 'in', person };
+}
+
+/** Most patients hold nobody's keys, and need not load that script. */
+async function renewKeys(signedIn: SignedIn): Promise<void> {
+  if (await holdsKeys(signedIn.client.keys))
+    await (await import('../cache/renew-keys.ts')).renewKeptKeys(signedIn);
 }
 
 /**

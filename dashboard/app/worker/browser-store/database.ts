@@ -10,6 +10,8 @@ export interface SealedRow {
   owner: string;
   box: Uint8Array;
   savedAtMs: number;
+  /** Set if the box holds a patient's keys: her id and the keys' scope, sealed like the box. */
+  label?: Uint8Array;
 }
 
 export interface StoredHeightRow {

@@ -19,6 +19,7 @@ vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (ori
   storeRequest: (_store: string, _mode: string, request: (objects: object) => unknown) =>
     Promise.resolve(
       request({
+        get: (slot: string) => rows.get(slot),
         put: (one: SealedRow) => rows.set(one.slot, one),
         delete: (slot: string) => void rows.delete(slot),
         index: () => ({ getAll: (owner: string) => [...rows.values()].filter((one) => one.owner === owner) }),

@@ -2,6 +2,11 @@
 
 type Row = Record<string, unknown>;
 
+type Range = { lower: string; upper: string };
+
+const matches = (value: string, wanted: string | Range): boolean =>
+  typeof wanted === 'string' ? value === wanted : value >= wanted.lower && value <= wanted.upper;
+
 /** The data that one browser keeps between sign-ins: rows by store and key. */
 export type BrowserStorage = Map<string, Map<string, Row>>;
 
@@ -25,9 +30,11 @@ export function useBrowserStorage(storage: BrowserStorage): Disposable {
       get: (key: string) => ({ result: rows.get(key) }),
       put: (row: Row) => ({ result: rows.set(String(row[keyPaths.get(name)!]), structuredClone(row)) }),
       delete: (key: string) => ({ result: rows.delete(key) }),
-      getAll: (range?: { lower: string; upper: string }) =>
-        where((key) => range === undefined || (key >= range.lower && key <= range.upper)),
-      index: (field: string) => ({ getAll: (value: unknown) => where((_, row) => row[field] === value) }),
+      getAll: (range?: Range) => where((key) => range === undefined || matches(key, range)),
+      getAllKeys: () => ({ result: [...rows.keys()] }),
+      index: (field: string) => ({
+        getAll: (wanted: string | Range) => where((_, row) => matches(String(row[field]), wanted)),
+      }),
     };
   };
   const database = Object.assign(new EventTarget(), {
