@@ -14,6 +14,7 @@ import messaging from './ar/messaging.json' with { type: 'json' };
 import movesAndGuardians from './ar/moves-and-guardians.json' with { type: 'json' };
 import network from './ar/network.json' with { type: 'json' };
 import openid from './ar/openid.json' with { type: 'json' };
+import outage from './ar/outage.json' with { type: 'json' };
 import patientAdd from './ar/patient-add.json' with { type: 'json' };
 import patientHome from './ar/patient-home.json' with { type: 'json' };
 import patientImport from './ar/patient-import.json' with { type: 'json' };
@@ -50,6 +51,7 @@ export const arabicCatalogue: Catalogue = {
   ...movesAndGuardians,
   ...network,
   ...openid,
+  ...outage,
   ...patientAdd,
   ...patientHome,
   ...patientImport,

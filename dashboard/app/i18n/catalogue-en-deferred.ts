@@ -3,6 +3,7 @@ import account from './en/account.json' with { type: 'json' };
 import alerts from './en/alerts.json' with { type: 'json' };
 import entry from './en/entry.json' with { type: 'json' };
 import messaging from './en/messaging.json' with { type: 'json' };
+import outage from './en/outage.json' with { type: 'json' };
 import patientAdd from './en/patient-add.json' with { type: 'json' };
 import patientImport from './en/patient-import.json' with { type: 'json' };
 import patientSharing from './en/patient-sharing.json' with { type: 'json' };
@@ -20,6 +21,7 @@ export const deferredTexts = {
   ...alerts,
   ...entry,
   ...messaging,
+  ...outage,
   ...patientAdd,
   ...patientImport,
   ...patientSharing,

@@ -26,6 +26,7 @@ import { KeyHelp } from './key-helpers.tsx';
 import { LastNote } from './last-note.tsx';
 import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
+import { OutageNotice } from './outage-notice.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
 import { RecordBanner } from './record-banner.tsx';
@@ -81,7 +82,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
           },
         ];
   const timeline = () => <RecordList chart={chart} categories={categories} />;
-  const banner = state.kind === 'ready' ? state.value.banner : props.loadingBanner;
+  const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
   const isExplained = ({ proof }: KeyInformationView): boolean =>
     props.isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined;
@@ -93,53 +94,59 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
       </OutdatedResult.Provider>
       {props.notices}
       <RecordAccessGuard state={state} chart={chart}>
-        {(keyInformation) => (
-          <>
-            {isSummary ? null : (
-              <>
-                <GapNotice
-                  proof={isExplained(keyInformation) ? null : keyInformation.proof}
-                  keyHelp={chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />}
-                />
-                <MissingLimitsNotice chartRef={chart.chartRef} />
-              </>
-            )}
-            <Tabs
-              label={t('record.parts')}
-              link={link}
-              tabs={[
-                {
-                  id: 'holds',
-                  label: t('record.holds'),
-                  content: () =>
-                    isSummary ? (
-                      <ChartKeyInformation chart={chart} view={keyInformation} />
-                    ) : (
-                      <>
-                        <Overview {...{ chart, keyInformation, ...calls }} />
-                        <UnopenedNote
-                          kind="documents"
-                          count={keyInformation.unopened}
-                          onOpen={() => setWhole(true)}
-                        />
-                        {keyInformation.banner.gap === null ? (
-                          <CheckpointNote
-                            checkpoint={keyInformation.checkpoint}
-                            isWhole={isWhole}
-                            onCheck={() => setWhole(true)}
+        {(keyInformation) =>
+          keyInformation.outage ? (
+            <OutageNotice cause={keyInformation.outage} onRetry={state.reload} />
+          ) : (
+            <>
+              {isSummary ? null : (
+                <>
+                  <GapNotice
+                    proof={isExplained(keyInformation) ? null : keyInformation.proof}
+                    keyHelp={
+                      chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />
+                    }
+                  />
+                  <MissingLimitsNotice chartRef={chart.chartRef} />
+                </>
+              )}
+              <Tabs
+                label={t('record.parts')}
+                link={link}
+                tabs={[
+                  {
+                    id: 'holds',
+                    label: t('record.holds'),
+                    content: () =>
+                      isSummary ? (
+                        <ChartKeyInformation chart={chart} view={keyInformation} />
+                      ) : (
+                        <>
+                          <Overview {...{ chart, keyInformation, ...calls }} />
+                          <UnopenedNote
+                            kind="documents"
+                            count={keyInformation.unopened}
+                            onOpen={() => setWhole(true)}
                           />
-                        ) : null}
-                      </>
-                    ),
-                },
-                ...kind('laboratory'),
-                { id: 'timeline', label: t('record.timeline'), content: timeline },
-                ...kind('document'),
-                ...tabs,
-              ]}
-            />
-          </>
-        )}
+                          {keyInformation.banner.gap === null ? (
+                            <CheckpointNote
+                              checkpoint={keyInformation.checkpoint}
+                              isWhole={isWhole}
+                              onCheck={() => setWhole(true)}
+                            />
+                          ) : null}
+                        </>
+                      ),
+                  },
+                  ...kind('laboratory'),
+                  { id: 'timeline', label: t('record.timeline'), content: timeline },
+                  ...kind('document'),
+                  ...tabs,
+                ]}
+              />
+            </>
+          )
+        }
       </RecordAccessGuard>
       {isLong ? (
         <NewestRecords input={{ ...chart.chartRef, count: RECORDS_PER_PAGE }} base={chart.base} />
@@ -159,6 +166,10 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
     </>
   );
 }
+
+/** A chart that does not open may still be named by its team's roster. */
+const bannerOf = ({ banner, outage }: KeyInformationView, known: BannerView | undefined): BannerView =>
+  outage && known ? { ...known, gap: banner.gap } : banner;
 
 /** Reads `?tab=`. The parameter is removed once its tab is shown, so that the same link works again. */
 function tabLink(query: URLSearchParams) {

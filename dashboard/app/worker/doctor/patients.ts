@@ -1,6 +1,7 @@
 /** Everybody in a clinician's or receptionist's care, from the care index. The pages add shares and emergencies. */
 import {
   byPersonName,
+  ClientError,
   lastSeenIdentities,
   loadNames,
   loadRosterNames,
@@ -112,8 +113,14 @@ export async function getPatientBanner(
   input: { patient: string },
 ): Promise<BannerView & ClinicianRights> {
   const chart = await requireInCharge(context, input.patient);
-  const listed = (await savedCareIndex(chart.client)).find(input.patient)?.named?.person;
-  const person = listed?.name ? listed : await loadPatientIdentity(chart);
+  const indexed = (await savedCareIndex(chart.client)).find(input.patient);
+  const listed = indexed?.named?.person;
+  // In an outage, the team's roster names a patient whose record does not open.
+  const fromRoster = (error: unknown): PatientIdentityView => {
+    if (indexed === undefined || !(error instanceof ClientError) || error.reason !== 'no-quorum') throw error;
+    return personOf(indexed);
+  };
+  const person = listed?.name ? listed : await loadPatientIdentity(chart).catch(fromRoster);
   lastSeenIdentities(chart.client).set(input.patient, person);
   const { grounds, acts, isSummary } = chart;
   return { ...identityBanner(person), grounds, acts, isSummary };

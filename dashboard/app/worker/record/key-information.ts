@@ -84,12 +84,17 @@ export interface KeyInformationSectionView {
   isPartial?: boolean;
 }
 
+/** The step that needs the network: opening a share, getting a team's keys, or an audit line that cannot be queued. */
+export type OutageCause = 'share' | 'keys' | 'audit';
+
 /** The key information of a patient, whatever the date of its entries. */
 export interface KeyInformationView {
   banner: BannerView;
   sections: KeyInformationSectionView[];
   /** Null when it could not be loaded. */
   proof: ProofView | null;
+  /** Set if it could not be loaded because the network has no quorum. */
+  outage?: OutageCause;
   /** Some of the patient's records were erased; `listRemovedEntries` says whether any was a clinician's. */
   hasErasures?: boolean;
   /** The hex ids of the entries that are kept out of shares. */
@@ -187,9 +192,13 @@ export async function loadKeyInformation(
   } catch (error) {
     if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
     // Show the page without the key information rather than failing, and say that it is missing.
-    return await identityOnlyView(chart, 'unread');
+    const view = await identityOnlyView(chart, 'unread');
+    return error.reason === 'no-quorum' ? { ...view, outage: outageCause(chart, error) } : view;
   }
 }
+
+const outageCause = ({ share }: ChartAccess, { facts }: ClientError): OutageCause =>
+  share ? 'share' : facts['needs'] === 'keys' ? 'keys' : 'audit';
 
 function markPartialList(
   view: KeyInformationSectionView,

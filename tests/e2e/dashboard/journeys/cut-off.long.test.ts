@@ -10,6 +10,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, toHex, type CID } from '#crypto';
 import { emptyProfile, type PhrClient, type UploadedRecord } from '#client/sdk';
+import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { signalNode, startDevnetNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
 import { holdsBlock, holdsBytes } from '../../../support/packs.ts';
@@ -33,6 +34,8 @@ const WAIT = { timeout: WAIT_MS, interval: 500 };
 let fixture: DashboardFixture;
 /** Maria belongs to east and Omar to north; Alice, a doctor at north, treats both. */
 let maria: PhrClient, omar: PhrClient, alice: PhrClient;
+/** Alice's team cares for both. She opens Erna's record in the ward's browser before the cut, but not Petra's. */
+let erna: string, petra: string;
 let ward: Page;
 const written: UploadedRecord[] = [];
 const blocks = new Map<CID, Buffer>();
@@ -112,6 +115,23 @@ async function writeNote(page: Page, patient: PhrClient, text: string): Promise<
   await press(page, uiText('doctor.note.action'));
 }
 
+/** Moves the dates of the browser's cached rows back, and returns the age in days of its oldest keys. */
+const ageKeptRows = (days: number): Promise<number> =>
+  ward.evaluate(async (backMs) => {
+    const opening = indexedDB.open('phr-mesh');
+    await new Promise((done) => opening.addEventListener('success', done));
+    const transaction = opening.result.transaction('keyrings', 'readwrite');
+    const store = transaction.objectStore('keyrings');
+    const all = store.getAll();
+    all.addEventListener('success', () => {
+      for (const row of all.result) store.put({ ...row, savedAtMs: row.savedAtMs - backMs });
+    });
+    await new Promise((done) => transaction.addEventListener('complete', done));
+    opening.result.close();
+    const dates = all.result.flatMap((row) => (row.label ? row.savedAtMs : []));
+    return (Date.now() - Math.min(...dates)) / 86_400_000;
+  }, days * 86_400_000);
+
 beforeAll(async () => {
   fixture = await DashboardFixture.open('cut off', 27_300);
   maria = await admit('Maria', 'Keller', 'patient', 'east');
@@ -183,6 +203,34 @@ describe('before the partition', () => {
   });
 });
 
+describe('a team before the partition', () => {
+  it('a sign-in renews the keys of a patient whom the browser last unlocked weeks ago', async () => {
+    const administrators = fixture.node().administrators.map((name) => fixture.client(name));
+    const partner = await admit('Bruno', 'Falk', 'doctor', 'north');
+    const team = await foundTeam('Ward 4', await Promise.all(administrators), [alice, partner], {});
+    const enrol = async (given: string): Promise<string> => {
+      const profile = { given, family: 'Vogel', birthDate: '1941-03-02' };
+      const { patient } = await alice.cards.enrol({ profile, team, emergency: false });
+      await alice.createResource(
+        { resourceType: 'AllergyIntolerance', code: { text: 'Latex' } },
+        { patient },
+      );
+      return toHex(patient);
+    };
+    erna = await enrol('Erna');
+    await signInToHome(ward, 'alice', 'doctor');
+    await navigateAndWait(ward, `/doctor/patients/${erna}`);
+    await ward.getByText('Latex').first().waitFor();
+    await press(ward, uiText('shell.sign-out'));
+    await ageKeptRows(20);
+    await signInToHome(ward, 'alice', 'doctor');
+    await expect.poll(() => ageKeptRows(0), WAIT).toBeLessThan(1);
+    await press(ward, uiText('shell.sign-out'));
+    await ageKeptRows(20);
+    petra = await enrol('Petra');
+  });
+});
+
 describe('during the partition', () => {
   it('a passphrase works only on the known browser, even after the node restarts', async () => {
     await fixture.level();
@@ -197,6 +245,15 @@ describe('during the partition', () => {
     await signInWithForm(ward, 'alice', 'not her passphrase');
     await shown(ward, 'error.unreachable.known-device.message').waitFor();
     await signInToHome(ward, 'alice', 'doctor');
+  });
+
+  it("a team's patient opens with the kept keys, and another says why she does not", async () => {
+    await navigateAndWait(ward, `/doctor/patients/${erna}`);
+    await ward.getByText('Latex').first().waitFor();
+    await navigateAndWait(ward, `/doctor/patients/${petra}`);
+    await shown(ward, 'record.outage.keys').waitFor();
+    await ward.getByText('VOGEL, Petra').first().waitFor();
+    expect(await axeViolations(ward)).toEqual([]);
   });
 
   it('a chart reports a record that the node cannot fetch, and is otherwise complete', async () => {
