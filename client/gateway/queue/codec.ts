@@ -10,7 +10,7 @@ import {
 } from '#crypto';
 import { GatewayError } from '../gateway-error.ts';
 import { READING_FLAGS, type FlaggedReading, type ReadingFlag } from '../intake/device-reading.ts';
-import type { ReadingStream, StreamObject, StreamSample } from '../upload/stream.ts';
+import { OBJECT_KINDS, type ReadingStream, type StreamObject, type StreamSample } from '../upload/stream.ts';
 
 /**
  * Entries are converted to plain data for canonical CBOR, and every field is validated when they are read
@@ -69,7 +69,7 @@ export function decodeStreamObject(form: unknown): StreamObject {
     const map = expectMap(form, ['kind', 'stream', 'samples', 'covers', 'amends'], 'object');
     const amends = map.amends === null ? null : expectMap(map.amends, ['recordId', 'header'], 'amends');
     return {
-      kind: map.kind === 'day' ? 'day' : 'segment',
+      kind: OBJECT_KINDS.find((kind) => kind === map.kind) ?? 'segment',
       stream: decodeStream(map.stream),
       samples: expectList(map.samples, 0, LIST_MAX, 'samples').map(sampleOf),
       covers: expectList(map.covers, 0, LIST_MAX, 'covers').map((id) => expectBytes(id, 32, 'covers')),

@@ -10,6 +10,7 @@ import {
   PULSE_OXIMETRY,
   READING_TAG,
   RECORD_SYSTEM,
+  UCUM,
   type VitalSign,
 } from '#client/clinical';
 import type { UploadRecord } from '#client/sdk';
@@ -27,11 +28,10 @@ const CLAIMED_TIMES = 'urn:phr-mesh:claimed-times';
 const CODINGS_OF_SATURATION = '2708-6';
 
 /**
- * The number of keywords for each kind of object. A segment is indexed by its kind and by coarse value
- * ranges; the day object that replaces it uses fine ranges. Together with the `*` keyword, they fill an
- * anchor's padded tags (`TAG_PADDING`).
+ * Maximum keywords of a record, which leaves room for those of an alert. A provisional segment gets as many as
+ * a day, because it stays for good if nothing replaces it.
  */
-const KEYWORDS_OF = { segment: 16, day: 60 } as const;
+const KEYWORDS_MAX = 60;
 
 /** The readings that go into one object: those of one source, code and UTC day, with the same flags. */
 export interface ReadingStream {
@@ -49,13 +49,16 @@ export interface StreamSample {
   readonly claimedMs: number | null;
 }
 
-/** The contents of one record: a few minutes of a stream, or its whole day. */
+export const OBJECT_KINDS = ['spot', 'segment', 'day'] as const;
+
+/** The contents of one record: a single reading, a few minutes of a stream, or the merged segments of a day. */
 export interface StreamObject {
-  readonly kind: 'segment' | 'day';
+  readonly kind: (typeof OBJECT_KINDS)[number];
   readonly stream: ReadingStream;
   readonly samples: readonly StreamSample[];
-  /** The records whose readings are all contained in this one. A reader shows this one instead of them. */
+  /** The provisional records that this one replaces. */
   readonly covers: readonly Uint8Array[];
+  /** The record that this one restores, after a restart of the network lost its contents. */
   readonly amends: { readonly recordId: Uint8Array; readonly header: CID } | null;
 }
 
@@ -77,26 +80,28 @@ export function streamObservation(object: StreamObject, recordId: Uint8Array, pa
   const samples = object.samples.toSorted(byTime);
   const times = samples.map(({ timeMs }) => timeMs);
   const signs = vitalSignsForCode(stream.code) ?? [];
-  const sampled = signs.map((sign, i) => ({
-    code: { coding: codingsOf(sign) },
-    valueSampledData: sampledData(
-      sign,
-      times,
-      samples.map(({ values }) => values[i] ?? 0),
-      stream.flags,
-    ),
-  }));
-  const [single, ...more] = sampled;
+  const parts = signs.map((sign, i) => {
+    const column = samples.map(({ values }) => values[i] ?? 0);
+    return {
+      code: { coding: codingsOf(sign) },
+      ...(kind === 'spot'
+        ? { valueQuantity: quantity(sign, column[0] ?? 0, stream.flags) }
+        : { valueSampledData: sampledData(sign, times, column, stream.flags) }),
+    };
+  });
+  const [single, ...more] = parts;
   const body =
     more.length === 0 && single !== undefined
       ? single
-      : { code: { coding: [{ system: LOINC, ...BLOOD_PRESSURE_PANEL }] }, component: sampled };
+      : { code: { coding: [{ system: LOINC, ...BLOOD_PRESSURE_PANEL }] }, component: parts };
   const claimed = samples.flatMap(({ claimedMs }) => claimedMs ?? []);
+  // Readers of release 0.5.0 and earlier take any tag but these two for a doubt about the reading.
+  const form = kind === 'day' ? 'day' : 'segment';
   return {
     resourceType: 'Observation',
     id: toHex(recordId),
     meta: {
-      tag: [kind, ...stream.flags.filter((flag) => !flag.endsWith('-range'))].map((code) => ({
+      tag: [form, ...stream.flags.filter((flag) => !flag.endsWith('-range'))].map((code) => ({
         system: READING_TAG,
         code,
       })),
@@ -107,7 +112,9 @@ export function streamObservation(object: StreamObject, recordId: Uint8Array, pa
       { coding: [{ system: OBSERVATION_CATEGORY, code: GATEWAY_CATEGORY, display: 'Vital Signs' }] },
     ],
     subject: { type: 'Patient', identifier: { system: PERSON_SYSTEM, value: toHex(patient) } },
-    effectivePeriod: { start: isoOf(times[0]), end: isoOf(times.at(-1)) },
+    ...(kind === 'spot'
+      ? { effectiveDateTime: isoOf(times[0]) }
+      : { effectivePeriod: { start: isoOf(times[0]), end: isoOf(times.at(-1)) } }),
     device: { identifier: { system: SOURCE_SYSTEM, value: stream.source } },
     ...(covers.length === 0
       ? {}
@@ -119,6 +126,11 @@ export function streamObservation(object: StreamObject, recordId: Uint8Array, pa
         }),
     ...body,
   };
+}
+
+function quantity({ unit, ucum }: VitalSign, value: number, flags: readonly ReadingFlag[]) {
+  const comparator = flags.includes('below-range') ? '<' : flags.includes('above-range') && '>';
+  return { value, ...(comparator && { comparator }), unit, system: UCUM, code: ucum };
 }
 
 /** FHIR writes `L` or `U` for a sample beyond the sensor's range. Every value of such a stream is that limit. */
@@ -167,14 +179,13 @@ export function streamUploadRecord(
     `day:${stream.day}`,
     `source:${stream.source}`,
   ];
-  const keywordsMax = KEYWORDS_OF[kind];
-  const about = { category: GATEWAY_CATEGORY, month, keywordsMax: keywordsMax - own.length };
+  const about = { category: GATEWAY_CATEGORY, month, keywordsMax: KEYWORDS_MAX - own.length };
   const keywords = [...own, ...keywordsOf(observation, about)];
   return {
     resource: new TextEncoder().encode(JSON.stringify(observation)),
     category: GATEWAY_CATEGORY,
     month,
-    keywords: [...new Set(keywords)].slice(0, keywordsMax),
+    keywords: [...new Set(keywords)].slice(0, KEYWORDS_MAX),
     nonce,
     ...(amends === null ? {} : { amends }),
   };

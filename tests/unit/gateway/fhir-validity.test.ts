@@ -37,6 +37,19 @@ describe("two external validators accept a gateway's output as FHIR R4", () => {
       'blood pressure',
       { ...segment, stream: { ...stream, code: '85354-9' }, samples: [sample(0, [120, 80])] },
     ],
+    [
+      'a spot pressure',
+      { ...segment, kind: 'spot', stream: { ...stream, code: '85354-9' }, samples: [sample(0, [120, 80])] },
+    ],
+    [
+      'a spot weight with a wrong clock',
+      {
+        ...segment,
+        kind: 'spot',
+        stream: { ...stream, code: '29463-7', flags: ['clock'] },
+        samples: [sample(0, [71.5], 0)],
+      },
+    ],
     ['saturation', { ...segment, stream: { ...stream, code: '2708-6' }, samples: [sample(0, [97])] }],
     [
       'a flagged stream with claimed times',
