@@ -25,10 +25,7 @@ import { RoundRobin } from './upload/round-robin.ts';
 
 /** The time between segments while a doctor is viewing the patient. */
 export const SEGMENT_MS_DEFAULT = 2 * MINUTE_MS;
-/**
- * The time between segments while nobody is viewing. Including the day object, one day of one stream costs
- * the ledger four keys and under 5 kB.
- */
+/** The time between segments while nobody is viewing. */
 export const QUIET_MS_DEFAULT = 6 * HOUR_MS;
 const TICK_MS = 1_000;
 /** Staggers the lanes' first requests, because each signs in and a node limits sign-ins per address. */
@@ -144,6 +141,7 @@ export class Gateway {
     const directory = institution?.directory ?? first?.gatewayDirectory;
     if (directory === undefined) throw new GatewayError('not-enrolled');
     this.#directory = directory;
+    QueueDatabase.markRestored(join(this.#directory, QUEUE_FILE));
     this.#file = new QueueDatabase(join(this.#directory, QUEUE_FILE));
     const sources = init.clock ?? { wall: () => Date.now(), monotonic: () => performance.now() };
     this.#clock = new GatewayClock(sources, this.#file.number('time') ?? 0);
@@ -424,7 +422,8 @@ export class Gateway {
   }
 
   #ask(lane: GatewayLane): void {
-    if (!this.#ended.signal.aborted && !this.#retries.has(lane)) this.#line.enqueue(lane);
+    if (this.#ended.signal.aborted) return;
+    if (!this.#retries.has(lane) || lane.canSendMore) this.#line.enqueue(lane);
   }
 
   async #turn(lane: GatewayLane): Promise<boolean> {
@@ -442,6 +441,7 @@ export class Gateway {
         this.#retries.delete(lane);
         this.#line.enqueue(lane);
       };
+      clearTimeout(this.#retries.get(lane));
       this.#retries.set(lane, setTimeout(again, retryMs(lane.failures)));
     }
     return false;

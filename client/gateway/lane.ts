@@ -14,6 +14,7 @@ import type { QueueDatabase } from './queue/database.ts';
 import type { FlaggedReading } from './intake/device-reading.ts';
 import { requeueLost } from './upload/restart-repair.ts';
 import { Segmenter } from './upload/segmenter.ts';
+import { unmerge } from './upload/unmerge.ts';
 import { QueueUploader } from './upload/uploader.ts';
 import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
@@ -74,6 +75,7 @@ export class GatewayLane {
   readonly #hurried = new RunThrottle();
   #limits: WriterLimits = { limits: {} };
   #remindedMs = Number.NEGATIVE_INFINITY;
+  #isUnmerged = false;
 
   constructor(init: GatewayLaneInit) {
     const { enrolment, backend, file, clock, fetch, onAnchored } = init;
@@ -115,7 +117,7 @@ export class GatewayLane {
       isRepairDue: () => this.#isRepairDue,
       limits: (signal) => this.#fetchLimits(signal),
       monotonic: init.monotonic,
-      settle: () => this.#segmenter.settle(clock.now()),
+      segmenter: this.#segmenter,
       ...(onAnchored === undefined ? {} : { onAnchored }),
     });
   }
@@ -140,6 +142,11 @@ export class GatewayLane {
   /** Whether the lane has nothing left to send. */
   get isEmpty(): boolean {
     return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;
+  }
+
+  /** Whether it has new objects, and its last failure concerned only some older ones. */
+  get canSendMore(): boolean {
+    return this.#sender.isHolding && this.queue.count('ready') > 0;
   }
 
   /** Whether the received readings should be sealed now; see `FlushPolicy`. */
@@ -184,13 +191,9 @@ export class GatewayLane {
     this.#flushPolicy.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
   }
 
-  /**
-   * Readings of a finished day that are still unsent go into its day object instead of being sent as a
-   * segment.
-   */
+  /** Merges the days that are over, with their readings that are still unsent. */
   compact(nowMs: number): void {
-    if (!this.#segmenter.hasDue(nowMs)) return;
-    this.segment(nowMs);
+    if (this.queue.waitingObjects === 0 && this.#segmenter.hasDue(nowMs)) this.segment(nowMs);
     this.#segmenter.compact(nowMs);
   }
 
@@ -223,6 +226,8 @@ export class GatewayLane {
 
   /** Sends a batch. @returns whether there may be more */
   async send(signal: AbortSignal): Promise<boolean> {
+    if (!this.#isUnmerged) await unmerge({ queue: this.queue, client: this.#client }, signal);
+    this.#isUnmerged = true;
     if (this.#isRepairDue) await this.#repair(signal);
     return await this.#sender.sendTurn(signal);
   }
@@ -235,10 +240,7 @@ export class GatewayLane {
   async #repair(signal: AbortSignal): Promise<void> {
     const { queue } = this;
     const { term = 0 } = this.#client.vault;
-    const readings = await requeueLost(
-      { queue, client: this.#client, patient: fromHex(this.patient) },
-      signal,
-    );
+    const readings = await requeueLost({ queue, client: this.#client }, signal);
     queue.transaction(() => queue.setNumber('repaired', term));
     if (queue.anchoredObjects > 0) this.#onRestart(readings);
   }

@@ -78,13 +78,13 @@ export class QueueDatabase extends SqliteFile {
   }
 
   /**
-   * Prepares a queue that comes from a backup. Any of its objects may have been sent since, and readings that
-   * were added to such an object would be taken for stored.
+   * Prepares a queue that may come from a backup or a copied folder, which is any queue at a start. Its objects
+   * may have been sent since, and readings that were added to such an object would be taken for stored.
    */
   static markRestored(file: string): void {
     const queue = new QueueDatabase(file);
     try {
-      queue.run("UPDATE objects SET state = 'sending' WHERE state = 'ready'");
+      queue.transaction(() => queue.run("UPDATE objects SET state = 'sending' WHERE state = 'ready'"));
     } finally {
       queue.close();
     }

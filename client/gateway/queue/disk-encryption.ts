@@ -39,6 +39,11 @@ export class DiskCipher {
 
   /** A stable pseudonym of 32 hex digits for a name that must not be stored on disk. */
   pseudonym(name: string): string {
-    return toHex(prf(DOMAIN.gatewayDisk, this.#nameKey, utf8(name)).subarray(0, 16));
+    return toHex(this.digest(name).subarray(0, 16));
+  }
+
+  /** A keyed hash of 32 bytes. */
+  digest(name: string): Uint8Array {
+    return prf(DOMAIN.gatewayDisk, this.#nameKey, utf8(name));
   }
 }

@@ -9,7 +9,7 @@ import {
 } from './codec.ts';
 import type { QueueDatabase } from './database.ts';
 import type { CounterGaps, SourceCounters } from '../intake/source-counters.ts';
-import { streamKey, type StreamObject, type StreamSample } from '../upload/stream.ts';
+import { streamKey, type ReadingStream, type StreamObject } from '../upload/stream.ts';
 
 /** The queue size at which no more readings are accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
@@ -18,9 +18,10 @@ export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
  * - `sending`: an upload has begun, so the ledger may have it.
  * - `anchored`: the ledger has it.
  * - `provisional`: the ledger has it until the next permanent upload replaces it.
- * - `merged`: it is never sent, because a day object contains its readings.
+ * - `replacing`: it holds the readings of provisional objects and no others, so deleting it loses nothing.
+ * - `merged`: left by a gateway of release 0.5.0 or earlier; see `unmerge.ts`.
  */
-const STATES = ['ready', 'sending', 'anchored', 'provisional', 'merged'] as const;
+const STATES = ['ready', 'sending', 'anchored', 'provisional', 'replacing', 'merged'] as const;
 export type QueuedObjectState = (typeof STATES)[number];
 
 /** The numbers stored for each lane. `repaired` is the last term for which lost objects were requeued. */
@@ -40,11 +41,20 @@ export interface QueuedObject {
 }
 
 export interface NewQueuedObject {
-  /** 32 random bytes. */
+  /** 32 unpredictable bytes. */
   readonly nonce: Uint8Array;
   readonly object: StreamObject;
-  /** When its stream is to be compacted. */
+  /** When its stream is to be merged. */
   readonly dueMs: number;
+  readonly state?: 'ready' | 'replacing';
+}
+
+/** The size of a lane's provisional objects. */
+export interface ProvisionalSize {
+  readonly objects: number;
+  readonly bytes: number;
+  /** The pseudonyms of their streams. */
+  readonly streams: ReadonlySet<string>;
 }
 
 /**
@@ -133,21 +143,27 @@ export class EnrolmentQueue {
     this.#file.run('DELETE FROM intake WHERE lane = ? AND seq <= ?', this.lane, seq);
   }
 
-  /** Queues an object. Call it within a transaction. @returns its sequence number */
-  add({ nonce, object, dueMs }: NewQueuedObject): number {
-    const { lastInsertRowid } = this.#file.run(
+  /** A nonce that is always the same for this name, and that only this enrolment can compute. */
+  nonceFor(name: string): Uint8Array {
+    return this.#seal.digest(`nonce:${name}`);
+  }
+
+  /** Queues an object, unless the queue has its nonce already. Call it within a transaction. */
+  add({ nonce, object, dueMs, state = 'ready' }: NewQueuedObject): void {
+    const { changes } = this.#file.run(
       `INSERT INTO objects (lane, source, nonce, stream, kind, state, due, month, box)
-         VALUES (?, ?, ?, ?, ?, 'ready', ?, ?, ?)`,
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (nonce) DO NOTHING`,
       this.lane,
       this.#seal.pseudonym(object.stream.source),
       nonce,
       this.#seal.pseudonym(streamKey(object.stream)),
       object.kind,
+      state,
       dueMs,
       object.stream.day.slice(0, 7),
       this.#seal.seal(`object:${toHex(nonce)}`, encodeStreamObject(object)),
     );
-    return Number(lastInsertRowid);
+    if (changes === 0) this.addWaiting(object.stream, -object.samples.length);
   }
 
   /** Replaces the contents of a queued object. Call it within a transaction. */
@@ -170,44 +186,51 @@ export class EnrolmentQueue {
    * A month's unsent objects, interleaved by source: each source's oldest first, then each source's second,
    * and so on.
    */
-  waiting(month: string, limit: number): QueuedObject[] {
+  waiting(month: string, limit: number, except: readonly number[]): QueuedObject[] {
     return this.#objects(
       `SELECT o.* FROM objects AS o JOIN (
            SELECT seq, row_number() OVER (PARTITION BY source ORDER BY seq) AS turn FROM objects
              WHERE lane = ? AND state IN ('ready', 'sending') AND month = ?
+               AND seq NOT IN (SELECT value FROM json_each(?))
          ) AS t ON t.seq = o.seq ORDER BY t.turn, o.seq LIMIT ?`,
       this.lane,
       month,
+      JSON.stringify(except),
       limit,
     );
   }
 
   get waitingObjects(): number {
+    return this.count('ready') + this.count('sending') + this.count('replacing');
+  }
+
+  count(state: QueuedObjectState): number {
     return this.#file.count(
-      "SELECT count(*) AS n FROM objects WHERE lane = ? AND state IN ('ready', 'sending')",
+      'SELECT count(*) AS n FROM objects WHERE lane = ? AND state = ?',
       this.lane,
+      state,
     );
   }
 
-  /**
-   * Whether a permanent object is waiting: a day object, or one that contains the readings of provisional
-   * objects. Its first upload replaces all provisional records.
-   */
-  get isSettling(): boolean {
-    const row = this.#file.get(
-      `SELECT 1 AS n FROM objects AS o WHERE lane = ? AND state IN ('ready', 'sending') AND (kind = 'day' OR seq IN
-         (SELECT covered FROM objects WHERE lane = o.lane AND state = 'provisional')) LIMIT 1`,
-      this.lane,
-    );
-    return row !== undefined;
+  /** The objects in this state, oldest first. */
+  list(state: 'provisional' | 'replacing'): QueuedObject[] {
+    return this.#objects('SELECT * FROM objects WHERE lane = ? AND state = ? ORDER BY seq', this.lane, state);
   }
 
-  /** The provisional objects that no other object covers, oldest first. */
-  provisional(): QueuedObject[] {
-    return this.#objects(
-      "SELECT * FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL ORDER BY seq",
+  at(seq: number): QueuedObject | undefined {
+    return this.#objects('SELECT * FROM objects WHERE seq = ?', seq)[0];
+  }
+
+  get provisionalSize(): ProvisionalSize {
+    const rows = this.#file.all(
+      "SELECT stream, length(box) AS bytes FROM objects WHERE lane = ? AND state = 'provisional'",
       this.lane,
     );
+    return {
+      objects: rows.length,
+      bytes: rows.reduce((sum, row) => sum + Number(row['bytes']), 0),
+      streams: new Set(rows.map((row) => String(row['stream']))),
+    };
   }
 
   /** The months that have provisional objects. */
@@ -217,19 +240,22 @@ export class EnrolmentQueue {
       .map((row) => String(row['month']));
   }
 
-  /**
-   * Marks the provisional objects as permanent, because nothing replaced them. Call it within a transaction.
-   */
-  keepProvisional(): void {
-    this.#file.run(
-      "UPDATE objects SET state = 'anchored' WHERE lane = ? AND state = 'provisional'",
-      this.lane,
-    );
+  /** The streams whose provisional objects are due to be merged. */
+  dueStreams(nowMs: number): string[] {
+    return this.#file
+      .all(
+        "SELECT DISTINCT stream FROM objects WHERE lane = ? AND state = 'provisional' AND due <= ?",
+        this.lane,
+        nowMs,
+      )
+      .map((row) => String(row['stream']));
   }
 
-  get provisionalObjects(): number {
-    return this.#file.count(
-      "SELECT count(*) AS n FROM objects WHERE lane = ? AND state = 'provisional' AND covered IS NULL",
+  /** Leaves the provisional objects on the ledger for good. Call it within a transaction. */
+  keepProvisional(): void {
+    this.#deleteAll('replacing');
+    this.#file.run(
+      "UPDATE objects SET state = 'anchored' WHERE lane = ? AND state = 'provisional'",
       this.lane,
     );
   }
@@ -239,29 +265,19 @@ export class EnrolmentQueue {
   }
 
   /** The stream's segment whose upload has not begun, and which can therefore still grow. */
-  unsentSegment(name: string): QueuedObject | undefined {
+  unsentSegment(stream: ReadingStream): QueuedObject | undefined {
     return this.#objects(
-      `SELECT * FROM objects WHERE stream = ? AND kind = 'segment' AND state = 'ready' AND covered IS NULL
-         ORDER BY seq DESC LIMIT 1`,
-      this.#seal.pseudonym(name),
+      "SELECT * FROM objects WHERE stream = ? AND kind = 'segment' AND state = 'ready' ORDER BY seq DESC LIMIT 1",
+      this.#seal.pseudonym(streamKey(stream)),
     )[0];
   }
 
-  /** The samples of a waiting object, excluding those that another object uploads. */
-  newSamples({ seq, object }: QueuedObject): readonly StreamSample[] {
-    const covered = (state: string): StreamSample[] =>
-      this.#objects(`SELECT * FROM objects WHERE covered = ? AND state ${state}`, seq).flatMap(
-        (one) => one.object.samples,
-      );
-    if (object.kind === 'day') return covered("= 'merged'");
-    if (object.covers.length === 0) return object.samples;
-    const known = new Set(covered("<> 'merged'").map(({ timeMs, values }) => [timeMs, ...values].join()));
-    return object.samples.filter(({ timeMs, values }) => !known.has([timeMs, ...values].join()));
-  }
-
-  /** Marks objects as `merged`, so that they are not sent. Call it within a transaction. */
-  merge(objects: readonly QueuedObject[]): void {
-    for (const { seq } of objects) this.#file.run("UPDATE objects SET state = 'merged' WHERE seq = ?", seq);
+  /** The number of a stream's readings that have an object of their own. */
+  spotsOf(stream: ReadingStream): number {
+    return this.#file.count(
+      "SELECT count(*) AS n FROM objects WHERE stream = ? AND kind = 'spot'",
+      this.#seal.pseudonym(streamKey(stream)),
+    );
   }
 
   /**
@@ -272,135 +288,98 @@ export class EnrolmentQueue {
     for (const { seq } of objects) this.#file.run("UPDATE objects SET state = 'sending' WHERE seq = ?", seq);
   }
 
-  /** Marks an object as anchored, and deletes the objects that it covers. Call it within a transaction. */
-  markAnchored(
-    { seq, stream, object }: QueuedObject,
-    header: CID,
-    state: 'anchored' | 'provisional' = 'anchored',
-  ): void {
-    this.#file.run('UPDATE objects SET state = ?, header = ? WHERE seq = ?', state, header.toString(), seq);
+  /** Notes that the ledger has an object. Call it within a transaction. */
+  markAnchored({ seq, state, object }: QueuedObject, header: CID, isProvisional = false): void {
+    this.#file.run(
+      'UPDATE objects SET state = ?, header = ? WHERE seq = ?',
+      isProvisional ? 'provisional' : 'anchored',
+      header.toString(),
+      seq,
+    );
     this.setNumber('anchored', this.anchoredObjects + 1);
-    if (object.kind === 'segment') {
-      // The readings that came from provisional objects were already counted as sent.
-      const before = this.#objects("SELECT * FROM objects WHERE covered = ? AND state = 'provisional'", seq);
-      const known = before.reduce((sum, one) => sum + one.object.samples.length, 0);
-      this.#noteSent(object, known);
-      this.#file.run("DELETE FROM objects WHERE covered = ? AND state = 'provisional'", seq);
-      return;
-    }
-    const merged = this.#objects("SELECT * FROM objects WHERE covered = ? AND state = 'merged'", seq);
-    for (const one of merged) this.#noteSent(one.object);
-    this.#file.run('DELETE FROM objects WHERE covered = ?', seq);
-    this.#file.run("DELETE FROM objects WHERE stream = ? AND kind = 'day' AND seq < ?", stream, seq);
+    // A replacement removes the provisional records, and any other anchor outdates a waiting replacement.
+    this.#deleteAll(state === 'replacing' ? 'provisional' : 'replacing');
+    if (state !== 'replacing') this.addWaiting(object.stream, -object.samples.length);
   }
 
   /** The objects that the ledger acknowledged, without their readings. */
   sent(): Pick<QueuedObject, 'seq' | 'recordId'>[] {
     return this.#file
       .all(
-        "SELECT seq, nonce FROM objects WHERE lane = ? AND state IN ('anchored', 'provisional')",
+        `SELECT seq, nonce FROM objects
+           WHERE lane = ? AND state IN ('anchored', 'provisional') AND coalesce(covered, 0) = 0`,
         this.lane,
       )
       .map((row) => ({ seq: Number(row['seq']), recordId: this.#recordIdOf(bytesOf(row['nonce'])) }));
   }
 
-  /** Sequence numbers of the unsent day objects. */
-  waitingDays(): number[] {
+  /**
+   * Requeues an object that the network has lost. Call it within a transaction.
+   * @param lost its `nonce` and `amends` may have been changed, to make it a new record
+   */
+  sendAgain(lost: QueuedObject): void {
+    const { seq, nonce, object } = lost;
+    this.#file.run(
+      "UPDATE objects SET state = 'sending', header = NULL, nonce = ? WHERE seq = ?",
+      nonce,
+      seq,
+    );
+    this.replace(lost, object);
+    this.addWaiting(object.stream, object.samples.length);
+  }
+
+  /** Changes the count of the readings that the ledger does not have yet. Call it within a transaction. */
+  addWaiting({ source }: ReadingStream, readings: number): void {
+    this.#file.run(
+      'UPDATE counters SET waiting = max(0, waiting + ?) WHERE lane = ? AND source = ?',
+      readings,
+      this.lane,
+      this.#seal.pseudonym(source),
+    );
+  }
+
+  /** Call it within a transaction. */
+  delete({ seq }: QueuedObject): void {
+    this.#file.run('DELETE FROM objects WHERE seq = ?', seq);
+  }
+
+  /** Deletes the stored objects that are too old to be sent again. Call it within a transaction. */
+  forget(dueBeforeMs: number): void {
+    this.#file.run(
+      "DELETE FROM objects WHERE lane = ? AND state = 'anchored' AND due < ?",
+      this.lane,
+      dueBeforeMs,
+    );
+  }
+
+  /** The waiting objects into which an earlier release copied others, newest first. */
+  mergedObjects(): number[] {
     return this.#file
       .all(
-        "SELECT seq FROM objects WHERE lane = ? AND kind = 'day' AND state IN ('ready', 'sending')",
+        `SELECT seq FROM objects WHERE lane = ?1 AND state IN ('ready', 'sending')
+           AND seq IN (SELECT covered FROM objects WHERE lane = ?1) ORDER BY seq DESC`,
         this.lane,
       )
       .map((row) => Number(row['seq']));
   }
 
-  at(seq: number): QueuedObject | undefined {
-    return this.#objects('SELECT * FROM objects WHERE seq = ?', seq)[0];
+  /** The objects that an earlier release copied into this one. */
+  partsOf({ seq }: QueuedObject): QueuedObject[] {
+    return this.#objects('SELECT * FROM objects WHERE lane = ? AND covered = ?', this.lane, seq);
   }
 
-  /** Call it within a transaction. */
-  markProvisional(seq: number): void {
-    this.#file.run("UPDATE objects SET state = 'provisional' WHERE seq = ?", seq);
-  }
-
-  /**
-   * Requeues an object that the network has lost, unless another object covers it. Call it within a
-   * transaction.
-   * @param nonce makes it a new record that replaces the lost one
-   * @returns the number of readings that were requeued
-   */
-  sendAgain(seq: number, nonce?: Uint8Array): number {
-    const [lost] = this.#objects('SELECT * FROM objects WHERE seq = ? AND coalesce(covered, 0) = 0', seq);
-    if (lost === undefined) return 0;
-    const { object, recordId, header } = lost;
-    // Use `sending` instead of `ready`: a ready segment may still grow, but other objects may already list
-    // this id as covered.
+  /** Makes those objects independent again. Call it within a transaction. */
+  releaseParts({ seq }: QueuedObject): void {
     this.#file.run(
-      "UPDATE objects SET state = 'sending', header = NULL, nonce = ? WHERE seq = ?",
-      nonce ?? lost.nonce,
+      `UPDATE objects SET covered = NULL, state = iif(state = 'merged', 'sending', state)
+         WHERE lane = ? AND covered = ?`,
+      this.lane,
       seq,
     );
-    const successor =
-      object.kind === 'day'
-        ? { amends: header && { recordId, header } }
-        : { covers: [...object.covers, recordId] };
-    if (nonce !== undefined) this.replace({ ...lost, nonce }, { ...object, ...successor });
-    if (object.kind === 'segment')
-      this.#file.run(
-        'UPDATE counters SET waiting = waiting + ? WHERE lane = ? AND source = ?',
-        object.samples.length,
-        this.lane,
-        this.#seal.pseudonym(object.stream.source),
-      );
-    return object.samples.length;
   }
 
-  #noteSent({ samples, stream }: StreamObject, known = 0): void {
-    this.#file.run(
-      'UPDATE counters SET waiting = max(0, waiting - ?) WHERE lane = ? AND source = ?',
-      samples.length - known,
-      this.lane,
-      this.#seal.pseudonym(stream.source),
-    );
-  }
-
-  /**
-   * The streams that are due for compaction: they have uncovered segments, and no day object waiting to be
-   * anchored.
-   */
-  dueStreams(nowMs: number, limit: number): string[] {
-    const rows = this.#file.all(
-      `SELECT DISTINCT stream FROM objects AS o
-         WHERE lane = ? AND kind = 'segment' AND covered IS NULL AND due <= ?
-         AND NOT EXISTS (SELECT 1 FROM objects AS d WHERE d.stream = o.stream AND d.kind = 'day' AND d.state <> 'anchored')
-       LIMIT ?`,
-      this.lane,
-      nowMs,
-      limit,
-    );
-    return rows.map((row) => String(row['stream']));
-  }
-
-  /** The day object and the uncovered segments of a stream, oldest first. */
-  ofStream(stream: string): QueuedObject[] {
-    return this.#objects('SELECT * FROM objects WHERE stream = ? AND covered IS NULL ORDER BY seq', stream);
-  }
-
-  /**
-   * Records that the object `by` contains the readings of the objects in `seqs`. Call it within a
-   * transaction.
-   */
-  cover(seqs: readonly number[], by: number): void {
-    for (const seq of seqs) this.#file.run('UPDATE objects SET covered = ? WHERE seq = ?', by, seq);
-  }
-
-  /** Deletes day objects that are too old for late readings to amend. Call it within a transaction. */
-  forgetDays(dueBeforeMs: number): void {
-    this.#file.run(
-      "DELETE FROM objects WHERE lane = ? AND state = 'anchored' AND due < ? AND (kind = 'day' OR covered = 0)",
-      this.lane,
-      dueBeforeMs,
-    );
+  #deleteAll(state: QueuedObjectState): void {
+    this.#file.run('DELETE FROM objects WHERE lane = ? AND state = ?', this.lane, state);
   }
 
   #objects(sql: string, ...values: (string | number)[]): QueuedObject[] {

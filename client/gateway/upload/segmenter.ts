@@ -1,5 +1,6 @@
 import { RECORD_NONCE_BYTES } from '#crypto';
-import { READING_BEHIND_MS_MAX } from '../intake/device-reading.ts';
+import { isSpotMeasure } from '#client/clinical';
+import { READING_BEHIND_MS_MAX, type FlaggedReading } from '../intake/device-reading.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
 import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
 import {
@@ -11,180 +12,151 @@ import {
   type StreamSample,
 } from './stream.ts';
 
+/** The maximum number of objects in an upload, which is what one anchor holds. */
+export const OBJECTS_MAX = 64;
 /** Maximum number of messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;
-/**
- * FHIR limits a string to 1 MB, and a day at 1 Hz has 86,400 readings. Readings beyond the limit stay in
- * their segments.
- */
-export const SAMPLES_PER_DAY_OBJECT_MAX = 100_000;
-const STREAMS_MAX = 16;
+/** FHIR limits a string to 1 MB, and a day at 1 Hz has 86,400 readings. */
+const SAMPLES_PER_OBJECT_MAX = 100_000;
+/** Enough for an ambulatory cuff, at one reading every 15 minutes. More come from a monitor, and go into segments. */
+const SPOTS_PER_DAY_MAX = 100;
+/** How long a stored object stays in the queue, in case a restart of the network loses it. */
+const KEPT_MS = 2 * READING_BEHIND_MS_MAX;
 
 export interface SegmenterInit {
   readonly queue: EnrolmentQueue;
   readonly random: (length: number) => Uint8Array;
-  /** The delay before a stream is compacted, after its day ends or after late readings. */
+  /** The delay before a stream is merged, after its day ends or after late readings. */
   readonly graceMs: number;
 }
 
-type NewSegment = Pick<StreamObject, 'stream' | 'samples'> & Partial<Pick<StreamObject, 'covers'>>;
+interface StreamReadings {
+  readonly stream: ReadingStream;
+  readonly readings: FlaggedReading[];
+}
 
 /**
- * Turns messages into segments, merges a stream's unsent segments, and compacts a finished day's segments
- * into one object.
+ * Turns messages into objects, and merges the provisional ones. A permanent record belongs to the chart, where people
+ * may erase, withhold or correct it, so its readings are never written again. Late readings get a record of their own.
  */
 export class Segmenter {
   readonly #init: SegmenterInit;
+  #isCompacting = false;
 
   constructor(init: SegmenterInit) {
     this.#init = init;
   }
 
-  /** Puts all pending messages into segments, one per stream. @returns the number of segments */
+  /** Puts all pending messages into objects. @returns the number of their streams */
   cut(nowMs: number): number {
-    let segments = 0;
+    let count = 0;
     for (;;) {
       const { queue } = this.#init;
       const rows = queue.intake(MESSAGES_MAX);
       const last = rows.at(-1);
-      if (last === undefined) return segments;
+      if (last === undefined) return count;
       const streams = streamsOf(rows.map(({ entry }) => entry));
       queue.transaction(() => {
-        for (const found of streams) this.#addSegment(found, nowMs);
+        for (const found of streams) this.#add(found, nowMs);
         queue.dropIntake(last.seq);
+        queue.forget(nowMs - KEPT_MS);
       });
-      segments += streams.length;
+      count += streams.length;
     }
   }
 
-  /** @returns its sequence number in the queue */
-  #addSegment({ stream, samples, covers = [] }: NewSegment, nowMs: number): number {
+  #add({ stream, readings }: StreamReadings, nowMs: number): void {
     const { queue, random, graceMs } = this.#init;
-    const waiting = queue.unsentSegment(streamKey(stream));
-    const all = [...(waiting?.object.samples ?? []), ...samples];
-    if (waiting && all.length <= SAMPLES_PER_DAY_OBJECT_MAX) {
-      queue.replace(waiting, {
-        ...waiting.object,
-        samples: all,
-        covers: [...waiting.object.covers, ...covers],
-      });
-      return waiting.seq;
-    }
-    const object: StreamObject = { kind: 'segment', stream, samples, covers, amends: null };
     const dueMs = Math.max(streamDayEndMs(stream), nowMs) + graceMs;
-    return queue.add({ nonce: random(RECORD_NONCE_BYTES), object, dueMs });
+    const add = (nonce: Uint8Array, kind: StreamObject['kind'], samples: readonly StreamSample[]): void =>
+      queue.add({ nonce, object: { kind, stream, samples, covers: [], amends: null }, dueMs });
+    if (isSpotMeasure(stream.code) && queue.spotsOf(stream) + readings.length <= SPOTS_PER_DAY_MAX) {
+      // The id follows from the reading, so the ledger refuses it if a restored gateway sends it again.
+      for (const reading of readings) add(queue.nonceFor(nameOf(stream, reading)), 'spot', [reading]);
+      return;
+    }
+    const waiting = queue.unsentSegment(stream);
+    const samples = [...(waiting?.object.samples ?? []), ...readings];
+    if (waiting && samples.length <= SAMPLES_PER_OBJECT_MAX)
+      queue.replace(waiting, { ...waiting.object, samples });
+    else add(random(RECORD_NONCE_BYTES), 'segment', readings);
   }
 
-  /** Moves the readings of all provisional segments into permanent ones, one for each stream. */
-  settle(nowMs: number): void {
-    const { queue } = this.#init;
-    queue.transaction(() => {
-      const streams = Map.groupBy(queue.provisional(), ({ stream }) => stream);
-      for (const segments of streams.values()) {
-        for (const part of partsOf(segments)) {
-          const [first] = part;
-          if (first === undefined) continue;
-          const samples = part.flatMap(({ object }) => object.samples);
-          const covers = part.map(({ recordId }) => recordId);
-          const seq = this.#addSegment({ stream: first.object.stream, samples, covers }, nowMs);
-          queue.cover(
-            part.map((one) => one.seq),
-            seq,
-          );
-        }
-      }
-    });
-  }
-
-  /** Whether there is a stream to compact. */
+  /** Whether a stream's day is over, so that its provisional objects are to be merged. */
   hasDue(nowMs: number): boolean {
-    return this.#init.queue.dueStreams(nowMs, 1).length > 0;
+    return this.#init.queue.dueStreams(nowMs).length > 0;
+  }
+
+  /** Merges if a day is over. Unsent objects may belong to that day, so it waits for them; see `resume`. */
+  compact(nowMs: number): void {
+    this.#isCompacting = true;
+    this.resume(nowMs);
+  }
+
+  /** Goes on with `compact`, once nothing is unsent or the rest cannot be sent. */
+  resume(nowMs: number, { despiteUnsent = false } = {}): void {
+    if (!this.#isCompacting || (this.#init.queue.waitingObjects > 0 && !despiteUnsent)) return;
+    this.#isCompacting = false;
+    if (this.hasDue(nowMs)) this.merge(nowMs);
   }
 
   /**
-   * Builds the day object of every stream that is due. If a stream already has one, a new version amends it
-   * with the late readings.
-   *
-   * @returns the number of objects built
+   * Queues the objects that replace the provisional ones: a day object for each stream that is due, and a segment for
+   * each other. The first anchor removes every provisional record, so these stay if one anchor cannot hold the result.
    */
-  compact(nowMs: number): number {
-    const { queue } = this.#init;
-    let made = 0;
-    for (const stream of queue.dueStreams(nowMs, STREAMS_MAX)) {
-      queue.transaction(() => {
-        if (this.#compactStream(queue.ofStream(stream), nowMs)) made += 1;
-      });
-    }
-    queue.transaction(() => queue.forgetDays(nowMs - 2 * READING_BEHIND_MS_MAX));
-    return made;
-  }
-
-  #compactStream(objects: readonly QueuedObject[], nowMs: number): boolean {
+  merge(nowMs: number): void {
     const { queue, random } = this.#init;
-    const day = objects.findLast(({ object }) => object.kind === 'day');
-    const segments = objects.filter(({ object }) => object.kind === 'segment');
-    const [first] = segments;
-    if (first === undefined) return false;
-    const samples = [...(day?.object.samples ?? [])];
-    const taken: QueuedObject[] = [];
-    for (const segment of segments) {
-      if (samples.length + segment.object.samples.length > SAMPLES_PER_DAY_OBJECT_MAX) break;
-      samples.push(...segment.object.samples);
-      taken.push(segment);
-    }
-    const left = segments
-      .slice(taken.length)
-      .filter(({ state }) => state !== 'provisional')
-      .map(({ seq }) => seq);
-    // These segments will not be compacted. Mark them as covered by 0, an unused sequence number, to exclude
-    // them from later compaction.
-    queue.cover(left, 0);
-    if (taken.length === 0) return false;
-    // Segments whose upload has not begun are sent only as part of this object.
-    const begun = taken.filter((segment) => !isFresh(segment));
-    const object: StreamObject = {
-      kind: 'day',
-      stream: first.object.stream,
-      samples,
-      covers: [...(day?.object.covers ?? []), ...begun.map(({ recordId }) => recordId)],
-      amends: day?.header ? { recordId: day.recordId, header: day.header } : null,
-    };
-    const seq = queue.add({ nonce: random(RECORD_NONCE_BYTES), object, dueMs: nowMs });
-    const seqs = taken.map((segment) => segment.seq);
-    queue.cover(seqs, seq);
-    queue.merge(taken.filter(isFresh));
-    return true;
+    if (queue.count('replacing') > 0) return;
+    const due = new Set(queue.dueStreams(nowMs));
+    const groups = [...Map.groupBy(queue.list('provisional'), ({ stream }) => stream).values()].flatMap(
+      groupsThatFit,
+    );
+    queue.transaction(() => {
+      if (groups.length > OBJECTS_MAX) return queue.keepProvisional();
+      for (const group of groups) {
+        const [first] = group;
+        const object: StreamObject = {
+          kind: due.has(first.stream) ? 'day' : 'segment',
+          stream: first.object.stream,
+          samples: group.flatMap((one) => one.object.samples),
+          covers: group.map(({ recordId }) => recordId),
+          amends: null,
+        };
+        queue.add({ nonce: random(RECORD_NONCE_BYTES), object, dueMs: nowMs, state: 'replacing' });
+      }
+    });
   }
 }
 
-/** Whether a segment and all its readings have never been part of an upload attempt. */
-const isFresh = ({ state, object }: QueuedObject): boolean => state === 'ready' && object.covers.length === 0;
+const nameOf = ({ source }: ReadingStream, { code, n, claimedMs, timeMs, values }: FlaggedReading): string =>
+  [source, code, n, claimedMs ?? timeMs, ...values].join('/');
+
+type Group = [QueuedObject, ...QueuedObject[]];
 
 /** Splits segments into groups that each fit into one object. */
-function partsOf(segments: readonly QueuedObject[]): QueuedObject[][] {
-  const parts: QueuedObject[][] = [];
-  let count = Number.POSITIVE_INFINITY;
+function groupsThatFit(segments: readonly QueuedObject[]): Group[] {
+  const groups: Group[] = [];
+  let count = 0;
   for (const segment of segments) {
-    const { length } = segment.object.samples;
+    const [last, { length }] = [groups.at(-1), segment.object.samples];
     count += length;
-    if (count > SAMPLES_PER_DAY_OBJECT_MAX) {
-      parts.push([]);
+    if (last !== undefined && count <= SAMPLES_PER_OBJECT_MAX) last.push(segment);
+    else {
+      groups.push([segment]);
       count = length;
     }
-    parts.at(-1)?.push(segment);
   }
-  return parts;
+  return groups;
 }
 
-function streamsOf(entries: readonly IntakeEntry[]): { stream: ReadingStream; samples: StreamSample[] }[] {
-  const streams = new Map<string, { stream: ReadingStream; samples: StreamSample[] }>();
+function streamsOf(entries: readonly IntakeEntry[]): StreamReadings[] {
+  const streams = new Map<string, StreamReadings>();
   for (const { source, readings } of entries) {
     for (const reading of readings) {
       const stream = streamForReading(source, reading);
       const name = streamKey(stream);
-      const known = streams.get(name) ?? { stream, samples: [] };
-      const { timeMs, values, claimedMs } = reading;
-      known.samples.push({ timeMs, values, claimedMs });
+      const known = streams.get(name) ?? { stream, readings: [] };
+      known.readings.push(reading);
       streams.set(name, known);
     }
   }

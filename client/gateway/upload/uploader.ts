@@ -1,22 +1,29 @@
 import type { WriterLimits } from '#client/clinical';
-import { ClientError, isLedgerRefusal, provisionalFrom, type PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  isLedgerRefusal,
+  isTransientError,
+  provisionalFrom,
+  readProvisionalRecords,
+  type PhrClient,
+} from '#client/sdk';
 import type { GatewayClock } from '../gateway-clock.ts';
-import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
+import { GatewayError } from '../gateway-error.ts';
+import type { EnrolmentQueue, ProvisionalSize, QueuedObject } from '../queue/queue.ts';
+import { RefusedObjects } from './refused-objects.ts';
+import { OBJECTS_MAX, type Segmenter } from './segmenter.ts';
 import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
 import { RunThrottle, urgentPeaks, type UrgentPeak } from './urgent-screen.ts';
 
-/** The maximum number of objects in an upload, which is what one anchor holds. */
-const OBJECTS_MAX = 64;
-/** The maximum number of readings in an upload, which bounds memory when day objects are sent. */
+/** The maximum number of readings in an upload, which bounds memory after an outage. */
 const SAMPLES_MAX = 400_000;
-/**
- * The number of provisional objects that triggers their replacement. It is half the ledger's limit, since
- * another upload may be in flight.
- */
+/** The number of provisional objects, and their size in the queue, at which they are replaced. The ledger allows 1,024. */
 const PROVISIONAL_MAX = 512;
+const PROVISIONAL_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface QueueUploaderInit {
   readonly queue: EnrolmentQueue;
+  readonly segmenter: Segmenter;
   /** The parts of the client that the uploader uses. */
   readonly client: Pick<PhrClient, 'head' | 'read'> & {
     readonly records: Pick<PhrClient['records'], 'upload' | 'anchored' | 'canWrite'>;
@@ -30,33 +37,48 @@ export interface QueueUploaderInit {
   /** Whether the network has restarted since the queue was last compared with the ledger. */
   readonly isRepairDue: () => boolean;
   readonly monotonic: () => number;
-  /** Moves the readings of all provisional objects into permanent ones. */
-  readonly settle: () => void;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
 }
+
+/** What an anchor does with the lane's provisional records: it joins them, replaces them or makes them permanent. */
+type AnchorMode = 'provisional' | 'replacing' | 'permanent';
 
 /**
  * Uploads queued objects exactly once. Their nonces are on disk before anything is sent, an object that may
  * have been sent is looked up in proven state before a retry, and the ledger accepts each id once and only
  * from this gateway.
+ *
+ * Provisional records are replaced only if the ledger has exactly those of the queue, and nobody has touched one.
+ * Otherwise they stay for good.
  */
 export class QueueUploader {
+  /** Whether the last turn sent everything but some refused objects, or some months without a kit. */
+  isHolding = false;
   readonly #init: QueueUploaderInit;
   /** Throttles alerts, based on those that have reached the ledger. */
   readonly #raised = new RunThrottle();
+  readonly #refused = new RefusedObjects();
+  /**
+   * The waiting objects whose first upload this process began. The record of any other may have more readings than a
+   * restored queue knows, and is never replaced.
+   */
+  readonly #begun = new Set<number>();
 
   constructor(init: QueueUploaderInit) {
     this.#init = init;
   }
 
   /**
-   * Sends one batch for every month that has pending data. A month without a kit does not block the others.
+   * Sends one batch for every month that has pending data, or else the merged days. Neither a month without a kit nor
+   * a refused object blocks the others.
    * @returns whether there may be more
-   * @throws the first failure that is not specific to one month; whatever is not anchored stays in the queue
+   * @throws a failure of the whole lane at once, and any other when nothing else is left; the objects stay in the queue
    */
   async sendTurn(signal: AbortSignal): Promise<boolean> {
-    const { queue } = this.#init;
-    let held: ClientError | undefined;
+    const { queue, segmenter, clock } = this.#init;
+    this.isHolding = false;
+    await this.#findAnchored(queue.list('replacing'), signal);
+    const held: unknown[] = [];
     let hasMore = false;
     for (const month of queue.waitingMonths()) {
       if (signal.aborted) return false;
@@ -64,88 +86,163 @@ export class QueueUploader {
         if (await this.#sendSome(month, signal)) hasMore = true;
       } catch (error) {
         if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
-        held = error;
+        held.push(error);
       }
     }
-    if (held !== undefined && !hasMore) throw held;
+    if (hasMore) return true;
+    held.push(...this.#refused.endRound());
+    segmenter.resume(clock.now(), { despiteUnsent: held.length > 0 });
+    hasMore = await this.#replace(signal);
+    this.isHolding = held.length > 0;
+    if (this.isHolding) throw held[0];
     return hasMore;
   }
 
-  /** @returns false if this month has no pending objects */
+  /** @returns false if this month has nothing to send now */
   async #sendSome(month: string, signal: AbortSignal): Promise<boolean> {
-    const { queue, client, patient, writer } = this.#init;
-    const doubtful = queue.waiting(month, OBJECTS_MAX).filter(({ state }) => state === 'sending');
+    const { queue, segmenter, clock } = this.#init;
+    const batch = this.#nextBatch(month);
+    if (batch.length === 0) return false;
+    const doubtful = batch.filter(({ state }) => state === 'sending');
     if (await this.#findAnchored(doubtful, signal)) return true;
-    // A permanent upload replaces all provisional records, so their readings must be included in it.
-    if (queue.isSettling || queue.provisionalObjects >= PROVISIONAL_MAX) this.#init.settle();
-    const canReplace = queue.isSettling && (await this.#canReplace(signal));
-    if (queue.waiting(month, 1).length === 0) return false;
+    // This request also keeps objects from being marked as `sending` while the node is unreachable.
+    const canJoin = await this.#canJoin(month, signal);
     const limits = await this.#init.limits(signal);
     if (this.#init.isRepairDue()) return true;
-    // Read the queue only now, because unsent segments may have grown during the requests above.
-    const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
-    if (unsent.length === 0) return false;
+    // Read the queue again, because unsent segments may have grown during the requests above.
+    const unsent = this.#nextBatch(month);
     const peaks = unsent.map((one) => this.#peaksOf(one, limits));
-    // An urgent record is not provisional: it must stay on the ledger until it is acknowledged. It is also
-    // sent without waiting for the day's other segments.
+    // An urgent record is not provisional: it must stay on the ledger until it is acknowledged. Nor does it
+    // wait for a merge.
     const isUrgent = peaks.some(({ length }) => length > 0);
-    const isProvisional = !isUrgent && !queue.isSettling;
-    const isReplacing = !isUrgent && queue.isSettling && canReplace;
+    const standing = queue.provisionalSize;
+    const isProvisional = canJoin && !isUrgent && unsent.every(isNewSegment) && hasRoom(standing, unsent);
+    const isWorthMerging = canJoin && standing.objects > standing.streams.size;
+    if (isWorthMerging && !isProvisional && !isUrgent && !unsent.some((one) => this.#refused.has(one))) {
+      segmenter.merge(clock.now());
+      await this.#replace(signal);
+      return true;
+    }
     queue.transaction(() => queue.markSending(unsent));
-    const records = unsent.map(({ object, nonce }, i) => ({
-      ...streamUploadRecord(object, nonce, { patient, writer }),
-      urgent: peaks[i] ?? [],
-    }));
+    for (const { seq, state } of unsent) if (state === 'ready') this.#begun.add(seq);
+    // A restart of the network can undo a day's record, and bring back the segments that it replaced.
+    const isReplacing = !isUrgent && (await this.#canReplace(unsent, 'some', signal));
+    const mode = isProvisional ? 'provisional' : isReplacing ? 'replacing' : 'permanent';
     try {
-      const uploaded = await client.records.upload(
-        { patient, records, isProvisional, isReplacing },
-        { signal },
-      );
-      queue.transaction(() => {
-        for (const [i, one] of unsent.entries()) {
-          const result = uploaded[i];
-          if (result) queue.markAnchored(one, result.header, stateOf(result.isProvisional));
-        }
-        if (!isProvisional && !isReplacing) queue.keepProvisional();
-      });
-      this.#raised.note(peaks.flat(), this.#init.monotonic());
-      this.#init.onAnchored?.(unsent, uploaded.at(-1)?.height ?? 0);
+      await this.#upload(unsent, { mode, peaks }, signal);
     } catch (error) {
-      if (isLedgerRefusal(error, 'previous-amended')) this.#standAlone(unsent);
-      // An earlier attempt succeeded. The next lookup in the state shows which objects it stored.
-      else if (!isLedgerRefusal(error, 'record-exists')) throw error;
+      if (!mayConcernOneObject(error)) throw error;
+      this.#setAside(unsent, error);
       return true;
     }
     await this.#observeTime(signal);
     return true;
   }
 
+  #nextBatch(month: string): QueuedObject[] {
+    const { queue } = this.#init;
+    const waiting = queue.waiting(month, OBJECTS_MAX, this.#refused.seqs);
+    const retried = waiting.length === 0 ? this.#refused.next(month) : undefined;
+    return retried === undefined ? bounded(waiting) : [queue.at(retried) ?? []].flat();
+  }
+
+  /** Sends the merged objects in one anchor, whatever their months. @returns whether there were any */
+  async #replace(signal: AbortSignal): Promise<boolean> {
+    const { queue } = this.#init;
+    const merged = queue.list('replacing');
+    if (merged.length === 0) return false;
+    try {
+      const canReplace = await this.#canReplace(merged, 'all', signal);
+      if (this.#init.isRepairDue()) return true;
+      if (canReplace) {
+        await this.#upload(merged, { mode: 'replacing', peaks: [] }, signal);
+        return true;
+      }
+    } catch (error) {
+      if (!mayConcernOneObject(error)) throw error;
+    }
+    // An earlier attempt may have been committed meanwhile.
+    if (!(await this.#findAnchored(merged, signal))) queue.transaction(() => queue.keepProvisional());
+    return true;
+  }
+
+  async #upload(
+    objects: readonly QueuedObject[],
+    { mode, peaks }: { mode: AnchorMode; peaks: readonly UrgentPeak[][] },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { queue, client, patient, writer } = this.#init;
+    const records = objects.map(({ object, nonce }, i) => ({
+      ...streamUploadRecord(object, nonce, { patient, writer }),
+      urgent: peaks[i] ?? [],
+    }));
+    const [isProvisional, isReplacing] = [mode === 'provisional', mode === 'replacing'];
+    const uploaded = await client.records
+      .upload({ patient, records, isProvisional, isReplacing, isAtomic: isReplacing }, { signal })
+      .catch((error: unknown) => {
+        // An earlier attempt succeeded. The next lookup in the state shows which objects it stored.
+        if (!isLedgerRefusal(error, 'record-exists')) throw error;
+      });
+    if (uploaded === undefined) return;
+    queue.transaction(() => {
+      for (const [i, one] of objects.entries()) {
+        const result = uploaded[i];
+        if (result) queue.markAnchored(one, result.header, result.isProvisional);
+      }
+      if (!isProvisional) queue.keepProvisional();
+    });
+    this.#raised.note(peaks.flat(), this.#init.monotonic());
+    this.#onStored(objects, uploaded.at(-1)?.height ?? 0);
+  }
+
   /**
    * Readings are screened here rather than at intake, so that readings delayed by an outage are checked
    * against the newest limits.
    */
-  #peaksOf(queued: QueuedObject, limits: WriterLimits): UrgentPeak[] {
-    const { queue, clock, monotonic } = this.#init;
-    const { code, flags } = queued.object.stream;
-    const readings = queue.newSamples(queued).map(({ timeMs, values }) => ({ code, flags, timeMs, values }));
+  #peaksOf({ object }: QueuedObject, limits: WriterLimits): UrgentPeak[] {
+    const { clock, monotonic } = this.#init;
+    const { code, flags } = object.stream;
+    // The readings of a merged object were screened in their segments.
+    const samples = object.covers.length > 0 ? [] : object.samples;
+    const readings = samples.map(({ timeMs, values }) => ({ code, flags, timeMs, values }));
     return this.#raised.due(urgentPeaks(readings, limits, clock.now()), monotonic());
   }
 
-  /** Provisional records must stay if an object that contains their readings cannot be written now. */
-  async #canReplace(signal: AbortSignal): Promise<boolean> {
-    const { queue, client, patient } = this.#init;
+  /** Whether more provisional records could be replaced together with those that the ledger has. */
+  async #canJoin(month: string, signal: AbortSignal): Promise<boolean> {
+    const { queue, client, patient, writer } = this.#init;
+    const { count } = await readProvisionalRecords(client, { patient, writer, ids: [] }, { signal });
+    if (count !== queue.count('provisional')) return false;
     const months = queue.provisionalMonths();
+    return months.every((one) => one === month) || (await this.#canWrite([month, ...months], signal));
+  }
+
+  /**
+   * Whether these objects cover every provisional record, and each is untouched.
+   * @param needed how many of the records that they cover must still be provisional
+   */
+  async #canReplace(
+    objects: readonly QueuedObject[],
+    needed: 'all' | 'some',
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { client, patient, writer } = this.#init;
+    const ids = objects.flatMap(({ object }) => object.covers);
+    const months = objects.map(({ month }) => month);
+    if (ids.length === 0 || !(await this.#canWrite(months, signal))) return false;
+    const { count, untouched } = await readProvisionalRecords(client, { patient, writer, ids }, { signal });
+    return untouched === count && (needed === 'all' ? count === ids.length : count > 0);
+  }
+
+  async #canWrite(months: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const { client, patient } = this.#init;
     return await client.records.canWrite(patient, { category: GATEWAY_CATEGORY, months }, { signal });
   }
 
   /** Marks the objects that an earlier attempt stored. @returns whether there were any */
   async #findAnchored(doubtful: readonly QueuedObject[], signal: AbortSignal): Promise<boolean> {
     const { queue, client, patient, writer } = this.#init;
-    if (doubtful.length === 0) {
-      // Do not mark anything as `sending` while the node is unreachable.
-      await client.head({ signal });
-      return false;
-    }
+    if (doubtful.length === 0) return false;
     const ids = doubtful.map(({ recordId }) => recordId);
     const found = await client.records.anchored(ids, { signal });
     const known = doubtful.flatMap((one, i) => {
@@ -153,29 +250,41 @@ export class QueueUploader {
       return entry === undefined ? [] : [{ one, ...entry }];
     });
     if (known.length === 0) return false;
-    const from = await provisionalFrom(client, { patient, writer }, { signal });
+    const from = (await provisionalFrom(client, { patient, writer }, { signal })) ?? Infinity;
     queue.transaction(() => {
       for (const { one, header, sequence } of known)
-        queue.markAnchored(one, header, stateOf(from !== null && sequence >= from));
+        queue.markAnchored(one, header, sequence >= from && this.#begun.has(one.seq));
     });
-    this.#init.onAnchored?.(
+    this.#onStored(
       known.map(({ one }) => one),
       Math.max(...known.map(({ height }) => height)),
     );
     return true;
   }
 
-  /**
-   * A doctor or the patient has amended the day object, so the new one is stored beside their version and
-   * amends nothing.
-   */
-  #standAlone(unsent: readonly QueuedObject[]): void {
+  #onStored(objects: readonly QueuedObject[], height: number): void {
+    const { segmenter, clock, onAnchored } = this.#init;
+    for (const one of objects) {
+      this.#begun.delete(one.seq);
+      this.#refused.delete(one);
+    }
+    segmenter.resume(clock.now());
+    onAnchored?.(objects, height);
+  }
+
+  #setAside(objects: readonly QueuedObject[], error: unknown): void {
     const { queue } = this.#init;
-    queue.transaction(() => {
-      for (const one of unsent) {
-        if (one.object.amends !== null) queue.replace(one, { ...one.object, amends: null });
-      }
-    });
+    const [one] = objects.length === 1 ? objects : [];
+    if (one?.object.amends && isLedgerRefusal(error, 'record-erased', 'previous-amended')) {
+      // Somebody has erased or corrected the record that this object was to restore.
+      this.#refused.delete(one);
+      queue.transaction(() => {
+        queue.addWaiting(one.object.stream, -one.object.samples.length);
+        queue.delete(one);
+      });
+    } else if (one?.object.amends && isLedgerRefusal(error, 'record-unknown')) {
+      queue.transaction(() => queue.replace(one, { ...one.object, amends: null }));
+    } else this.#refused.add(objects, error);
   }
 
   async #observeTime(signal: AbortSignal): Promise<void> {
@@ -184,8 +293,20 @@ export class QueueUploader {
   }
 }
 
-const stateOf = (isProvisional = false): 'anchored' | 'provisional' =>
-  isProvisional ? 'provisional' : 'anchored';
+const isNewSegment = ({ object: { kind, covers, amends } }: QueuedObject): boolean =>
+  kind === 'segment' && covers.length === 0 && amends === null;
+
+/** Whether one anchor could still replace the provisional objects, after these have joined them. */
+const hasRoom = ({ objects, bytes, streams }: ProvisionalSize, added: readonly QueuedObject[]): boolean =>
+  objects < PROVISIONAL_MAX &&
+  bytes < PROVISIONAL_BYTES_MAX &&
+  new Set([...streams, ...added.map(({ stream }) => stream)]).size <= OBJECTS_MAX;
+
+/** False for the failures of the disk, the network and the keys, which no other choice of objects avoids. */
+const mayConcernOneObject = (error: unknown): boolean =>
+  error instanceof ClientError
+    ? ['refused', 'input-invalid', 'contended'].includes(error.code) && !isTransientError(error)
+    : !(error instanceof GatewayError);
 
 function bounded(objects: readonly QueuedObject[]): QueuedObject[] {
   let samples = 0;

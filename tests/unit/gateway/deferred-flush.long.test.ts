@@ -97,7 +97,7 @@ describe('a gateway that writes infrequently', () => {
     expect(readings).toEqual(expectedPulseLines('watch-1', parts.flat()));
   });
 
-  it("writes a day's remaining readings only to the daily record, and then counts them as sent", async () => {
+  it("writes a day's remaining readings to the daily record, and then counts them as sent", async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const parts = [pulseReadings(20), pulseReadings(20, 21, GATEWAY_NOW_MS + MINUTE_MS)];

@@ -56,7 +56,7 @@ describe("two external validators accept a gateway's output as FHIR R4", () => {
       { ...segment, stream: { ...stream, flags: ['clock'] }, samples: [sample(0, [60], 0)] },
     ],
     [
-      'a day that amends another and covers segments',
+      'a day that restores a lost one and covers segments',
       { ...segment, kind: 'day', covers: [id(1), id(2)], amends: { recordId: id(3), header } },
     ],
   ] as [string, StreamObject][])('%s', (_what, object) => {

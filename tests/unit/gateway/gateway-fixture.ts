@@ -76,10 +76,14 @@ export class GatewayFixture {
   /** The enrolment events that the gateways report. */
   readonly events: EnrolmentEvent[] = [];
 
-  async gateway(init: Partial<GatewayInit> = {}): Promise<{ gateway: Gateway; url: string }> {
+  /** @param Class the gateway of an earlier release, instead of this one's */
+  async gateway(
+    init: Partial<GatewayInit> = {},
+    Class = Gateway,
+  ): Promise<{ gateway: Gateway; url: string }> {
     const send = this.network.fetchOf();
     const { backend } = this.network;
-    const gateway = new Gateway({
+    const gateway = new Class({
       enrolments: [this.enrolment, ...[...this.others.values()].map(({ enrolment }) => enrolment)],
       open: (name) =>
         openGatewayEnrolment({
@@ -182,17 +186,22 @@ export const pulseReadings = (count: number, firstN = 1, startMs = GATEWAY_NOW_M
     value: 60 + ((firstN + i) % 30),
   }));
 
-interface Authored {
+interface Measured {
+  valueSampledData?: ReturnType<typeof encodeSamples>;
+  valueQuantity?: { value: number };
+}
+
+interface Authored extends Measured {
   id: string;
   meta: { tag: { code: string }[] };
   status: string;
   code: { coding: { code: string }[] };
-  effectivePeriod: { start: string; end: string };
+  effectivePeriod?: { start: string; end: string };
+  effectiveDateTime?: string;
   device: { identifier: { value: string } };
   extension?: { valueString: string }[];
   derivedFrom?: { identifier: { value: string } }[];
-  valueSampledData?: ReturnType<typeof encodeSamples>;
-  component?: { valueSampledData: ReturnType<typeof encodeSamples> }[];
+  component?: Measured[];
 }
 
 export interface ReadBack {
@@ -224,10 +233,12 @@ export async function readBack(
   return { readings: shown.flatMap(({ resource }) => linesOf(resource)).toSorted(), objects };
 }
 
-function linesOf(resource: Authored): string[] {
-  const startMs = Date.parse(resource.effectivePeriod.start);
-  const sampled = resource.component?.map((one) => one.valueSampledData) ?? [resource.valueSampledData!];
-  const columns = sampled.map((one) => decodeSamples(startMs, one));
+/** `source code time values [flags]` of every reading of a gateway's Observation. */
+export function linesOf(resource: Authored): string[] {
+  const startMs = Date.parse(resource.effectiveDateTime ?? resource.effectivePeriod!.start);
+  const columns = (resource.component ?? [resource]).map(({ valueQuantity, valueSampledData }) =>
+    valueQuantity ? [{ timeMs: startMs, ...valueQuantity }] : decodeSamples(startMs, valueSampledData),
+  );
   const flags = resource.meta.tag
     .map(({ code }) => code)
     .filter((code) => !['segment', 'day'].includes(code));

@@ -77,7 +77,7 @@ describe('from a wearable to the doctor', () => {
     expect(hits.map(({ compartment }) => compartment.generation).toSorted()).toEqual([0, 1, 1]);
   });
 
-  it('the gateway compacts a day into one record, and writes a new version when late data arrives', async () => {
+  it('the gateway compacts a day into one record, and gives late readings a record of their own', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const all = [
@@ -107,8 +107,8 @@ describe('from a wearable to the doctor', () => {
     expect(after.readings).toEqual(expectedPulseLines('watch-1', all.flat()));
     const days = after.objects.filter(({ tags }) => tags.includes('day'));
     expect(days.map(({ amended, resource }) => [amended, resource.status]).toSorted()).toEqual([
-      [false, 'amended'],
-      [true, 'final'],
+      [false, 'final'],
+      [false, 'final'],
     ]);
     gateway.compact();
     expect(gateway.status().waiting).toBe(0);
@@ -120,7 +120,7 @@ describe('a search for a range of values', () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const patient = fixture.maria.keys.id;
-    // Disable the alert limits, because urgent segments are kept after compaction.
+    // Disable the alert limits, because urgent segments are not compacted.
     await fixture.alice.alerts.setLimits(patient, { limits: { '8867-4': { low: null, high: null } } });
     const send = async (firstN: number, top: number): Promise<void> => {
       const readings = pulseReadings(20, firstN, fixture.time.wallMs - 60_000).map((one, i) =>
@@ -133,7 +133,7 @@ describe('a search for a range of values', () => {
     const found = async (keywords: string): Promise<string[][]> => {
       const { objects } = await readBack(fixture.maria, patient, keywords);
       return objects
-        .map(({ tags, resource }) => [...tags, resource.effectivePeriod.start.slice(0, 10)])
+        .map(({ tags, resource }) => [...tags, resource.effectivePeriod!.start.slice(0, 10)])
         .toSorted((a, b) => (a.join() < b.join() ? -1 : 1));
     };
     await send(1, 155);
@@ -141,10 +141,7 @@ describe('a search for a range of values', () => {
     await send(21, 118);
     const ran = ['segment', '2026-11-22'];
     expect(await found('8867-4=150..160')).toEqual([ran]);
-    // This is a false positive. A segment has room for few keywords, and with the flags of an urgent one only
-    // the coarse bucket "below 512" fits. `isInRange` gives the exact result.
-    expect(await found('8867-4>=200')).toEqual([ran]);
-    expect(await found('8867-4>=512')).toEqual([]);
+    expect(await found('8867-4>=200')).toEqual([]);
     fixture.pass(DAY_MS);
     gateway.compact();
     await sent(gateway);
@@ -177,7 +174,7 @@ describe('a device that has written for years', () => {
     expect([hits.length, complete, matched]).toEqual([5, true, 'questions']);
   });
 
-  it('writes several streams in one transaction, with few tags', async () => {
+  it('writes several streams in one transaction, with one index entry each', async () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     await fixture.post(url, 'watch-1', pulseReadings(50));
@@ -189,7 +186,6 @@ describe('a device that has written for years', () => {
     const { block } = fixture.network.chain.at(-1)!;
     const [{ transaction }] = decodeBlock(block).transactions.map(decodeTransaction) as [DecodedTransaction];
     const tags = transaction.kind === 'record.anchor' ? transaction.body.records.map((one) => one.tags) : [];
-    expect(tags.map(({ length }) => length)).toEqual([16, 16]);
     // Only a record's listing tag is full length and has an index entry.
     expect(tags.map((all) => all.filter((tag) => tag.length > SHORT_TAG_BYTES).length)).toEqual([1, 1]);
   });

@@ -110,27 +110,19 @@ describe('a day that was sent in live segments', () => {
     for (let i = 0; i < SEGMENTS; i += 1) await segment();
     const hits = (await hitsOf(maria)).toReversed();
     const segments = hits.map(({ recordId }) => recordId);
-    // A segment that the patient amended stays on the ledger as the previous version.
-    const { recordId, header } = hits[1]!;
-    const amended = { resource: new TextEncoder().encode('{}'), category: 'vital-signs', month: '2026-11' };
-    const [hers] = await maria.records.upload({
-      patient: maria.keys.id,
-      records: [{ ...amended, keywords: ['struck'], amends: { recordId, header } }],
-    });
     while (register.advance(100));
     await dayIsOver();
     while (register.advance(100));
-    const day = (await hitsOf(maria)).find((hit) => hit.recordId.join() !== hers!.recordId.join());
+    const [day] = await hitsOf(maria);
     const kept = Array.from({ length: register.count }, (_, i) => register.record(i)?.header.toString());
-    const left = hits.map((hit, i) => (i === 1 ? hit.header.toString() : undefined));
-    expect(kept).toEqual([...left, hers!.header.toString(), day!.header.toString()]);
-    expect(register.numberOf(day!.recordId)).toBe(SEGMENTS + 1);
+    expect(kept).toEqual([...hits.map(() => undefined), day!.header.toString()]);
+    expect(register.numberOf(day!.recordId)).toBe(SEGMENTS);
     // Each replaced segment is scheduled for deletion, so the register must still know its number.
     const { transactions } = decodeBlock(network.chain.at(-1)!.block);
     const { transaction, hash } = decodeTransaction(transactions[0]!);
     const going = retentionEffects(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
     expect(going.map((one) => 'owner' in one && one.owner && register.numberOf(one.owner))).toEqual(
-      segments.flatMap((_, i) => (i === 1 ? [] : i)),
+      segments.map((_, i) => i),
     );
   });
 
@@ -196,10 +188,10 @@ describe('a day that was sent in live segments', () => {
     await fixture.post(url, 'watch-1', later);
     gateway.segment();
     gateway.compact();
-    await until(() => expect(gateway.status()).toMatchObject({ failure: 'no-access' }));
+    await settled();
     fixture.pass(DAY_MS);
     gateway.compact();
-    await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
+    await settled();
     expect((await readBack(maria, patient)).readings).toEqual(
       [...lines, ...expectedPulseLines('watch-1', later)].toSorted(),
     );

@@ -99,7 +99,7 @@ it("keeps an alert through the day's compaction, and does not raise it again onc
   expect((await readBack(fixture.maria, patient)).readings).toHaveLength(3);
 });
 
-it("applies a doctor's limit to readings that were queued during an outage and compacted before sending", async () => {
+it("applies a doctor's limit to readings that were queued during an outage of more than a day", async () => {
   fixture.wire = () => Promise.reject(new TypeError('offline'));
   await send(70, 95);
   gateway.segment();
