@@ -24,6 +24,7 @@ import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 import { marked, withReportedAsSent } from '../write/meta-tags.ts';
 import { DeskNumbers, hasDeskNumber } from './desk-numbers.ts';
+import { findRepeatedViews } from './repeated-views.ts';
 import { isShared } from './subjects.ts';
 import {
   buildResourceView,
@@ -36,7 +37,9 @@ import {
 
 interface Indexed {
   readonly all: readonly ResourceView[];
-  /** Includes deleted resources. */
+  /** A device's records that only repeat others. They are not in `all` or `byType`. */
+  readonly repeated: ReadonlySet<ResourceView>;
+  /** Includes deleted and repeated resources. */
   readonly byKey: ReadonlyMap<string, ResourceView>;
   readonly byType: ReadonlyMap<string, readonly ResourceView[]>;
   /** Keyed by the resource's id in its source system, as `Type/id`. */
@@ -290,14 +293,14 @@ export class ChartCache {
     return unavailable;
   }
 
-  async #noteErasures({ all, byKey }: Indexed, options: CallOptions): Promise<void> {
+  async #noteErasures({ byKey }: Indexed, options: CallOptions): Promise<void> {
     const gone = this.#keys.filter((key) => !byKey.has(key));
     // The deletion time must not precede the `transactionTime` of any export that still contained the
     // resources.
     const timeMs = gone.length === 0 ? 0 : (await this.#client.head(options)).time + 1;
     const deletions = gone.map((key) => this.#deletion(key, timeMs));
     this.#erased = [...this.#erased.filter(({ key }) => !byKey.has(key)), ...deletions];
-    this.#keys = erasableKeys(all);
+    this.#keys = erasableKeys([...byKey.values()]);
   }
 
   #deletion(key: string, timeMs: number): ResourceView {
@@ -334,9 +337,12 @@ export function unprovenChartView(patient: string, kept: readonly StoredResource
 }
 
 export function indexResources(whole: readonly ResourceView[]): Indexed {
-  const all = whole.filter(({ isDeleted }) => !isDeleted);
+  const live = whole.filter(({ isDeleted }) => !isDeleted);
+  const repeated = findRepeatedViews(live);
+  const all = live.filter((view) => !repeated.has(view));
   return {
     all,
+    repeated,
     byKey: new Map(whole.map((view) => [view.key, view])),
     // A patient's correction is stored with the id of the clinician's resource, but that id must resolve to
     // the clinician's resource.

@@ -184,7 +184,9 @@ export class BulkExports {
   ): Promise<{ views: ResourceView[]; isComplete: boolean }> {
     try {
       const [chart] = (await new RecordSet(this.#repository, caller).searchable([patient])).values();
-      const views = [...(chart?.byKey.values() ?? []), ...(chart?.erased ?? [])].filter(isAsked);
+      const views = [...(chart?.byKey.values() ?? []), ...(chart?.erased ?? [])].filter(
+        (view) => isAsked(view) && !chart?.repeated.has(view),
+      );
       await this.#repository.account.report(patient, views, 'export', caller);
       return { views, isComplete: chart?.isComplete === true };
     } catch (error) {

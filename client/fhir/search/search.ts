@@ -84,7 +84,11 @@ export function pageOf(
 }
 
 export function findMatches(context: SearchContext, query: FhirSearchQuery): ResourceView[] {
-  const candidates = [...context.charts.values()].flatMap(({ byType }) => byType.get(query.type) ?? []);
+  const isById = query.filters.some(({ parameter, modifier }) => parameter.name === '_id' && !modifier);
+  const candidates = [...context.charts.values()].flatMap(({ byType, repeated }) => [
+    ...(byType.get(query.type) ?? []),
+    ...(isById ? repeated : []),
+  ]);
   return withoutCopies(candidates.filter(queryPredicate(context, query)));
 }
 

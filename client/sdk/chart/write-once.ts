@@ -1,4 +1,5 @@
 /** Writes to a chart under a submission key. */
+import { deviceStreamOf, isEnteredInError } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
@@ -12,6 +13,9 @@ import {
   type ResourceInput,
 } from '../records/store/resources.ts';
 import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
+import { tryParseResource } from '../records/store/resource-record.ts';
+import { parseRecordResource } from '../records/store/versions.ts';
+import { throwUnreachable } from '../network/transport/on-demand.ts';
 import type { ChartClient } from './chart-client.ts';
 
 export type Upload = (records: readonly UploadRecord[]) => Promise<UploadedRecord[]>;
@@ -82,14 +86,25 @@ export async function updateEntry(
   const patient = await patientToTreat(context, options);
   const { records } = await prepareResource(context.client, resource, { ...options, patient });
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
-    const { hit } = await openVersionToChange(context.records, id, seen, options);
-    const written = await upload(records.map((record) => ({ ...record, amends: hit })));
-    await noteNewVersion(context, hit, onlyRecord(written), options);
-    return written;
+    const before = await openVersionToChange(context.records, id, seen, options);
+    const isRetracted = records.some((record) => isEnteredInError(tryParseResource(record) ?? {}));
+    const copies =
+      isRetracted && deviceStreamOf(parseRecordResource(before))
+        ? await (await loadReadingCopies()).retractionsOfCopies(context, id, options)
+        : [];
+    // The entry goes last, so that a repetition still finds it current.
+    const versions = [...copies, ...records.map((record) => ({ ...record, amends: before.hit }))];
+    const written = await upload(versions);
+    for (const [i, { amends }] of copies.entries())
+      await noteNewVersion(context, amends, onlyRecord(written.slice(i)), options);
+    await noteNewVersion(context, before.hit, onlyRecord(written.slice(copies.length)), options);
+    return written.slice(copies.length);
   };
   const content = ['update', id, input ?? resource, options.month, options.labels];
   return onlyRecord(await writeOnce(context, { patient, key, content }, write, options));
 }
+
+const loadReadingCopies = () => import('./reading-copies.ts').catch(throwUnreachable);
 
 export function onlyRecord([written]: readonly UploadedRecord[]): UploadedRecord {
   if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });

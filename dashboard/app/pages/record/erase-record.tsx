@@ -9,6 +9,7 @@ import type { RecordView } from '../../worker/record/record-view.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
+import { OtherReadings } from './other-readings.tsx';
 
 /** Shows what erasing an entry will and will not remove, then erases it or requests its erasure. */
 export function EraseRecord({
@@ -48,6 +49,7 @@ export function EraseRecord({
         >
           <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
           <Remainder view={plan} />
+          <OtherReadings count={plan.otherReadings} />
           {plan.kept.some((kind) => kind !== 'duplicate') ? (
             <CheckboxesField
               name="shared"
@@ -94,7 +96,9 @@ function Remainder({ view: { waiting, fromMs, kept, isComplete } }: { view: Eras
         </p>
       )}
       {kept.map((kind) =>
-        kind === 'version' ? null : <Notice key={kind} tone="wait" text={t(`ties.erase.kept.${kind}`)} />,
+        kind === 'version' || kind === 'readings' ? null : (
+          <Notice key={kind} tone="wait" text={t(`ties.erase.kept.${kind}`)} />
+        ),
       )}
       {isComplete ? null : <Notice tone="wait" text={t('ties.erase.incomplete')} />}
     </>

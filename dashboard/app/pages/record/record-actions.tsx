@@ -3,8 +3,8 @@ import { isClinicianKind } from '#client/clinical';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { ChangeLinks, CorrectionAnswers } from './entry-actions.tsx';
 import { resourceTitleText, resourceValueText } from './resource-row.tsx';
-import { Button, CommitNotice, Link } from '../../design/index.ts';
-import type { InputOf } from '../../worker/calls.ts';
+import { Button, CommitNotice, Link, Notice } from '../../design/index.ts';
+import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { t } from '../../i18n/translate.ts';
 import { CHART_FORMS, mayUseForm, type ChartFormKind } from '../entry/chart-forms.ts';
@@ -12,6 +12,9 @@ import { writesAsClinician } from '../entry/writer.ts';
 import { formPath, type ChartLocation } from './chart-location.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { isStaff } from '../../state/session.ts';
+import { useAction } from '../../state/use-action.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+import { OtherReadings } from './other-readings.tsx';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, ChartFormKind>> = {
@@ -85,6 +88,7 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
         call="entry.markEnteredInError"
         words={type === 'RelatedPerson' ? 'entry.contact.remove' : 'entry.strike'}
         standsBeside={standsBeside}
+        mayHaveCopies={type === 'Observation' && view.category === 'vital-signs'}
         locator={locator}
         onDone={setHeight}
       />
@@ -99,15 +103,25 @@ function RecordAction(props: {
   locator: InputOf<'entry.markEnteredInError'>;
   /** The user's version will be attached to a clinician's entry as a correction. */
   standsBeside?: boolean;
+  /** Other records may hold the same readings. They are looked up before the question is asked. */
+  mayHaveCopies?: boolean;
   onDone: (height: number) => void;
 }) {
   const { call, words, locator, onDone } = props;
   const [isAsked, setAsked] = useState(false);
+  const check = useAction('entry.getReadingCopies');
+  const [found, setFound] = useState<OutputOf<'entry.getReadingCopies'>>();
+  const ask = async (): Promise<void> => {
+    const copies = props.mayHaveCopies ? await check.run(locator) : undefined;
+    setFound(copies);
+    setAsked(!props.mayHaveCopies || copies !== undefined);
+  };
   return (
     <>
-      <Button kind="quiet" onClick={() => setAsked(true)}>
+      <Button kind="quiet" isBusy={check.isRunning} onClick={() => void ask()}>
         {t(words)}
       </Button>
+      {props.mayHaveCopies ? <ActionStatus of={check} /> : null}
       {isAsked ? (
         <ConfirmDialog
           title={t(`${words}.title`)}
@@ -120,6 +134,9 @@ function RecordAction(props: {
           onDone={({ height }) => onDone(height)}
         >
           <p>{t(props.standsBeside ? 'entry.change.beside' : `${words}.text`)}</p>
+          {found?.copies ? <p>{t('entry.strike.copies', { count: found.copies })}</p> : null}
+          <OtherReadings count={found?.otherReadings ?? 0} />
+          {found?.isComplete === false ? <Notice tone="wait" text={t('entry.strike.partial')} /> : null}
         </ConfirmDialog>
       ) : null}
     </>

@@ -1,5 +1,6 @@
 import {
   addChartEntry,
+  getReadingCopies,
   hasEntries,
   isSummaryOutdated,
   keepCopy,
@@ -21,6 +22,7 @@ export const entryCalls = {
   'entry.addChartEntry': addChartEntry,
   'entry.listAllergens': listAllergens,
   'entry.markEnteredInError': markEnteredInError,
+  'entry.getReadingCopies': getReadingCopies,
   'entry.keepCopy': keepCopy,
   'entry.changeEntry': changeEntry,
   'entry.answerCorrection': answerCorrection,

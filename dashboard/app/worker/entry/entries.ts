@@ -25,6 +25,7 @@ import {
   type Phrase,
   type Resource,
 } from '#client/clinical';
+import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import {
@@ -171,6 +172,16 @@ export async function markEnteredInError(
       ? { ...stored, active: false }
       : enteredInErrorCopy(stored, { resourceType: stored.resourceType, meta: { lastUpdated } });
   return replaceRecord(chart, before, struck, { key: input.submission, input: 'entered-in-error' });
+}
+
+/** Says which copies of a device's readings `markEnteredInError` would mark too. */
+export async function getReadingCopies(context: WorkerContext, input: RecordLocator & FormInput) {
+  const chart = await requireFormAccess(context, input);
+  const { entries, otherReadings, complete } = await chartOf(chart).readingCopies(
+    parseHexId(input.record),
+    chart.options,
+  );
+  return { copies: entries.length, otherReadings, isComplete: complete };
 }
 
 /** Keeps the copy of an undone merge as the patient's own. Any new version by a doctor does that. */

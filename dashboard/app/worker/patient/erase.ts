@@ -27,6 +27,8 @@ export interface ErasureView {
   isComplete: boolean;
   /** See `ErasureResult.leavesTrace`. */
   leavesTrace: boolean;
+  /** See `ErasureResult.otherReadings`. */
+  otherReadings: number;
 }
 
 export async function eraseEntry(
@@ -44,6 +46,7 @@ export async function eraseEntry(
     keptSummary: summary && toHex(summary.id),
     isComplete: result.complete,
     leavesTrace: result.leavesTrace === true,
+    otherReadings: result.otherReadings ?? 0,
   };
 }
 
