@@ -3,7 +3,6 @@ import { sha256, toHex, utf8 } from '#crypto';
 import { categoryOf } from '../category.ts';
 import { deathOf } from '../datatypes/person.ts';
 import { otherSubject } from '../display/display-resource.ts';
-import { coveredBy } from '../display/measurements/series.ts';
 import { hasCorrectionTag, type AuthorKind } from '../identity/authorship.ts';
 import { originOf } from '../identity/origin.ts';
 import { isAccountReference, referenceKeyOf, resourceKeyOf } from '../identity/reference.ts';
@@ -18,6 +17,7 @@ import {
 } from '../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform } from '../meaning/status.ts';
 import { effectiveOf } from '../measurement/interpret.ts';
+import { coveredBy } from '../measurement/repeated-readings.ts';
 import { lookupOwn, objectsOf, textOf, type Resource } from '../resource.ts';
 import { knownWord } from './codes.ts';
 import type { Converted, Converter } from './conversion.ts';
@@ -137,8 +137,7 @@ export async function surveyParticipant(source: ParticipantSource, nowMs: number
     if (!standsAlone(resource)) held.set(id, resource);
     const version = versionKeyOf(resource);
     if (version !== undefined) (seen.has(version) ? repeated : seen).add(version);
-    for (const segment of coveredBy({ recordId: id, writer, resource, isAmended: false }))
-      covered.add(segment);
+    for (const segment of coveredBy({ writer, resource })) covered.add(segment);
     disputed.add(corrects);
     const key = subjectKey(resource);
     if (Object.hasOwn(CONVERTERS, resource.resourceType) && !subjects.get(key))

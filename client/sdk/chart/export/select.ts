@@ -1,7 +1,7 @@
 /** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
 import { sleep } from '#base';
 import { toHex } from '#crypto';
-import { isListEntry, versionKeyOf } from '#client/clinical';
+import { deviceStreamOf, isListEntry, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { chunks } from '../../network/collections.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -19,6 +19,7 @@ import {
   withoutRepeatedHits,
   type RecordContent,
 } from '../../records/store/versions.ts';
+import { withoutRepeatedReadings } from '../../records/store/repeated-readings.ts';
 import type { ExportSpool } from './spool.ts';
 
 /** The part of a chart to export. By default it is all that the reader can open. */
@@ -47,7 +48,9 @@ export async function selectCurrent(
     const { hit } = record;
     const [key, corrected] = [versionKeyOf(resource), hit.upheld ? hit.recordId : hit.corrects];
     if (key !== undefined && isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
-    for (const name of [key, corrected && toHex(corrected)].filter((one) => one !== undefined)) {
+    for (const name of [key, corrected && toHex(corrected), deviceStreamOf(resource)?.key].filter(
+      (one) => one !== undefined,
+    )) {
       const namesakes = byResourceKey.get(name);
       if (namesakes) namesakes.push(hit);
       else byResourceKey.set(name, [hit]);
@@ -72,7 +75,7 @@ export async function selectCurrent(
   const corrections = new Map<string, Uint8Array>();
   for (const namesakes of [...byResourceKey.values()].filter(({ length }) => length > 1)) {
     const versions = namesakes.map(stored);
-    const current = new Set(currentRecords(versions));
+    const current = new Set(withoutRepeatedReadings(currentRecords(versions)));
     for (const record of versions) if (!current.has(record)) superseded.add(record.hit);
     for (const [{ hit }, entry] of findCorrections(versions))
       corrections.set(toHex(hit.recordId), entry.hit.recordId);

@@ -22,10 +22,11 @@ export interface EntryCopy {
    * - `original`: an HL7 message that the entry came from, the report that was made from that message, or the
    *   unread columns of the entry's row in a table.
    * - `extract`: a section of the document that was stored separately for shares.
+   * - `readings`: another record of a device that holds one of the entry's readings.
    * - `summary`: an emergency summary that may quote the entry.
    * - `duplicate`: a closed duplicate from which the entry was copied. `id` is that patient's.
    */
-  readonly kind: 'version' | 'file' | 'original' | 'extract' | 'summary' | 'duplicate';
+  readonly kind: 'version' | 'file' | 'original' | 'extract' | 'readings' | 'summary' | 'duplicate';
 }
 
 /**

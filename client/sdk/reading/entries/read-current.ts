@@ -11,6 +11,7 @@ import {
 } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { withoutRepeatedReadings } from '../../records/store/repeated-readings.ts';
 import { checkCategories, MONTH, RESOURCE_TYPE } from '../../records/store/resources.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -93,7 +94,7 @@ export async function readCurrent(
     options,
   );
   return {
-    records: currentRecords(matches, [...readable, ...others.records]),
+    records: withoutRepeatedReadings(currentRecords(matches, [...readable, ...others.records])),
     ...completenessOf(
       searchGaps(found),
       (await chart.share?.gapsFor(query, options)) ?? [],

@@ -5,6 +5,7 @@ import {
   NOTES_CATEGORY,
   originalOf,
   parseRecordResource,
+  withoutRepeatedReadings,
   type Hit,
   type KeyRecords,
   type OpenedRecord,
@@ -222,7 +223,10 @@ export async function recordRows(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
-  entries: ReadonlyMap<OpenedRecord, readonly OpenedRecord[]> = foldReports(records, displayContext),
+  entries: ReadonlyMap<OpenedRecord, readonly OpenedRecord[]> = foldReports(
+    withoutRepeatedReadings(records),
+    displayContext,
+  ),
 ): Promise<RecordListRow[]> {
   const { client, options } = chart;
   const writers = records.map(({ hit }) => originalOf(hit).writer);
