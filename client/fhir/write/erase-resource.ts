@@ -13,6 +13,7 @@ const COPY_NAMES: Record<EntryCopy['kind'], string> = {
   file: 'an attached file',
   original: 'the original message or report',
   extract: 'an extract for shares',
+  readings: 'another record of the same readings',
   summary: 'an emergency summary',
   duplicate: 'the record of a closed duplicate',
 };
@@ -26,7 +27,7 @@ const instant = (timeMs: number): string => new Date(timeMs).toISOString();
  */
 export async function eraseResource(client: PhrClient, view: ResourceView): Promise<Resource | undefined> {
   const chart = client.chart({ patient: fromHex(view.patient) });
-  const { waiting, kept, complete } = await chart.erase(
+  const { waiting, kept, complete, otherReadings } = await chart.erase(
     fromHex(newestVersion(view.kept).recordId ?? view.kept.id),
   );
   const held = waiting.find(({ kind }) => kind === 'version');
@@ -40,6 +41,7 @@ export async function eraseResource(client: PhrClient, view: ResourceView): Prom
     ...kept.map((copy) => `${describeCopy(copy)} was not erased`),
     ...waiting.map((copy) => `${describeCopy(copy)} cannot be erased before ${instant(copy.fromMs)}`),
     ...(complete ? [] : ['part of the record could not be searched for copies']),
+    ...(otherReadings ? [`${otherReadings} other readings shared a record with these, and went too`] : []),
   ];
   if (warnings.length === 0) return undefined;
   return operationOutcome(

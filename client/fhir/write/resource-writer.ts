@@ -20,6 +20,7 @@ import { eraseResource } from './erase-resource.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
 import { PatientDrafts } from './patient-drafts.ts';
 import type { ResourceDraft } from './resource-draft.ts';
+import { retractCopies } from './retract-copies.ts';
 import { identityOf, WriteGraph } from './write-graph.ts';
 import { locate, storedKey, WritePlanner, type PlannedWrite } from './write-plan.ts';
 import { EVERYTHING } from './write-queue.ts';
@@ -276,7 +277,7 @@ export class ResourceWriter {
       if (there === undefined || isPlaceholder(there)) throw erased(write.place);
       this.#repeated.add(write);
     }
-    return fresh;
+    return [...(await retractCopies(this.#records.repository.account.clientFor(patient), writes)), ...fresh];
   }
 
   async #unanchored(patient: string, uploads: readonly UploadRecord[]): Promise<UploadRecord[]> {
