@@ -75,7 +75,10 @@ prints what such a share would open, including current entries from other months
 Keeps an entry out of every share, with its versions and files. Recipients can see that a list is incomplete, and keep what
 they have opened. Other entries may still mention it. Doctors in charge, care teams and emergencies see it as before.`,
       arguments: ENTRY,
-      options: { '--yes': 'proceed even for an allergy, medicine, directive or alert', ...OPTIONS },
+      options: {
+        '--yes': 'proceed even for an allergy, medicine, directive or alert, or if other readings go too',
+        ...OPTIONS,
+      },
       run: withhold,
     },
     {
@@ -176,10 +179,12 @@ async function withhold(args: CommandArgs): Promise<ExitCode> {
   const session = await openChart(args);
   const { chart, call } = session;
   if (!args.options.flag('yes')) {
-    const planned = await entryRows(
-      session,
-      (await chart.withhold(entry, { ...call, dryRun: true })).entries,
-    );
+    const { entries, otherReadings } = await chart.withhold(entry, { ...call, dryRun: true });
+    const planned = await entryRows(session, entries);
+    if (otherReadings)
+      throw new UsageError(
+        `these entries hold the same readings, and ${otherReadings} more:\n${rowsText(planned)}add --yes to keep them all out`,
+      );
     if (planned.some((row) => row.isSafetyRelevant))
       throw new UsageError(
         'a doctor who cannot see an allergy, medicine, directive or alert may give harmful or unwanted treatment; add --yes to keep it out anyway',

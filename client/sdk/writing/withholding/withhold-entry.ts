@@ -6,6 +6,7 @@ import { patientToChange, type ChartContext } from '../../reading/entries/contex
 import { entriesOf, type ChartEntry } from '../../reading/entries/entry.ts';
 import { readChains } from '../../reading/entries/entry-copies.ts';
 import { completenessOf, type Completeness } from '../../reading/entries/gaps.ts';
+import { findReadingCopies } from '../../reading/entries/reading-copies.ts';
 import { currentRecords } from '../../records/store/versions.ts';
 import { updateExtracts } from '../../reading/extracts/update-extracts.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -28,6 +29,8 @@ export interface WithholdOptions extends Omit<CallOptions, 'known'> {
 export interface WithholdResult extends Completeness {
   /** The entry and those that go with it, such as a report's results or the prescription that a stop ends. */
   readonly entries: readonly ChartEntry[];
+  /** The number of a device's further readings that go with them, because they share a record with the entry's. */
+  readonly otherReadings?: number;
   /** The ids of all their versions and files. @internal */
   readonly records: readonly Uint8Array[];
 }
@@ -56,7 +59,7 @@ export async function markEntry(
   const isPatient = grounds.includes('patient') || grounds.includes('guardian');
   const related = new RelatedRecords(chart, marks, options);
   const entry = await chart.get(id, options);
-  const { records, files, originals } = await collect(related, entry, mark === 'lifted');
+  const { records, files, originals, otherReadings } = await collect(related, entry, mark === 'lifted');
   const ids = [...files.map((file) => file.id), ...records.map(({ hit }) => hit.recordId)];
   const survey = (some: readonly Uint8Array[]): Promise<Survey> =>
     surveyMarks(context, { patient, ids: some, mark, isPatient }, options);
@@ -88,7 +91,12 @@ export async function markEntry(
     if (!areReplaced) await updateExtracts(context, unlogged(options));
   }
   const entries = await entriesOf(context, currentRecords(records), options);
-  return { entries: [...entries.values()], records: found.all, ...completenessOf(related.finder.gaps) };
+  return {
+    entries: [...entries.values()],
+    records: found.all,
+    ...(otherReadings > 0 && { otherReadings }),
+    ...completenessOf(related.finder.gaps),
+  };
 }
 
 /** Adds the HL7 reports that repeat the entry. Their other results stay as they are, and so do the original messages. */
@@ -96,7 +104,7 @@ async function collect(
   related: RelatedRecords,
   entry: OpenedRecord,
   isLifting: boolean,
-): Promise<Related & { originals: OpenedRecord[] }> {
+): Promise<Related & { originals: OpenedRecord[]; otherReadings: number }> {
   const { finder, marks } = related;
   const own = await related.collect([entry], {
     isLifting,
@@ -111,8 +119,15 @@ async function collect(
     if (results.every((one) => ids.has(idOf(one)) || !isWithheld(marks, one.hit.recordId)))
       reports.push(report);
   }
+  // A day's record stays out while another of its segments does.
+  const readings = await findReadingCopies(
+    finder,
+    own.records,
+    (hit) => isLifting && isWithheld(marks, hit.recordId),
+  );
   return {
-    records: [...own.records, ...reports],
+    records: [...own.records, ...reports, ...readings.records.filter((one) => !ids.has(idOf(one)))],
+    otherReadings: readings.otherReadings,
     files: [...own.files, ...(await finder.files(reports))],
     originals: opened.filter(isEvidence),
   };

@@ -8,6 +8,7 @@ import type { WithholdingPlan } from '../../worker/sharing/withholding.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
+import { OtherReadings } from './other-readings.tsx';
 import { ResourceTitle } from './resource-row.tsx';
 
 type Change = WithholdingPlan & { isWithheld: boolean };
@@ -49,7 +50,7 @@ export function WithholdRecord({ chart, view }: { chart: ChartLocation; view: Re
   );
 }
 
-function Consequences({ others, isSafetyRelevant, isComplete, isWithheld }: Change) {
+function Consequences({ others, otherReadings, isSafetyRelevant, isComplete, isWithheld }: Change) {
   return (
     <>
       {isWithheld && isSafetyRelevant ? <Notice tone="halt" text={t('sharing.withhold.risk')} /> : null}
@@ -68,6 +69,7 @@ function Consequences({ others, isSafetyRelevant, isComplete, isWithheld }: Chan
           </ul>
         </>
       )}
+      <OtherReadings count={otherReadings} />
       {isWithheld ? <p>{t('sharing.withhold.limits')}</p> : null}
       {isComplete ? null : <Notice tone="wait" text={t('sharing.withhold.partial')} />}
     </>

@@ -14,6 +14,8 @@ import type { ShareInput } from './share-calls.ts';
 export interface WithholdingPlan {
   /** The other entries that go with this one, such as the prescription that a stop ends. */
   others: ResourceDisplayView[];
+  /** See `WithholdResult.otherReadings`. */
+  otherReadings: number;
   /** Whether an allergy, a medicine, a directive or an alert is among them. */
   isSafetyRelevant: boolean;
   /** False if some copies may not have been found. */
@@ -29,7 +31,11 @@ export async function planWithholding(
 ): Promise<WithholdingPlan> {
   const chart = await requireWriteAccess(context, patient);
   const action = isWithheld ? 'withhold' : 'stopWithholding';
-  const { entries, complete } = await chartOf(chart)[action](parseHexId(record), {
+  const {
+    entries,
+    otherReadings = 0,
+    complete,
+  } = await chartOf(chart)[action](parseHexId(record), {
     ...chart.options,
     dryRun: true,
   });
@@ -43,6 +49,7 @@ export async function planWithholding(
     .filter(({ id }) => id !== record);
   return {
     others: others.flatMap(({ read }) => (read === null || read.type === 'Binary' ? [] : [read])),
+    otherReadings,
     isSafetyRelevant: records.some((one) => isSafetyRelevant(parseRecordResource(one), display)),
     isComplete: complete,
   };
