@@ -16,6 +16,7 @@ import {
   type InstitutionGatewayInit,
 } from '#client/gateway';
 import { newRecoveryCode, type AppKind, type PhrClient } from '#client/sdk';
+import { deskCalls } from '../../../dashboard/app/worker/desk/calls.ts';
 import { extendDevice } from '../../../dashboard/app/worker/patient/devices.ts';
 import { countPatientTasks } from '../../../dashboard/app/worker/patient/home.ts';
 import {
@@ -28,7 +29,7 @@ import {
 import { WAIT_MS } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
-import { openRegion } from '../sdk/support/region.ts';
+import { administratorsAt, approvePending, ERNA, openRegion } from '../sdk/support/region.ts';
 import { GATEWAY_NOW_MS, GatewayFixture, readBack } from './gateway-fixture.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'phr-apps-'));
@@ -199,7 +200,6 @@ it('an address can only write, and ends as soon as its device is disconnected', 
   for (const path of ['entries.json', '../../v1/status'])
     expect((await send(undefined, { method: 'GET', path })).status).toBe(404);
   expect((await send([], { headers: { 'api-secret': '0'.repeat(40) } })).status).toBe(401);
-  await (await maria.care.apps()).drain(device);
   await maria.care.revokeDevice(device);
   expect((await send([xdripEntry(now(), 120)])).status).toBe(401);
   expect(await valuesOf(maria)).toEqual(['5']);
@@ -207,6 +207,54 @@ it('an address can only write, and ends as soon as its device is disconnected', 
     .poll(() => listEnrolments(directory).map(({ patient }) => patient), { timeout: WAIT_MS })
     .not.toContain(toHex(maria.keys.id));
 });
+
+it('a merge that disconnects an app keeps its waiting readings', async () => {
+  const { network, gp, desk, practice } = region;
+  const enrol = async (given: string) =>
+    (await desk.cards.enrol({ profile: { ...ERNA, given }, team: practice, emergency: false })).patient;
+  const [survivor, duplicate] = [await enrol('Ann'), await enrol('Anne')];
+  const { pulse } = await connect(gp, duplicate);
+  await pulse(71, now() - MINUTE_MS);
+  await written();
+  await pulse(72);
+  await gp.cards.close(duplicate, { reason: 'duplicate', survivor });
+  await approvePending(administratorsAt(network, 0)[0]);
+  await gp.cards.merge(duplicate, { decisions: { devices: 'disconnect' } });
+  const { readings } = await readBack(gp, survivor);
+  expect(readings.map((line) => line.split(' ')[3])).toEqual(['71', '72']);
+});
+
+it.each([
+  ['cannot be reached', () => Promise.reject(new TypeError('down'))],
+  ['answers nonsense', () => Promise.resolve(Response.json({ box: 'AAAA' }))],
+])('a device is disconnected although the gateway %s', async (_how, answer) => {
+  const maria = await newPatient();
+  const { pulse, device } = await connect(maria);
+  await behind(maria, answer).care.revokeDevice(device);
+  expect((await pulse(60)).status).toBe(401);
+});
+
+it.each(['with the request', 'after the approval'])(
+  'a death lets a doctor disconnect the devices, %s',
+  async (when) => {
+    const { network, gp, desk, practice } = region;
+    const { patient } = await desk.cards.enrol({
+      profile: { ...ERNA, given: when },
+      team: practice,
+      emergency: false,
+    });
+    const { pulse } = await connect(gp, patient);
+    const [context, input] = [fakeWorkerContext(gp, 'doctor'), { patient: toHex(patient) }];
+    const connected = async () => (await deskCalls['desk.getRegistration'](context, input)).devices;
+    expect(await connected()).toBe(1);
+    const disconnects = when === 'with the request';
+    await deskCalls['desk.closeRecord'](context, { ...input, reason: 'death', disconnects });
+    await approvePending(administratorsAt(network, 0)[0]);
+    expect(await connected()).toBe(disconnects ? 0 : 1);
+    if (!disconnects) await deskCalls['desk.disconnectDevices'](context, input);
+    expect([await connected(), (await pulse(60)).status]).toEqual([0, 401]);
+  },
+);
 
 it('the gateway refuses anybody without the right to manage the devices', async () => {
   const { network, gp, desk, patient } = region;

@@ -1,5 +1,13 @@
 import { useState } from 'preact/hooks';
-import { Button, FocusOnMount, Literal, Notice, Panel, SummaryList } from '../../design/index.ts';
+import {
+  Button,
+  CheckboxesField,
+  FocusOnMount,
+  Literal,
+  Notice,
+  Panel,
+  SummaryList,
+} from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import type { OnCommitted } from '../../state/use-confirmation.ts';
@@ -36,12 +44,7 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
         <div class="actions">
           {closure === null ? (
             <>
-              <DeskAction
-                action="death"
-                call="desk.closeRecord"
-                input={{ patient, reason: 'death' }}
-                {...action}
-              />
+              <RecordDeath view={view} {...action} />
               <Button kind="secondary" onClick={() => setComparing(!isComparing)}>
                 {t('desk.compare')}
               </Button>
@@ -54,6 +57,9 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
               {...action}
             />
           )}
+          {closure === 'death' && view.devices > 0 ? (
+            <DeskAction action="disconnect" call="desk.disconnectDevices" input={{ patient }} {...action} />
+          ) : null}
         </div>
         {isComparing ? (
           <FocusOnMount>
@@ -67,6 +73,29 @@ export function CloseRecord({ view, ...action }: RegistrationProps) {
         )}
       </div>
     </Panel>
+  );
+}
+
+/** A device goes on writing and raising alerts after a death, so the dialog offers to disconnect it. */
+function RecordDeath({ view: { patient, devices }, ...action }: RegistrationProps) {
+  const [disconnects, setDisconnects] = useState(false);
+  return (
+    <DeskAction
+      action="death"
+      call="desk.closeRecord"
+      input={{ patient, reason: 'death', disconnects }}
+      {...action}
+    >
+      {devices === 0 ? null : (
+        <CheckboxesField
+          name="devices"
+          label={t('desk.death.devices', { count: devices })}
+          choices={[{ value: 'disconnect', label: t('desk.disconnect'), hint: t('desk.disconnect.text') }]}
+          values={disconnects ? ['disconnect'] : []}
+          onChange={({ length }) => setDisconnects(length > 0)}
+        />
+      )}
+    </DeskAction>
   );
 }
 

@@ -22,6 +22,7 @@ const BUTTON_KINDS = {
   endorse: 'primary',
   'endorse-guardian': 'primary',
   death: 'danger',
+  disconnect: 'danger',
   duplicate: 'danger',
   reopen: 'primary',
   copy: 'primary',

@@ -6,11 +6,24 @@ import { deskFeatures, listAwaitedConsents } from './consents.ts';
 import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
 import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
 import { getPatientDetails } from './patient-details.ts';
-import { compareRecords, getRegistration, issueCard, setChartName } from './registration.ts';
+import {
+  compareRecords,
+  disconnectDevices,
+  getRegistration,
+  issueCard,
+  setChartName,
+} from './registration.ts';
 import { getMerge, runMerge } from './merge.ts';
 
 interface PatientInput {
   patient: string;
+}
+
+interface ClosureInput extends PatientInput {
+  reason: 'death' | 'duplicate' | null;
+  survivor?: string;
+  /** Disconnects her devices first, without waiting for the administrator. */
+  disconnects?: boolean;
 }
 
 /** Enrolment, cards, claims and closed records. */
@@ -51,19 +64,17 @@ export const deskCalls = {
   'desk.compareRecords': compareRecords,
   /** A null reason reopens the record. */
   'desk.closeRecord': transaction(
-    (
-      { client, options },
-      {
-        patient,
-        reason,
-        survivor,
-      }: PatientInput & { reason: 'death' | 'duplicate' | null; survivor?: string },
-    ) =>
-      client.cards.close(
+    async (caller, { patient, reason, survivor, disconnects }: ClosureInput) => {
+      if (disconnects) await disconnectDevices(caller, parseHexId(patient));
+      return await caller.client.cards.close(
         parseHexId(patient),
         reason && { reason, survivor: survivor ? parseHexId(survivor) : null },
-        options,
-      ),
+        caller.options,
+      );
+    },
+  ),
+  'desk.disconnectDevices': transaction((caller, { patient }: PatientInput) =>
+    disconnectDevices(caller, parseHexId(patient)),
   ),
   'desk.getMerge': getMerge,
   'desk.copyDuplicate': runMerge,

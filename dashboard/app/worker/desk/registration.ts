@@ -11,7 +11,7 @@ import {
   standing,
 } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
-import { ClientError, errorFor, followState, isOwner } from '#client/sdk';
+import { ClientError, errorFor, followState, isOwner, type CallOptions, type PhrClient } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { loadPatientIdentity } from '../record/patient-identity.ts';
@@ -38,7 +38,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
   );
   if (person?.role !== 'patient') throw new ClientError('not-found', { what: 'person' });
   const admissions = periods.filter(({ card, untilMs }) => card !== null && untilMs !== null);
-  const [teams, acts, card, stay] = await Promise.all([
+  const [teams, acts, card, stay, devices] = await Promise.all([
     client.teams.find(
       admissions.map(({ team }) => team),
       options,
@@ -48,6 +48,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
       ? tryActivateCard({ client, options }, patient)
       : client.cards.status(patient, options),
     describeStay(context, patient, { hasCard: care.card !== null, mayRefer: mine.acts.has('refer') }),
+    mine.acts.has('devices') ? connectedDevices(client, patient, options) : [],
   ]);
   const pending = acts.filter(({ body }) => 'patient' in body && equalBytes(body.patient, patient));
   const isOpen = care.closure === null;
@@ -61,6 +62,8 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     hasEmergencyAccess: care.emergency !== null,
     closure: care.closure?.reason ?? null,
     duplicates,
+    /** The number of connected devices and apps, if the user may disconnect them. */
+    devices: devices.length,
     /** Active care periods that were opened with one of the patient's cards. */
     admissions: admissions.flatMap(({ team, consentedAtMs }) =>
       teams
@@ -78,6 +81,19 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     speaksForHer: isOpen && !hasKeys && mine.grounds.includes('home-doctor'),
     canGiveKeys: !hasKeys && care.enrolment === null && mine.acts.has('restore-keys'),
   };
+}
+
+const connectedDevices = async (client: PhrClient, patient: Uint8Array, options: CallOptions) =>
+  (await client.care.devices(patient, options)).filter(({ status }) => status === 'active');
+
+/** Disconnects all of a patient's devices and apps. Repeating it finishes an interrupted call. */
+export async function disconnectDevices(
+  { client, options }: ReturnType<typeof callerOf>,
+  patient: Uint8Array,
+): Promise<{ height: number }> {
+  for (const { id } of await connectedDevices(client, patient, options))
+    await client.care.revokeDevice(id, options);
+  return await client.head(options);
 }
 
 /** Returns null unless the patient was enrolled for a single stay and still has no home team. */

@@ -164,11 +164,9 @@ export async function countEnding(
   ).length;
 }
 
-export const revokeDevice = transaction(async ({ client, options }, input: { device: string }) => {
-  const device = parseHexId(input.device);
-  await (await client.care.apps()).drain(device, options);
-  return await client.care.revokeDevice(device, options);
-});
+export const revokeDevice = transaction(({ client, options }, input: { device: string }) =>
+  client.care.revokeDevice(parseHexId(input.device), options),
+);
 
 const devicePlans = ({ vault }: ChartAccess['client'], patient: Uint8Array) =>
   vault.keyrings.find((keyring) => equalBytes(keyring.patient, patient))?.devices ?? [];

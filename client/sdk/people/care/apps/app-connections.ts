@@ -2,7 +2,7 @@
 import { sleep } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { STATE, type Person } from '#consensus/ledger';
-import { ClientError, gatewayAnswerSchema, gatewaySchema } from '#node/api';
+import { gatewayAnswerSchema, gatewaySchema } from '#node/api';
 import {
   encodeEnrolmentCode,
   inviteDevice,
@@ -85,9 +85,8 @@ export class AppConnections {
       if (!patient) return;
       while ((await this.list(patient, { ...options, signal }))?.some(isWaiting))
         await sleep(DRAIN_POLL_MS, signal);
-    } catch (error) {
+    } catch {
       // Nothing may prevent the revocation.
-      if (!signal.aborted && !(error instanceof ClientError)) throw error;
     }
   }
 
