@@ -309,7 +309,8 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     team.declineReferral team.dismissReferral
     team.proposeTeam team.approveAct team.barTeam team.blockCard desk.enrol desk.issueCard desk.blockCard
     desk.barTeam desk.setEmergency desk.admitArrival desk.wakeDormantTeam desk.endEmergency
-    desk.setChartName desk.closeRecord desk.requestClaim desk.consent desk.claimKeys`,
+    desk.setChartName desk.closeRecord desk.disconnectDevices desk.requestClaim desk.consent desk.claimKeys`,
+  'opens one entry, and the device records of its day': 'entry.getReadingCopies',
   'plans a share as patient.share does, and writes nothing': 'share.previewShare',
   'writes once or twice for each of the doctor’s patients, which is what it is for':
     'team.arrangeCover team.endAllCover',
