@@ -21,6 +21,8 @@ export interface ReadingRecord {
 /** What a gateway's record is about: one measure of one source, within one UTC day. */
 export interface DeviceStream {
   readonly day: string;
+  /** LOINC. */
+  readonly code: string;
   /** The source, the day and the code. Only records with the same key can hold the same reading. */
   readonly key: string;
   readonly startMs: number;
@@ -43,8 +45,8 @@ export function deviceStreamOf(resource: unknown): DeviceStream | undefined {
   const source = textOf(at(resource, 'device', 'identifier', 'value'));
   if (source === undefined || startMs === undefined || endMs === undefined) return undefined;
   const day = new Date(startMs).toISOString().slice(0, 10);
-  const key = [source, day, textOf(at(resource, 'code', 'coding', 'code'))].join('/');
-  return { day, key, startMs, endMs };
+  const code = textOf(at(resource, 'code', 'coding', 'code')) ?? '';
+  return { day, code, key: [source, day, code].join('/'), startMs, endMs };
 }
 
 /** Each reading of a gateway's record as text, with its time and values. */

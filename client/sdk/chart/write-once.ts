@@ -87,11 +87,12 @@ export async function updateEntry(
   const { records } = await prepareResource(context.client, resource, { ...options, patient });
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
     const before = await openVersionToChange(context.records, id, seen, options);
-    const isRetracted = records.some((record) => isEnteredInError(tryParseResource(record) ?? {}));
-    const copies =
-      isRetracted && deviceStreamOf(parseRecordResource(before))
-        ? await (await loadReadingCopies()).retractionsOfCopies(context, id, options)
-        : [];
+    const isRetracted =
+      deviceStreamOf(parseRecordResource(before)) !== undefined &&
+      records.some((record) => isEnteredInError(tryParseResource(record) ?? {}));
+    const copies = isRetracted
+      ? await (await loadReadingCopies()).retractionsOfCopies(context, id, options)
+      : [];
     // The entry goes last, so that a repetition still finds it current.
     const versions = [...copies, ...records.map((record) => ({ ...record, amends: before.hit }))];
     const written = await upload(versions);

@@ -58,18 +58,18 @@ async function openStream(finder: CopyFinder, own: readonly OpenedRecord[]): Pro
   const [stream] = own.flatMap((record) => deviceStreamOf(parseRecordResource(record)) ?? []);
   if (stream === undefined) return [];
   const scope = { categories: ['vital-signs'], months: [stream.day.slice(0, 7)] };
-  const found = await finder.find({ ...scope, keywords: [`day:${stream.day}`] });
-  // A person's version lacks the gateway's keywords.
-  const isAmended = found.some(({ amendedBy }) => amendedBy !== null);
-  const later = isAmended ? await finder.find({ ...scope, isByPeople: true }) : [];
-  const [foundIds, ownIds] = [new Set(found.map(idOf)), new Set(own.map(({ hit }) => idOf(hit)))];
-  const chains = correctionChains(uniqueBy([...found, ...later], idOf))
-    .map((chain) => chain.map((hit) => ({ hit, id: idOf(hit) })))
-    .filter((chain) => chain.some(({ id }) => foundIds.has(id)) && !chain.some(({ id }) => ownIds.has(id)));
-  const opened = await finder.open(chains.flat().map(({ hit }) => hit));
-  const byId = new Map(opened.map((record) => [idOf(record.hit), record]));
+  const found = await Promise.all([
+    finder.find({ ...scope, keywords: [`day:${stream.day}`] }),
+    // A person's version, or the copy from a merged duplicate, may lack the gateway's keywords.
+    finder.find({ ...scope, keywords: [`loinc:${stream.code}`], isByPeople: true }),
+  ]);
+  const ownIds = new Set(own.map(({ hit }) => idOf(hit)));
+  const chains = correctionChains(uniqueBy(found.flat(), idOf)).filter(
+    (chain) => !chain.some((hit) => ownIds.has(idOf(hit))),
+  );
+  const byId = new Map((await finder.open(chains.flat())).map((record) => [idOf(record.hit), record]));
   return chains.flatMap((chain) => {
-    const versions = chain.flatMap(({ id }) => byId.get(id) ?? []);
+    const versions = chain.flatMap((hit) => byId.get(idOf(hit)) ?? []);
     const alike = versions.filter((one) => deviceStreamOf(parseRecordResource(one))?.key === stream.key);
     return alike.length === 0 ? [] : { versions, readings: readingsIn(alike) };
   });

@@ -285,6 +285,15 @@ describe('the gateway of release 0.5.0', () => {
     await home.expectViews([60, 140]);
   });
 
+  it('loses the copy that a person holds of an erased reading, whatever its keywords', async () => {
+    await using home = await withCopies();
+    const { maria, alice } = home.fixture;
+    const record = await home.recordOf(177);
+    await alice.chart({ patient: home.patient }).create({ ...parseRecordResource(record)!, id: 'copy' });
+    await maria.chart().erase(record.hit);
+    expect(await home.stored()).toEqual([60, 140]);
+  });
+
   it('leaves a queue that is stuck on an erased day, which this release sends without that day', async () => {
     await using home = await MonitoredPatient.open(released.Class);
     const lateMs = home.nowMs + HOUR_MS;
