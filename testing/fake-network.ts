@@ -23,6 +23,7 @@ import {
   encodeCertificate,
   encodeHeader,
   evidenceHashOf,
+  faultBound,
   hashHeader,
   lastCommitHashOf,
   quorum,
@@ -587,7 +588,9 @@ export class FakeNetwork {
   async #receipts(json: AnyRequestBody): Promise<Response> {
     const headers = (json.headers ?? []).map(parseLink);
     await this.#retention.promise(headers);
-    return receiptsAnswer(this, fromHex(json.patient ?? ''), headers, this.members().slice(0, 3));
+    const members = this.members();
+    const holders = members.slice(0, Math.max(3, faultBound(members.length) + 1));
+    return receiptsAnswer(this, fromHex(json.patient ?? ''), headers, holders);
   }
 
   #blocksFrom(height: number, count: number): { block: string; certificate: string }[] {
