@@ -54,7 +54,7 @@ function nodeUnit(service: NodeService): string {
   return `[Unit]
 Description=PHR Mesh node
 Wants=network-online.target
-After=network-online.target time-sync.target remote-fs.target
+After=network-online.target remote-fs.target
 
 [Service]
 ExecStart=${commandLine([node, ...HEAP_FLAGS, script, 'start', '--config', service.configFile])}
@@ -103,7 +103,7 @@ export function serverUnit(service: ServerService): string {
   return `[Unit]
 Description=PHR Mesh ${kind === 'fhir' ? 'FHIR and HL7 server' : 'gateway for apps'}
 Wants=network-online.target
-After=network-online.target time-sync.target remote-fs.target ${NODE_UNIT}
+After=network-online.target remote-fs.target ${NODE_UNIT}
 
 [Service]
 ExecStart=${commandLine([...program, ...words, '--options', service.optionsFile])}
