@@ -25,13 +25,15 @@ export interface HandlerRequest<Body> {
   browserTag: () => string | undefined;
   openIdCookie: () => string | undefined;
   signal: AbortSignal;
+  /** Reports bytes that have moved between members for this request. Only for requests that may be repeated. */
+  onProgress: (bytes: number) => void;
 }
 
 export type HandlerResponse =
   | { kind: 'json'; value: unknown; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
   | { kind: 'bytes'; bytes: Uint8Array }
   | { kind: 'none'; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
-  | { kind: 'events' | 'latest-events' };
+  | { kind: 'events' | 'latest-events' | 'in-progress' };
 
 export type RouteHandlers = {
   [R in ApiRoute as RouteKey<R>]: (

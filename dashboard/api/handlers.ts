@@ -200,11 +200,11 @@ function ledgerHandlers({ services }: HandlerDeps) {
     return { ...headOf(proven), proof: toBase64Url(proven.proof) };
   };
   return {
-    'POST /transactions': async ({ accept, body, signal }) => {
+    'POST /transactions': async ({ accept, body, signal, onProgress }) => {
       if (body.profile !== undefined) await storeProfile(services, body.transaction, body.profile);
       const wire = decodeBase64Field(body.transaction, 'transaction');
       const { sender, kind } = services.describe(wire);
-      const { hash, height } = await services.submit(wire, { signal });
+      const { hash, height } = await services.submit(wire, { signal, onProgress });
       // An applicant has no session yet, and so may not read the state.
       const isProven = wantsCommitProof(accept) && kind !== 'person.register';
       return replyJson({
@@ -365,13 +365,13 @@ function storeHandlers({ services }: HandlerDeps) {
       const cids = await services.putBlocks(body.blocks, accountOf(actor).id);
       return replyJson({ cids: cids.map(String) });
     },
-    'GET /store/:cid': async ({ parameters, signal }) => ({
+    'GET /store/:cid': async ({ parameters, signal, onProgress }) => ({
       kind: 'bytes',
-      bytes: await services.getBlock(linkFrom(parameters['cid'] ?? ''), { signal }),
+      bytes: await services.getBlock(linkFrom(parameters['cid'] ?? ''), { signal, onProgress }),
     }),
-    'POST /store/read': async ({ body, signal }) => {
+    'POST /store/read': async ({ body, signal, onProgress }) => {
       const cids = body.cids.map(linkFrom);
-      await services.prefetchBlocks(cids, { signal });
+      await services.prefetchBlocks(cids, { signal, onProgress });
       const blocks: (Uint8Array | null)[] = [];
       let bytes = 0;
       for (const cid of cids) {
@@ -387,9 +387,12 @@ function storeHandlers({ services }: HandlerDeps) {
         await services.backupBlocks(new Uint8Array(Buffer.from(body.request, 'base64url')), { signal }),
       ),
     }),
-    'POST /receipts': async ({ body, signal }) => {
+    'POST /receipts': async ({ body, signal, onProgress }) => {
       const headers = body.headers.map(linkFrom);
-      const receipts = await services.receipts({ patient: fromHex(body.patient), headers }, { signal });
+      const receipts = await services.receipts(
+        { patient: fromHex(body.patient), headers },
+        { signal, onProgress },
+      );
       return replyJson({
         receipts: receipts.map(({ node, signature }) => ({
           node: toHex(node),

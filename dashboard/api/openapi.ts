@@ -3,6 +3,8 @@ import {
   API_PREFIX,
   blockEventSchema,
   errorSchema,
+  IN_PROGRESS_STATUS,
+  PROGRESS_MEDIA_TYPE,
   ROUTES,
   SESSION_COOKIE,
   STORE_CONTENT_TYPE,
@@ -18,6 +20,17 @@ const ACCESS_TEXTS: Record<ApiRoute['access'], string> = {
   'any-session': 'A session of a pending, active or suspended account.',
   session: 'A session of a pending or active account.',
   active: 'A session of an active account.',
+};
+
+/** The routes that may wait for a transfer between members. */
+const TRANSFER_PATHS: ReadonlySet<string> = new Set([
+  '/transactions',
+  '/store/:cid',
+  '/store/read',
+  '/receipts',
+]);
+const IN_PROGRESS = {
+  description: `Only if Accept lists ${PROGRESS_MEDIA_TYPE}: a transfer between members is slow, but advances. Repeat the request at once.`,
 };
 
 /**
@@ -86,6 +99,7 @@ function operation(route: ApiRoute): object {
       : {}),
     responses: {
       [route.response === 'none' ? '204' : '200']: response(route.response),
+      ...(TRANSFER_PATHS.has(route.path) && { [IN_PROGRESS_STATUS]: IN_PROGRESS }),
       default: { $ref: '#/components/responses/error' },
     },
   };

@@ -1,6 +1,6 @@
 import type { Context } from 'koa';
 import { toHex } from '#crypto';
-import { firstFault } from '#node/api';
+import { firstFault, IN_PROGRESS_STATUS, PROGRESS_MEDIA_TYPE } from '#node/api';
 import { ServiceError, type NodeServices, type Clock } from '#node/services';
 import type { SseHub, Subscriber } from '../server-sent-events.ts';
 import type { DashboardLimits } from '../options.ts';
@@ -54,6 +54,10 @@ const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
   '/unlock/recovered',
 ]);
 
+/** A request counts as advancing once it has taken this long, and this many bytes have moved for it. */
+const PROGRESS_AFTER_MS = 5_000;
+const PROGRESS_BYTES_MIN = 16 * 1024;
+
 /** A handler for any route, regardless of its body type. */
 export type AnyHandler = (call: HandlerRequest<never>) => HandlerResponse | Promise<HandlerResponse>;
 
@@ -76,7 +80,7 @@ export async function handleApiRequest(
     const body = checked(route, received.value);
     if (route.access === 'register-or-session') enforceTransaction(body, caller, deps);
     const parameters: unknown = ctx['params'];
-    const answer = await withDeadline(ctx, route, deps, (signal) => {
+    const answer = await withDeadline(ctx, route, deps, (signal, onProgress) => {
       const call: HandlerRequest<unknown> = {
         actor: caller.actor,
         body,
@@ -91,6 +95,7 @@ export async function handleApiRequest(
         browserTag: () => deps.browserTagOf(ctx),
         openIdCookie: () => deps.openIdCookieOf(ctx),
         signal,
+        onProgress,
       };
       return (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(call);
     });
@@ -122,12 +127,19 @@ function checked(route: ApiRoute, value: unknown): unknown {
   throw new ServiceError('malformed', { field: path.join('.'), problem });
 }
 
-/** Runs the handler until it returns, the client disconnects or the deadline passes. */
+/**
+ * Runs the handler until it returns, the client disconnects or the deadline passes. While it waits for a transfer
+ * that advances, a client that accepts `PROGRESS_MEDIA_TYPE` is told to ask again, and so outlasts every timeout
+ * on the way. For other clients, the progress postpones the deadline.
+ */
 async function withDeadline(
   ctx: Context,
   route: ApiRoute,
   { clock, limits }: PipelineDeps,
-  run: (signal: AbortSignal) => HandlerResponse | Promise<HandlerResponse>,
+  run: (
+    signal: AbortSignal,
+    onProgress: (bytes: number) => void,
+  ) => HandlerResponse | Promise<HandlerResponse>,
 ): Promise<HandlerResponse> {
   const controller = new AbortController();
   // Created lazily, because capturing a stack trace takes longer than everything else here.
@@ -135,21 +147,38 @@ async function withDeadline(
     new ServiceError(route.path === '/transactions' ? 'not-committed-in-time' : 'unavailable', {
       waitedMs: limits.serviceTimeoutMs,
     });
-  const { promise: aborted, reject } = Promise.withResolvers<never>();
+  const { promise: ended, resolve, reject } = Promise.withResolvers<HandlerResponse>();
   const abort = (reason: ServiceError): void => {
     reject(reason);
     controller.abort(reason);
   };
   const onClose = (): void => abort(new ServiceError('unavailable', { why: 'client-gone' }));
   ctx.res.on('close', onClose);
-  const cancel = clock.setTimeout(() => abort(late()), limits.serviceTimeoutMs);
+  const startDeadline = () => clock.setTimeout(() => abort(late()), limits.serviceTimeoutMs);
+  let cancel = startDeadline();
+  let [moved, isOver] = [0, false];
+  const startedAtMs = clock.now();
+  const onProgress = (bytes: number): void => {
+    moved += bytes;
+    if (isOver || moved < PROGRESS_BYTES_MIN || Math.abs(clock.now() - startedAtMs) < PROGRESS_AFTER_MS)
+      return;
+    moved = 0;
+    if (ctx.get('Accept').includes(PROGRESS_MEDIA_TYPE)) {
+      resolve({ kind: 'in-progress' });
+      controller.abort(new ServiceError('unavailable', { why: 'in-progress' }));
+    } else {
+      cancel();
+      cancel = startDeadline();
+    }
+  };
   try {
-    return await Promise.race([run(controller.signal), aborted]);
+    return await Promise.race([ended, run(controller.signal, onProgress)]);
   } catch (error) {
     // If the service failed because the request was aborted, report the abort reason instead of the service's
     // error.
     throw controller.signal.aborted && !(error instanceof ServiceError) ? controller.signal.reason : error;
   } finally {
+    isOver = true;
     cancel();
     ctx.res.removeListener('close', onClose);
   }
@@ -175,6 +204,10 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
     case 'none':
       ctx.set(answer.headers ?? {});
       ctx.status = 204;
+      return;
+    case 'in-progress':
+      ctx.status = IN_PROGRESS_STATUS;
+      ctx.body = {};
       return;
     case 'latest-events':
       return send(ctx, route, { kind: 'json', value: hub.latest(subscriberOf(ctx, caller)) }, caller, hub);

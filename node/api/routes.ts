@@ -6,6 +6,12 @@
  */
 export const API_PREFIX = '/api/v1';
 export const JSON_BODY_BYTES_MAX = 512 * 1024;
+/**
+ * In `Accept`, it lets the node answer with `IN_PROGRESS_STATUS` while the request waits for a transfer between members
+ * that advances. The client then repeats the request, which joins that transfer.
+ */
+export const PROGRESS_MEDIA_TYPE = 'application/vnd.phr.progress';
+export const IN_PROGRESS_STATUS = 202;
 export const STREAMS_MAX_DEFAULT = 4_000;
 export const SESSION_COOKIE = '__Host-phr-session';
 

@@ -23,7 +23,6 @@ const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
 /** Debounce delay. Changes tend to come in bursts, for example when a passphrase is replaced. */
 const SETTLE_MS = 1_000;
-const ASK_TIMEOUT_MS = 20_000;
 
 export interface PeerBackupInit {
   readonly backend: Backend;
@@ -36,7 +35,7 @@ export interface PeerBackupInit {
   readonly keyChangesOf: (node: Uint8Array) => number;
   /** Number of members that must answer before a page that none of them has is treated as new. */
   readonly othersNeeded: () => number;
-  /** Sends one request of the peer backup protocol. */
+  /** Sends one request of the peer backup protocol. It fails once the transfer makes no progress. */
   readonly ask: (node: Uint8Array, request: PeerBackupRequest, signal: AbortSignal) => Promise<Uint8Array>;
   /** Rejects if the disk has no room for this many bytes. */
   readonly require: (bytes: number) => Promise<void>;
@@ -145,7 +144,7 @@ export class PeerBackup {
    */
   async #compare(node: Uint8Array): Promise<boolean> {
     const { ask, logger } = this.#init;
-    const signal = this.#task.deadline(ASK_TIMEOUT_MS);
+    const signal = this.#task.signal();
     try {
       const peerRevisions = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
       let taken = 0;

@@ -208,6 +208,9 @@ export class ConsensusPeers {
 
   /** Sends up to `count` certified blocks to a peer that is still working on `height`. */
   answer(to: number, height: number, count: number): void {
+    const id = this.#init.validatorIndex.idOf(to);
+    // A peer asks again every few seconds. On a slow line, the earlier answer is still on its way.
+    if (id !== undefined && this.#init.ports.transport.isCongested?.(id)) return;
     const blocks = this.#server.range(to, height, count);
     if (blocks !== undefined) this.send(to, { kind: 'range', blocks });
   }

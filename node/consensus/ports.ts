@@ -57,6 +57,8 @@ export interface ConsensusApplication {
 export interface ConsensusTransport {
   send(to: Uint8Array, message: Uint8Array): void;
   broadcast(message: Uint8Array, except?: readonly Uint8Array[]): void;
+  /** Whether earlier messages are still waiting for the line to this peer. */
+  isCongested?(to: Uint8Array): boolean;
   onMessage(fn: (from: Uint8Array, message: Uint8Array) => void): void;
 }
 

@@ -7,7 +7,7 @@ import { Deadline } from './deadline.ts';
 import { holderOrder } from './member-routing.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkInit, NodeId } from './network.ts';
+import type { NetworkInit, NodeId, TransferOptions } from './network.ts';
 import type { RequestResponse } from './request-response.ts';
 import { errorName } from '../runtime/logger.ts';
 
@@ -34,6 +34,13 @@ export interface BlockExchangeInit extends NetworkContext {
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
   readonly authorizeBlock: NetworkInit['authorizeBlock'];
   readonly isConnected: (member: KnownMember) => boolean;
+  /** Whether large messages from this member have recently been slow. */
+  readonly isSlow: (member: KnownMember) => boolean;
+}
+
+/** An option of our own, which Helia passes on to its broker. Helia uses the name `onProgress` itself. */
+export interface RetrievalProgress {
+  readonly onBytes?: (bytes: number) => void;
 }
 
 class BlockRefusal extends CodedError<'refused' | 'not-found' | 'malformed'> {}
@@ -67,7 +74,7 @@ export class BlockExchange implements BlockBroker {
   }
 
   /** @throws NetworkError `block-unavailable` (cause: one error for each holder) | `aborted` | `timeout` */
-  async retrieve(cid: CID, options: BlockRetrievalOptions = {}): Promise<Uint8Array> {
+  async retrieve(cid: CID, options: BlockRetrievalOptions & RetrievalProgress = {}): Promise<Uint8Array> {
     const errors: unknown[] = [];
     for (const member of this.#holders(cid, options.providers)) {
       options.signal?.throwIfAborted();
@@ -76,6 +83,7 @@ export class BlockExchange implements BlockBroker {
           bytesMax: BLOCK_BYTES_MAX,
           timeoutMs: this.#init.limits.blockTimeoutMs,
           ...(options.signal ? { signal: options.signal } : {}),
+          ...(options.onBytes ? { onProgress: options.onBytes } : {}),
         });
         await options.validateFn?.(block);
         return block;
@@ -98,19 +106,26 @@ export class BlockExchange implements BlockBroker {
    * Fetches one batch of small blocks, asking each connected member for those that are still missing. It returns what it
    * got, verified, and leaves the rest to `retrieve`: members of earlier releases do not know the protocol.
    */
-  async retrieveBatch(cids: readonly CID[], signal: AbortSignal): Promise<Block[]> {
+  async retrieveBatch(cids: readonly CID[], options: Required<TransferOptions>): Promise<Block[]> {
     const { isConnected, limits, logger } = this.#init;
     const missing = new Set(cids.slice(0, BATCH_LINKS_MAX));
     const [first] = missing;
     if (first === undefined) return [];
     // The deadline allows for one unresponsive member, regardless of the number of members.
-    const deadline = new Deadline(2 * limits.blockTimeoutMs, [signal]);
+    const deadline = new Deadline(2 * limits.blockTimeoutMs, [options.signal]);
+    const onProgress = (bytes: number): void => {
+      deadline.advance(bytes);
+      options.onProgress(bytes);
+    };
     const found: Block[] = [];
     let size = 0;
     for (const member of this.#holders(first, []).filter(isConnected)) {
       if (missing.size === 0 || size >= BATCH_BYTES_MAX || deadline.signal.aborted) break;
       try {
-        for (const block of await this.#requestBatch(member, [...missing], deadline.signal)) {
+        for (const block of await this.#requestBatch(member, [...missing], {
+          signal: deadline.signal,
+          onProgress,
+        })) {
           found.push(block);
           missing.delete(block.cid);
           size += block.bytes.length;
@@ -123,9 +138,13 @@ export class BlockExchange implements BlockBroker {
     return found;
   }
 
-  async #requestBatch({ node }: KnownMember, cids: readonly CID[], signal: AbortSignal): Promise<Block[]> {
+  async #requestBatch(
+    { node }: KnownMember,
+    cids: readonly CID[],
+    transfer: TransferOptions,
+  ): Promise<Block[]> {
     const { requests, limits } = this.#init;
-    const options = { bytesMax: BATCH_ANSWER_BYTES_MAX, timeoutMs: limits.blockTimeoutMs, signal };
+    const options = { bytesMax: BATCH_ANSWER_BYTES_MAX, timeoutMs: limits.blockTimeoutMs, ...transfer };
     const answer = await requests.request(node, BLOCK_BATCH_PROTOCOL, encode(cids), options);
     const blocks = expectList(decode(answer, BATCH_ANSWER_BYTES_MAX), cids.length, cids.length, 'blocks');
     return cids.flatMap((cid, i) => {
@@ -135,18 +154,23 @@ export class BlockExchange implements BlockBroker {
   }
 
   /**
-   * Orders the holders to ask: hinted ones first, then connected members, then the rest. The last two groups
-   * are in rendezvous order.
+   * Orders the holders to ask: hinted ones first, then connected members, with slow ones last, then the rest.
+   * Each group after the first is in rendezvous order.
    */
   #holders(cid: CID, providers: BlockRetrievalOptions['providers']): KnownMember[] {
-    const { membership, isConnected } = this.#init;
+    const { membership, isConnected, isSlow } = this.#init;
     const order = holderOrder(membership, cid.multihash.bytes);
     const hinted = (providers ?? []).flatMap((provider) => {
       const peer = CID.asCID(provider)?.toString();
       return order.find((member) => member.peer.toCID().toString() === peer) ?? [];
     });
     const [near, far] = [order.filter(isConnected), order.filter((member) => !isConnected(member))];
-    const byKey = new Map([...hinted, ...near, ...far].map((member) => [member.key, member]));
+    const byKey = new Map(
+      [...hinted, ...near.filter((member) => !isSlow(member)), ...near, ...far].map((member) => [
+        member.key,
+        member,
+      ]),
+    );
     return [...byKey.values()];
   }
 

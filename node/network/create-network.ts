@@ -7,12 +7,14 @@ import { DirectMessaging } from './direct-messaging.ts';
 import { MemberGossip } from './gossip.ts';
 import { HeliaBlocks } from './helia-blocks.ts';
 import { createLibp2pHost, type Libp2pHost } from './libp2p-host.ts';
+import { Links } from './links.ts';
 import { privateKeyFromSeed } from './peer-key.ts';
-import { Membership } from './membership.ts';
+import { Membership, type KnownMember } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import { NETWORK_LIMITS, type NetworkLimits } from './network-limits.ts';
 import type {
   HandleOptions,
+  MemberRates,
   Network,
   NetworkBlocks,
   NetworkInit,
@@ -21,6 +23,7 @@ import type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
+import { isSlowRate } from './rate-meter.ts';
 import { Reconnector } from './reconnector.ts';
 import { RequestResponse } from './request-response.ts';
 
@@ -34,6 +37,7 @@ class MemberNetwork implements Network {
   readonly direct: DirectMessaging;
   readonly forwarding: DirectMessaging;
   readonly #host: Libp2pHost;
+  readonly #links = new Links();
   readonly #membership: Membership;
   readonly #requests: RequestResponse;
   readonly #init: NetworkInit;
@@ -52,13 +56,14 @@ class MemberNetwork implements Network {
     this.#membership = membership;
     this.#host = createLibp2pHost({
       ...parts,
+      links: this.#links,
       privateKey,
       listen: init.listen,
       topics: init.topics,
       blockstore,
       isPinned,
     });
-    this.#requests = new RequestResponse(parts);
+    this.#requests = new RequestResponse(parts, this.#links);
     this.gossip = new MemberGossip(init.topics, parts);
     this.direct = new DirectMessaging(DIRECT_PROTOCOL, parts);
     // A short queue is enough, because a delayed transaction is gossiped instead.
@@ -73,6 +78,7 @@ class MemberNetwork implements Network {
       read: (cid) => this.blocks.getLocal(cid).catch(absentIfUnreadable),
       authorizeBlock: init.authorizeBlock,
       isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
+      isSlow: (member) => isSlowRate(this.#ratesOf(member)?.received),
     });
     this.blocks = new HeliaBlocks({ helia: this.#host, membership, exchange });
     this.peerId = peerIdFromPrivateKey(privateKey).toString();
@@ -95,7 +101,7 @@ class MemberNetwork implements Network {
       membership: this.#membership,
       limits: this.#limits,
       logger: this.#init.logger,
-      hasSentMessage: (member) => this.direct.hasSentMessage(member),
+      hasReceived: (connection) => this.#links.of(connection).hasReceived(),
       onPeer: (node, state) => this.#peerChanged(node, state),
     });
     this.#reconnector.start();
@@ -129,6 +135,11 @@ class MemberNetwork implements Network {
       .map((member) => member.node);
   }
 
+  rates(): MemberRates[] {
+    if (this.#state !== 'started') return [];
+    return this.#membership.others().flatMap((member) => this.#ratesOf(member) ?? []);
+  }
+
   async request(
     to: NodeId,
     protocol: ProtocolId,
@@ -150,6 +161,13 @@ class MemberNetwork implements Network {
     this.direct.prune();
     this.forwarding.prune();
     this.#reconnector?.tick();
+  }
+
+  #ratesOf({ node, peer }: KnownMember): MemberRates | undefined {
+    const links = this.#host.libp2p.getConnections(peer).map((connection) => this.#links.of(connection));
+    if (links.length === 0) return undefined;
+    const measured = (way: 'sent' | 'received') => links.find((link) => link[way].rate)?.[way].rate;
+    return { node, sent: measured('sent'), received: measured('received') };
   }
 
   #peerChanged(node: NodeId, state: 'up' | 'down'): void {

@@ -1,4 +1,5 @@
 import type { Libp2p, Stream } from '@libp2p/interface';
+import { Deadline } from './deadline.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember } from './membership.ts';
@@ -13,6 +14,8 @@ const REOPEN_MS = 200;
 /** Frames are batched until they reach this count or size. */
 const BATCH_FRAMES = 8;
 const BATCH_BYTES = 8 * 1024;
+/** With this many bytes unsent, a new message would wait for seconds on a slow line. */
+const CONGESTED_BYTES = 256 * 1024;
 const NOW = Promise.resolve();
 
 export interface DirectChannelInit {
@@ -44,6 +47,10 @@ export class DirectChannel {
 
   get backlog(): DirectBacklog {
     return { frames: this.#queue.length, bytes: this.#queue.bytes, dropped: this.#queue.dropped };
+  }
+
+  get isCongested(): boolean {
+    return this.#queue.bytes + (this.#frames?.unsentBytes ?? 0) >= CONGESTED_BYTES;
   }
 
   push(frame: Uint8Array): void {
@@ -99,8 +106,13 @@ export class DirectChannel {
 
   async #pump(): Promise<void> {
     const frames = (this.#frames ??= await this.#open());
-    do await frames.drained(this.#stallSignal());
-    while (!this.#post(frames));
+    const deadline = new Deadline(this.#init.limits.directStallMs, [this.#init.stopping]);
+    try {
+      do await frames.drained(deadline.signal, (bytes) => deadline.advance(bytes));
+      while (!this.#post(frames));
+    } finally {
+      deadline.clear();
+    }
   }
 
   /** Sends the queued frames. Returns false if the stream applies backpressure. */
@@ -110,9 +122,9 @@ export class DirectChannel {
   }
 
   async #open(): Promise<FrameStream> {
-    const { libp2p, member, protocol } = this.#init;
+    const { libp2p, limits, member, protocol, stopping } = this.#init;
     const stream: Stream = await libp2p.dialProtocol(member.peer, protocol, {
-      signal: this.#stallSignal(),
+      signal: AbortSignal.any([stopping, AbortSignal.timeout(limits.directStallMs)]),
     });
     // This stream is write-only.
     return new FrameStream(stream, 0);
@@ -126,9 +138,5 @@ export class DirectChannel {
     logger.debug({ peer: member.key, waiting: this.#queue.length }, 'direct-stream-lost');
     this.#reopenTimer = setTimeout(this.kick, REOPEN_MS);
     this.#reopenTimer.unref();
-  }
-
-  #stallSignal(): AbortSignal {
-    return AbortSignal.any([this.#init.stopping, AbortSignal.timeout(this.#init.limits.directStallMs)]);
   }
 }

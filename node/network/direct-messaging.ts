@@ -23,8 +23,6 @@ export class DirectMessaging implements NetworkDirect {
   readonly #handlers: DirectHandler[] = [];
   /** Connected members that have advertised the protocol. */
   readonly #supportingPeers = new Set<string>();
-  /** Members that have sent a message since `hasSentMessage` was last called for them. */
-  readonly #recentSenders = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
@@ -69,11 +67,6 @@ export class DirectMessaging implements NetworkDirect {
     return this.#supportingPeers.has(toHex(node)) && this.#init.membership.ofNode(node) !== undefined;
   }
 
-  /** Whether this member has sent a message since the last call. */
-  hasSentMessage(member: KnownMember): boolean {
-    return this.#recentSenders.delete(member.key);
-  }
-
   /** Drops the queues of nodes that are no longer members or have changed their key. */
   prune(): void {
     for (const [key, channel] of this.#channels) {
@@ -103,6 +96,10 @@ export class DirectMessaging implements NetworkDirect {
 
   backlog(to: NodeId): DirectBacklog {
     return this.#channels.get(toHex(to))?.backlog ?? NO_BACKLOG;
+  }
+
+  isCongested(to: NodeId): boolean {
+    return this.#channels.get(toHex(to))?.isCongested ?? false;
   }
 
   #channel(member: KnownMember): DirectChannel {
@@ -135,7 +132,6 @@ export class DirectMessaging implements NetworkDirect {
         // Checked for every message, so that a member's removal takes effect at once.
         const still = this.#init.membership.ofPeer(connection.remotePeer);
         if (still === undefined) return frames.abort();
-        this.#recentSenders.add(still.key);
         return this.#dispatch(still, bytes);
       });
     } catch (error) {

@@ -2,11 +2,21 @@ import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/inter
 import { encodeFrames, FrameBuffer } from './frame-buffer.ts';
 import { NetworkError } from './network-error.ts';
 
+/** A frame up to this size is never paced, because it delays nothing for long. */
+const UNPACED_BYTES_MAX = 16 * 1024;
+
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;
   readonly reject: (error: NetworkError) => void;
   /** Handles a frame synchronously. Returns true if the reader keeps waiting for more. */
   readonly takes: ((frame: Uint8Array) => boolean) | undefined;
+}
+
+/** Splits a large frame into slices. */
+export interface Pacing {
+  /** Waits until a slice may be written, and returns its size. */
+  take(wanted: number, signal: AbortSignal): Promise<number>;
+  onSent(bytes: number): void;
 }
 
 /**
@@ -19,11 +29,16 @@ interface Waiting {
 export class FrameStream {
   readonly #stream: Stream;
   readonly #buffer: FrameBuffer;
+  readonly #onChunk: ((bytes: number) => void) | undefined;
   #waiting: Waiting | undefined;
   #failure: NetworkError | undefined;
 
-  /** @param readBytesMax longest frame accepted from the peer, in bytes */
-  constructor(stream: Stream, readBytesMax: number) {
+  /**
+   * @param readBytesMax longest frame accepted from the peer, in bytes
+   * @param onChunk called with the size of each chunk that arrives
+   */
+  constructor(stream: Stream, readBytesMax: number, onChunk?: (bytes: number) => void) {
+    this.#onChunk = onChunk;
     this.#stream = stream;
     this.#buffer = new FrameBuffer(readBytesMax);
     if (isDropped(stream)) this.#failure = new NetworkError('stream-closed');
@@ -35,6 +50,11 @@ export class FrameStream {
   /** Bytes received but not yet read, which is the memory that a fast sender can occupy. */
   get bufferedBytes(): number {
     return this.#buffer.byteLength + this.#stream.readBufferLength;
+  }
+
+  /** Bytes that were posted, but have not left the stream for the muxer. */
+  get unsentBytes(): number {
+    return this.#stream.writeBufferLength;
   }
 
   /**
@@ -76,15 +96,25 @@ export class FrameStream {
    * Resolves when the frame has left the stream for the muxer: a peer that reads slowly makes the writer wait.
    * @throws NetworkError `stream-closed` | `aborted` | `timeout`
    */
-  async write(payload: Uint8Array, signal: AbortSignal): Promise<void> {
+  async write(payload: Uint8Array, signal: AbortSignal, pacing?: Pacing): Promise<void> {
     if (signal.aborted) throw abortCause(signal);
-    if (!this.post([payload])) await this.drained(signal);
+    const frame = encodeFrames([payload]);
+    const isPaced = pacing !== undefined && frame.length > UNPACED_BYTES_MAX;
+    for (let at = 0; at < frame.length;) {
+      const bytes = isPaced ? await pacing.take(frame.length - at, signal) : frame.length;
+      if (!this.#send(frame.subarray(at, (at += bytes)))) await this.drained(signal);
+      pacing?.onSent(bytes);
+    }
   }
 
   /** Sends without waiting; false when the frames have not left the stream yet, see `drained`. @throws NetworkError `stream-closed` */
   post(payloads: readonly Uint8Array[]): boolean {
+    return this.#send(encodeFrames(payloads));
+  }
+
+  #send(bytes: Uint8Array): boolean {
     try {
-      this.#stream.send(encodeFrames(payloads));
+      this.#stream.send(bytes);
     } catch (error) {
       throw new NetworkError('stream-closed', { cause: error });
     }
@@ -92,14 +122,20 @@ export class FrameStream {
     return this.#stream.writeBufferLength === 0;
   }
 
-  /** Resolves when all that was sent has left the stream for the muxer, or rejects as `write` does. */
-  async drained(signal: AbortSignal): Promise<void> {
+  /**
+   * Resolves when all that was sent has left the stream for the muxer, or rejects as `write` does.
+   * @param onSent called as bytes leave
+   */
+  async drained(signal: AbortSignal, onSent?: (bytes: number) => void): Promise<void> {
+    let unsent = this.unsentBytes;
     // "drain" only means that more bytes can be written, and may fire long before the buffer is empty.
     while (this.#stream.writeBufferLength > 0) {
       // A transport that ended without an error leaves the stream "closed", and its buffer never drains.
       if (isDropped(this.#stream) || this.#stream.status === 'closed')
         throw new NetworkError('stream-closed');
       await this.#progress(signal);
+      onSent?.(unsent - this.unsentBytes);
+      unsent = this.unsentBytes;
     }
     if (isDropped(this.#stream)) throw new NetworkError('stream-closed');
   }
@@ -123,6 +159,7 @@ export class FrameStream {
     if (this.#failure !== undefined) return;
     if (data instanceof Uint8Array) this.#buffer.append(data);
     else for (const chunk of data) this.#buffer.append(chunk);
+    this.#onChunk?.(data.byteLength);
     this.#deliver();
   };
 

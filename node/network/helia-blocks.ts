@@ -3,18 +3,22 @@ import type { CID } from 'multiformats/cid';
 import { identity } from 'multiformats/hashes/identity';
 import { linkOf } from '#crypto';
 import { StorageError } from '#storage';
-import type { BlockExchange } from './block-exchange.ts';
+import type { BlockExchange, RetrievalProgress } from './block-exchange.ts';
+import { Deadline } from './deadline.ts';
+import { abortCause } from './frame-stream.ts';
 import type { StoreOptions } from './helia-stores.ts';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
-import type { NetworkBlocks, NodeId } from './network.ts';
+import type { NetworkBlocks, NodeId, TransferOptions } from './network.ts';
+import { SharedTransfers } from './shared-transfers.ts';
 import { errorName } from '../runtime/logger.ts';
 
-/** Timeout for every fetch, so that a caller cannot hang on an unresponsive network. */
-const FETCH_MS_MAX = 60_000;
+/** Timeout for every fetch, so that a caller cannot hang on an unresponsive network. Progress postpones it. */
+const FETCH_TIMEOUT_MS = 60_000;
 
 type CallOptions = Omit<StoreOptions, 'signal'> &
   GetOfflineOptions &
+  RetrievalProgress &
   ProviderOptions & { signal?: AbortSignal };
 
 /**
@@ -29,6 +33,8 @@ export class HeliaBlocks implements NetworkBlocks {
   readonly #session: SessionBlockstore;
   readonly #membership: Membership;
   readonly #exchange: BlockExchange;
+  readonly #fetches = new SharedTransfers<Uint8Array>();
+  readonly #batches = new SharedTransfers<void>();
 
   constructor({
     helia,
@@ -57,7 +63,7 @@ export class HeliaBlocks implements NetworkBlocks {
 
   async get(
     cid: CID,
-    options: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean } = {},
+    options: TransferOptions & { holders?: readonly NodeId[]; keep?: boolean } = {},
   ): Promise<Uint8Array> {
     if (options.signal?.aborted === true) throw new NetworkError('aborted');
     let { keep = true } = options;
@@ -69,30 +75,43 @@ export class HeliaBlocks implements NetworkBlocks {
       // The local copy is unreadable, so fetch another member's copy without storing it.
       keep = false;
     }
-    const limit = AbortSignal.timeout(FETCH_MS_MAX);
-    const signal = options.signal === undefined ? limit : AbortSignal.any([options.signal, limit]);
     const providers = (options.holders ?? []).flatMap((node) => {
       const member = this.#membership.ofNode(node);
       return member === undefined ? [] : [member.peer.toCID()];
     });
-    try {
-      return await this.#read(cid, { signal, providers, keep, replace: true });
-    } catch (error) {
-      if (signal.aborted) throw new NetworkError(limit.aborted ? 'timeout' : 'aborted', { cause: error });
-      throw unavailable(error);
-    }
+    return await this.#fetches.join(`${String(cid)} ${keep}`, options, async (transfer) => {
+      const deadline = new Deadline(FETCH_TIMEOUT_MS, [transfer.signal]);
+      const onBytes = (bytes: number): void => {
+        deadline.advance(bytes);
+        transfer.onProgress(bytes);
+      };
+      try {
+        return await this.#read(cid, { signal: deadline.signal, providers, keep, replace: true, onBytes });
+      } catch (error) {
+        throw deadline.signal.aborted ? abortCause(deadline.signal) : unavailable(error);
+      } finally {
+        deadline.clear();
+      }
+    });
   }
 
   /**
    * Helia's brokers fetch one block at a time, so the batch is fetched through `BlockExchange` and then
    * stored.
    */
-  async prefetch(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
+  async prefetch(cids: readonly CID[], options: TransferOptions): Promise<void> {
     const missing: CID[] = [];
     for (const cid of cids) if (!(await this.has(cid))) missing.push(cid);
-    const blocks = await this.#exchange.retrieveBatch(missing, signal);
-    // The store refuses erased blocks, and all blocks when the disk is full.
-    await Promise.allSettled(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
+    if (missing.length === 0) return;
+    // The key is the whole list, which a retry repeats even if some of its blocks have arrived since.
+    const fetched = this.#batches.join(cids.join(), options, async (transfer) => {
+      const blocks = await this.#exchange.retrieveBatch(missing, transfer);
+      // The store refuses erased blocks, and all blocks when the disk is full.
+      await Promise.allSettled(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
+    });
+    await fetched.catch((error: unknown) => {
+      if (options.signal?.aborted !== true) throw error;
+    });
   }
 
   async getLocal(cid: CID, { evenErased = false } = {}): Promise<Uint8Array | undefined> {

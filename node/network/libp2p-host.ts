@@ -7,11 +7,11 @@ import { identify } from '@libp2p/identify';
 import type { PrivateKey, ServiceMap } from '@libp2p/interface';
 import { ping, type Ping } from '@libp2p/ping';
 import { tcp } from '@libp2p/tcp';
-import { yamux } from '@libp2p/yamux';
 import { MemoryDatastore } from 'datastore-core';
 import { createHeliaLight } from 'helia';
 import { memberGater } from './connection-gater.ts';
 import { HeliaBlockstore, PinDatastore } from './helia-stores.ts';
+import type { Links } from './links.ts';
 import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
@@ -34,6 +34,7 @@ export interface Libp2pHostInit extends Pick<NetworkInit, 'blockstore' | 'isPinn
   readonly topics: readonly string[];
   readonly membership: Membership;
   readonly limits: NetworkLimits;
+  readonly links: Links;
 }
 
 /**
@@ -52,7 +53,7 @@ export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
     transports: [tcp({ maxConnections: init.limits.connectionsMax })],
     connectionEncrypters: [noise({ crypto: noiseCrypto })],
     streamMuxers: [
-      yamux({
+      init.links.muxer({
         streamOptions: {
           maxStreamWindowSize: MIB,
           maxReadBufferLength: 4 * MIB,

@@ -10,6 +10,7 @@ export const NETWORK_LIMITS = {
   /** A peer's stream is closed if it accepts no data for this long. */
   directStallMs: 30_000,
   responseBytesMax: 8 << 20,
+  /** Progress postpones this timeout and the next (see `Deadline`). */
   requestTimeoutMs: 20_000,
   /** Timeout for fetching one block from one holder, after which the next holder is asked. */
   blockTimeoutMs: 5_000,
@@ -20,13 +21,10 @@ export const NETWORK_LIMITS = {
   /** Interval between checks for disconnected members. */
   keepIntervalMs: 500,
   keepBackoffMsMax: 10_000,
-  /**
-   * Interval between pings to each silent member. The connection is closed after `heartbeatMissesMax`
-   * unanswered pings.
-   */
+  /** Interval between checks for silent members, which are pinged. */
   heartbeatMs: 5_000,
-  heartbeatTimeoutMs: 10_000,
-  heartbeatMissesMax: 3,
+  /** A connection is closed after this long without a byte or an answer to a ping. */
+  heartbeatTimeoutMs: 25_000,
   connectionsMax: 256,
 };
 

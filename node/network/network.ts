@@ -53,21 +53,42 @@ export type RequestHandler = (from: NodeId, bytes: Uint8Array, signal: AbortSign
 /** Handles a direct message. Returning a promise holds back that peer's next message until it settles. */
 export type DirectHandler = (from: NodeId, bytes: Uint8Array) => void | Promise<void>;
 
+/** The options of a call that may move many bytes over a slow line. */
+export interface TransferOptions {
+  readonly signal?: AbortSignal;
+  /** Called with each further number of bytes that have moved for the call, or for one that it waits behind. */
+  readonly onProgress?: (bytes: number) => void;
+}
+
+/** How fast large messages last crossed a connection in one direction. */
+export interface LineRate {
+  readonly bitsPerSecond: number;
+  readonly ageMs: number;
+}
+
+/** The recent rates to and from a connected member. */
+export interface MemberRates {
+  readonly node: NodeId;
+  readonly sent: LineRate | undefined;
+  readonly received: LineRate | undefined;
+}
+
 export interface NetworkBlocks {
   /**
    * Reads a block from the local store, or else from its holders. A damaged local block is quarantined and
-   * fetched again. A fetched block is not stored if `keep` is false or the write fails.
+   * fetched again. A fetched block is not stored if `keep` is false or the write fails. Callers share
+   * one fetch of a block.
    * @throws NetworkError `block-unavailable` | `aborted`
    */
   get(
     cid: CID,
-    options?: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean },
+    options?: TransferOptions & { holders?: readonly NodeId[]; keep?: boolean },
   ): Promise<Uint8Array>;
   /**
    * Fetches and stores missing small blocks in one bounded batch. Blocks that it does not get are left to
    * `get`.
    */
-  prefetch(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
+  prefetch(cids: readonly CID[], options: TransferOptions): Promise<void>;
   /**
    * Reads an intact block from the local store. `evenErased` also finds one that awaits deletion.
    * @throws StorageError
@@ -112,6 +133,8 @@ export interface NetworkDirect {
   reaches(node: NodeId): boolean;
   onMessage(handler: DirectHandler): void;
   backlog(to: NodeId): DirectBacklog;
+  /** Whether earlier messages are still waiting for the line to this member. */
+  isCongested(to: NodeId): boolean;
 }
 
 export interface HandleOptions {
@@ -120,15 +143,14 @@ export interface HandleOptions {
   readonly concurrentMax: number;
   /** Longest answer in bytes; default `NetworkLimits.responseBytesMax`. */
   readonly responseBytesMax?: number;
-  /** Timeout for the handler; default `NetworkLimits.requestTimeoutMs`. */
+  /** Timeout for the handler, which progress postpones (see `Deadline`); default `NetworkLimits.requestTimeoutMs`. */
   readonly timeoutMs?: number;
 }
 
-export interface RequestOptions {
-  readonly signal?: AbortSignal;
+export interface RequestOptions extends TransferOptions {
   /** Longest answer accepted, in bytes. */
   readonly bytesMax: number;
-  /** Default `NetworkLimits.requestTimeoutMs`. */
+  /** Progress postpones it (see `Deadline`). Default `NetworkLimits.requestTimeoutMs`. */
   readonly timeoutMs?: number;
 }
 
@@ -143,6 +165,7 @@ export interface Network {
   addresses(): string[];
   /** Members with an open connection. */
   connected(): NodeId[];
+  rates(): MemberRates[];
   readonly blocks: NetworkBlocks;
   readonly gossip: NetworkGossip;
   /** Carries votes, and blocks for members that lack them. */

@@ -16,8 +16,8 @@ interface Backoff {
 
 export interface ReconnectorInit extends NetworkContext {
   readonly libp2p: Libp2p<Libp2pServices>;
-  /** Whether this member has sent a message since the last call. */
-  readonly hasSentMessage: (member: KnownMember) => boolean;
+  /** Whether any bytes have arrived on this connection since the last call. */
+  readonly hasReceived: (connection: Connection) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;
 }
 
@@ -33,7 +33,10 @@ export class Reconnector {
   readonly #backoff = new Map<string, Backoff>();
   readonly #dialling = new Set<string>();
   readonly #stopping = new AbortController();
+  /** For each member, the heartbeats in a row that found it silent. */
   readonly #misses = new Map<string, number>();
+  /** Members with an unanswered ping. `@libp2p/ping` refuses a second one. */
+  readonly #pinging = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
 
@@ -84,18 +87,19 @@ export class Reconnector {
 
   /**
    * Pings silent peers, to detect those that vanished without closing the connection, which TCP alone may
-   * take 15 minutes to notice. A peer that has sent a message is not pinged, because each ping opens a
+   * take 15 minutes to notice. A peer that has sent any bytes is not pinged, because each ping opens a
    * stream, which is costly at both ends. If that peer cannot receive from this node, its own pings detect
    * that.
    */
   readonly #beat = (): void => {
-    const { hasSentMessage, libp2p, membership } = this.#init;
+    const { hasReceived, libp2p, membership } = this.#init;
     for (const member of membership.others()) {
-      const connections = libp2p.getConnections(member.peer).length;
+      const [connection, second] = libp2p.getConnections(member.peer);
       // Skip the ping only with a single connection. With two, the one that this node sends on may be dead
       // while the member uses the other.
-      if (hasSentMessage(member) && connections === 1) this.#misses.delete(member.key);
-      else if (connections > 0) void this.#ping(member);
+      if (connection === undefined || (hasReceived(connection) && second === undefined))
+        this.#misses.delete(member.key);
+      else this.#missed(member);
       this.#checkGossip(member);
     }
   };
@@ -118,20 +122,28 @@ export class Reconnector {
     for (const connection of connections) connection.abort(new Error('no gossip'));
   }
 
+  #missed(member: KnownMember): void {
+    const { libp2p, limits, logger } = this.#init;
+    const misses = (this.#misses.get(member.key) ?? 0) + 1;
+    this.#misses.set(member.key, misses);
+    if (misses * limits.heartbeatMs < limits.heartbeatTimeoutMs) return void this.#ping(member);
+    logger.warn({ peer: member.key, misses }, 'peer-silent');
+    this.#misses.delete(member.key);
+    for (const connection of libp2p.getConnections(member.peer)) connection.abort(new Error('silent'));
+  }
+
   async #ping(member: KnownMember): Promise<void> {
+    if (this.#pinging.has(member.key)) return;
     const { libp2p, limits, logger } = this.#init;
     const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(limits.heartbeatTimeoutMs)]);
+    this.#pinging.add(member.key);
     try {
       await libp2p.services.ping.ping(member.peer, { signal });
       this.#misses.delete(member.key);
-    } catch {
-      if (this.#stopping.signal.aborted) return;
-      const misses = (this.#misses.get(member.key) ?? 0) + 1;
-      this.#misses.set(member.key, misses);
-      if (misses < limits.heartbeatMissesMax) return;
-      logger.warn({ peer: member.key, misses }, 'peer-silent');
-      this.#misses.delete(member.key);
-      for (const connection of libp2p.getConnections(member.peer)) connection.abort(new Error('silent'));
+    } catch (error) {
+      logger.debug({ peer: member.key, error: errorName(error) }, 'ping-failed');
+    } finally {
+      this.#pinging.delete(member.key);
     }
   }
 
@@ -142,6 +154,7 @@ export class Reconnector {
       return;
     }
     this.#backoff.delete(member.key);
+    this.#misses.delete(member.key);
     this.#init.logger.info({ peer: member.key }, 'peer-up');
     this.#init.onPeer(member.node, 'up');
   }

@@ -1,6 +1,7 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import { Deadline } from './deadline.ts';
-import { abortCause, FrameStream, untilAborted } from './frame-stream.ts';
+import { abortCause, FrameStream, untilAborted, type Pacing } from './frame-stream.ts';
+import type { Link, Links } from './links.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { HandleOptions, NodeId, ProtocolId, RequestHandler, RequestOptions } from './network.ts';
@@ -21,15 +22,20 @@ interface Served {
   readonly queue: RequestQueue;
 }
 
-/** Request-response messaging, with one stream per request and limits on size, time and concurrency. */
+/** Called with the bytes that have moved, and the number of requests that share their connection. */
+type OnProgress = (bytes: number, transfers: number) => void;
+
+/** Request-response messaging, with one stream per request and limits on size, pace and concurrency. */
 export class RequestResponse {
   readonly #init: NetworkContext;
+  readonly #links: Links;
   readonly #served = new Map<ProtocolId, Served>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(init: NetworkContext) {
+  constructor(init: NetworkContext, links: Links) {
     this.#init = init;
+    this.#links = links;
   }
 
   async start(libp2p: Libp2p): Promise<void> {
@@ -64,10 +70,24 @@ export class RequestResponse {
     const member = this.#init.membership.ofNode(to);
     if (member === undefined) throw new NetworkError('unknown-peer');
     const deadline = this.#deadline(options.timeoutMs, options.signal);
+    const queue = this.#served.get(protocol)?.queue;
+    const advance = (moved: number, transfers?: number): void => {
+      deadline.advance(moved, transfers);
+      options.onProgress?.(moved);
+    };
     const send = () =>
-      this.#exchange(libp2p, member, { protocol, bytes, bytesMax: options.bytesMax }, deadline.signal);
+      this.#exchange(
+        libp2p,
+        member,
+        { protocol, bytes, bytesMax: options.bytesMax },
+        deadline.signal,
+        (moved, transfers) => {
+          advance(moved, transfers);
+          queue?.advance(member.key, moved);
+        },
+      );
     try {
-      return await (this.#served.get(protocol)?.queue.run(member.key, deadline.signal, send) ?? send());
+      return await (queue?.run(member.key, deadline.signal, send, advance) ?? send());
     } finally {
       deadline.clear();
     }
@@ -78,15 +98,15 @@ export class RequestResponse {
     member: KnownMember,
     request: { protocol: string; bytes: Uint8Array; bytesMax: number },
     signal: AbortSignal,
+    onProgress: OnProgress,
   ): Promise<Uint8Array> {
     if (signal.aborted) throw abortCause(signal);
-    const frames = new FrameStream(
-      await this.#open(libp2p, member, request.protocol, signal),
-      request.bytesMax + 1,
-    );
+    const { stream, link } = await this.#open(libp2p, member, request.protocol, signal);
+    const { frames, pacing } = framesOver(stream, link, request.bytesMax + 1, onProgress);
+    link.requests += 1;
     try {
       // The answer may arrive before the whole request is sent, because a busy peer does not read it.
-      frames.write(request.bytes, signal).catch(() => undefined);
+      frames.write(request.bytes, signal, pacing).catch(() => undefined);
       const answer = await frames.read(signal);
       if (answer === undefined) throw new NetworkError('stream-closed');
       return unwrapAnswer(answer);
@@ -94,16 +114,22 @@ export class RequestResponse {
       frames.abort();
       throw error;
     } finally {
+      link.requests -= 1;
       void frames.close(AbortSignal.timeout(this.#init.limits.dialTimeoutMs));
     }
   }
 
-  async #open(libp2p: Libp2p, member: KnownMember, protocol: string, signal: AbortSignal): Promise<Stream> {
+  async #open(
+    libp2p: Libp2p,
+    member: KnownMember,
+    protocol: string,
+    signal: AbortSignal,
+  ): Promise<{ stream: Stream; link: Link }> {
     try {
-      return await libp2p.dialProtocol(member.peer, protocol, {
-        signal,
-        maxOutboundStreams: STREAMS_PER_CONNECTION_MAX,
-      });
+      const connection = await libp2p.dial(member.peer, { signal });
+      const link = this.#links.of(connection);
+      const options = { signal, maxOutboundStreams: STREAMS_PER_CONNECTION_MAX };
+      return { stream: await connection.newStream(protocol, options), link };
     } catch (error) {
       if (signal.aborted) throw abortCause(signal);
       const isRefused = error instanceof Error && error.name === 'UnsupportedProtocolError';
@@ -119,19 +145,20 @@ export class RequestResponse {
   }
 
   async #serve(served: Served, stream: Stream, connection: Connection): Promise<void> {
-    const frames = new FrameStream(stream, served.options.requestBytesMax);
     const member = this.#init.membership.ofPeer(connection.remotePeer);
-    if (member === undefined) {
-      frames.abort();
-      return;
-    }
+    if (member === undefined) return stream.abort(new Error('dropped'));
+    const link = this.#links.of(connection);
     const gone = new AbortController();
     const onClose = (): void => gone.abort();
     stream.addEventListener('close', onClose);
     const deadline = this.#deadline(served.options.timeoutMs, gone.signal);
+    const { frames, pacing } = framesOver(stream, link, served.options.requestBytesMax, (bytes, transfers) =>
+      deadline.advance(bytes, transfers),
+    );
+    link.requests += 1;
     try {
       const answer = await this.#answer(served, member, frames, deadline.signal);
-      await frames.write(answer, deadline.signal);
+      await frames.write(answer, deadline.signal, pacing);
       await frames.close(deadline.signal);
     } catch (error) {
       this.#init.logger.debug(
@@ -140,6 +167,7 @@ export class RequestResponse {
       );
       frames.abort();
     } finally {
+      link.requests -= 1;
       stream.removeEventListener('close', onClose);
       deadline.clear();
     }
@@ -182,6 +210,28 @@ export class RequestResponse {
     const others = other === undefined ? [] : [other];
     return new Deadline(timeoutMs ?? this.#init.limits.requestTimeoutMs, [this.#stopping.signal, ...others]);
   }
+}
+
+/** The frames of one request, paced by its link, with the progress of both directions. */
+function framesOver(
+  stream: Stream,
+  link: Link,
+  readBytesMax: number,
+  onProgress: OnProgress,
+): { frames: FrameStream; pacing: Pacing } {
+  let received = 0;
+  const frames = new FrameStream(stream, readBytesMax, (bytes) => {
+    // Bytes after the one frame that is expected must not keep the request alive.
+    if (received > readBytesMax) return;
+    link.onChunk(bytes, received === 0);
+    received += bytes;
+    onProgress(bytes, link.requests);
+  });
+  const pacing: Pacing = {
+    take: (wanted, signal) => link.pacer.take(wanted, signal),
+    onSent: (bytes) => onProgress(bytes, link.requests),
+  };
+  return { frames, pacing };
 }
 
 function unwrapAnswer(answer: Uint8Array): Uint8Array {

@@ -8,7 +8,6 @@ const ROW_NAMESPACE = 'wanted-attachments';
 const NONE = new Uint8Array(0);
 const RETRY_MS = 2_000;
 const RETRY_MS_MAX = 60_000;
-const FETCH_TIMEOUT_MS = 10_000;
 /** Maximum attachments in one round, so that catching up after a long outage does not flood the peers. */
 const ROUND_MAX = 64;
 /** Concurrent fetches, to hide the latency of distant peers. */
@@ -22,7 +21,7 @@ export interface AttachmentFetcherInit {
   has(cid: CID): Promise<boolean>;
   /** Erased blocks are no longer fetched. */
   isErased(cid: CID): boolean;
-  /** Fetches a block from any member and stores it durably. */
+  /** Fetches a block from any member and stores it durably. It fails once the transfer makes no progress. */
   fetch(cid: CID, signal: AbortSignal): Promise<void>;
 }
 
@@ -96,8 +95,7 @@ export class AttachmentFetcher {
     try {
       const cid = parseLink(new TextDecoder().decode(key));
       if (this.#init.isErased(cid) || (await this.#init.has(cid))) return true;
-      const signal = this.#task.deadline(FETCH_TIMEOUT_MS);
-      await this.#init.fetch(cid, signal);
+      await this.#init.fetch(cid, this.#task.signal());
       return true;
     } catch (error) {
       this.#init.logger.debug({ code: errorCode(error) }, 'attachment-not-here-yet');

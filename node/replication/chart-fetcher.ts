@@ -25,7 +25,6 @@ const SWEEP_MS = HOUR_MS;
 const RETRY_MS = 30_000;
 /** Delay before a sweep when more records have failed than one round can retry. */
 const SWEEP_RETRY_MS = 300_000;
-const FETCH_TIMEOUT_MS = 30_000;
 const CONCURRENCY = 4;
 /** Records whose headers, and then whose bodies, are fetched in one request. */
 const BATCH_RECORDS = 128;
@@ -251,7 +250,7 @@ export class ChartFetcher {
         if (cid !== undefined && !(await has(cid))) missing.set(cid, record);
       }
       if (missing.size === 0) continue;
-      await prefetch([...missing.keys()], this.#task.deadline(FETCH_TIMEOUT_MS));
+      await prefetch([...missing.keys()], this.#task.signal());
       for (const [cid, { fetched }] of missing) fetched.push(cid);
       let bytes = 0;
       for (const cid of missing.keys()) bytes += (await read(cid))?.length ?? 0;
@@ -263,7 +262,7 @@ export class ChartFetcher {
   async #complete({ id, header, fetched }: WantedRecord, budget: BandwidthLimiter): Promise<void> {
     const { discard, fetch, has, read, stored } = this.#init;
     const bring = async (cid: CID): Promise<Uint8Array> => {
-      const bytes = await fetch(cid, this.#task.deadline(FETCH_TIMEOUT_MS));
+      const bytes = await fetch(cid, this.#task.signal());
       fetched.push(cid);
       await this.#spend(budget, bytes.length);
       return bytes;

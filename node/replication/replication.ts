@@ -1,9 +1,12 @@
 import { toHex, type CID } from '#crypto';
 import { faultBound } from '#consensus';
 import { placement } from '#storage';
-import { abortCause } from '../network/frame-stream.ts';
+import { abortCause, untilAborted } from '../network/frame-stream.ts';
 import { NetworkError } from '../network/network-error.ts';
-import type { Network, NodeId } from '../network/network.ts';
+import type { Network, NodeId, TransferOptions } from '../network/network.ts';
+import { RequestQueue } from '../network/request-queue.ts';
+import { SharedTransfers } from '../network/shared-transfers.ts';
+import { HolderCopies } from './holder-copies.ts';
 import { walkRecords, type RecordDag } from './record-dag.ts';
 import { ReplicaHolder, type ReplicaHolderInit } from './replica-holder.ts';
 import {
@@ -33,15 +36,23 @@ export function receiptsNeeded(nodes: number): number {
   return faultBound(nodes) + 1;
 }
 
-/** Timeouts for one request to a holder, and for all the requests of one batch of records. */
-const HOLDER_REQUEST_MS_MAX = 30_000;
-const HOLDER_MS_MAX = 600_000;
+/** Timeout of one request to a holder. Progress postpones it, except at a holder of release 0.5.0 or earlier. */
+const REQUEST_TIMEOUT_MS = 30_000;
 const CONCURRENT_MAX = 32;
 /** Maximum times that missing or damaged blocks are sent to a holder. */
 const STORE_ROUNDS_MAX = 3;
 
 /** New records up to this size are sent to a holder directly, without first asking which blocks it lacks. */
 const HOLD_BYTES_MAX = 1 << 20;
+
+/** Size of a `store` request, which is all that a broken connection loses. It grows only after a quick answer. */
+const STORE_BYTES = 1 << 20;
+const QUICK_MS = 1_000;
+/** Concurrent `store` requests of records to one holder. The other slots stay free for small saves. */
+const STORES_CONCURRENT = 2;
+
+/** The signal of a copy that finishes even if its caller has enough receipts or aborts. Each request has a deadline. */
+const unending = (): AbortSignal => new AbortController().signal;
 
 interface ReplicationJob {
   readonly patient: Uint8Array;
@@ -70,6 +81,10 @@ export interface ReplicationInit extends ReplicaHolderInit {
 export class Replication {
   readonly #init: ReplicationInit;
   readonly #holder: ReplicaHolder;
+  readonly #collections = new SharedTransfers<ReplicaReceipt[]>();
+  /** Keyed by node id (hex). */
+  readonly #copies = new Map<string, HolderCopies>();
+  readonly #stores = new RequestQueue(STORES_CONCURRENT);
 
   constructor(init: ReplicationInit) {
     this.#init = init;
@@ -78,7 +93,7 @@ export class Replication {
       requestBytesMax: REPLICA_REQUEST_BYTES_MAX,
       responseBytesMax: REPLICA_RESPONSE_BYTES_MAX,
       concurrentMax: CONCURRENT_MAX,
-      timeoutMs: HOLDER_REQUEST_MS_MAX,
+      timeoutMs: REQUEST_TIMEOUT_MS,
     });
   }
 
@@ -87,7 +102,7 @@ export class Replication {
    *
    * The holders are the first `replicaCount` nodes in the placement of the stored hash, which may include
    * this node. A holder that fails is replaced by the next. Once `receiptsNeeded` have signed, stragglers get
-   * `stragglerMs` more and then finish in the background.
+   * `stragglerMs` more and then finish in the background. A repeated call joins the running one.
    *
    * @returns between `receiptsNeeded` and `replicaCount` verified receipts from distinct nodes
    * @throws NetworkError `not-enough-holders` (facts `given`, `needed`) | `block-unavailable` | `malformed` |
@@ -95,12 +110,22 @@ export class Replication {
    */
   async collectReceipts(
     args: { patient: Uint8Array; headers: readonly CID[] },
-    options: { signal: AbortSignal },
+    options: TransferOptions,
   ): Promise<ReplicaReceipt[]> {
     const { headers, patient } = args;
     if (headers.length === 0 || headers.length > RECEIPT_HEADERS_MAX) throw new NetworkError('malformed');
+    return await this.#collections.join(`${toHex(patient)} ${headers.join()}`, options, (transfer) =>
+      this.#collect(patient, headers, transfer),
+    );
+  }
+
+  async #collect(
+    patient: Uint8Array,
+    headers: readonly CID[],
+    options: Required<TransferOptions>,
+  ): Promise<ReplicaReceipt[]> {
     const nodes = this.#init.nodes();
-    const { cids, records, blocks } = await this.#gatherBlocks(patient, headers, options.signal);
+    const { cids, records, blocks } = await this.#gatherBlocks(patient, headers, options);
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
     return collectReplicaReceipts({
       candidates: this.#candidates(storedHash, nodes),
@@ -110,11 +135,9 @@ export class Replication {
       signal: options.signal,
       logger: this.#init.logger,
       ask: async (node) => {
-        // A separate signal, so that a copy in progress finishes even if the caller has enough receipts or
-        // aborts.
-        const own = AbortSignal.timeout(HOLDER_MS_MAX);
         const job = { patient, headers, cids, storedHash, blocks };
-        return (await this.#observed(node, this.#receiptOf(node, job, own))).receipt;
+        const send = () => this.#observed(node, this.#receiptOf(node, job, unending()));
+        return (await this.#copiesTo(node).run(headers, options, send)).receipt;
       },
     });
   }
@@ -129,12 +152,12 @@ export class Replication {
   async copy(
     node: NodeId,
     { patient, headers }: { patient: Uint8Array; headers: readonly CID[] },
-    options: { signal: AbortSignal },
+    { signal }: { signal: AbortSignal },
   ): Promise<number> {
-    const signal = AbortSignal.any([options.signal, AbortSignal.timeout(HOLDER_MS_MAX)]);
-    const { cids, records } = await this.#gatherBlocks(patient, headers, signal);
+    const { cids, records } = await this.#gatherBlocks(patient, headers, { signal });
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
-    return (await this.#receiptOf(node, { patient, headers, cids, storedHash }, signal)).sent;
+    const send = () => this.#receiptOf(node, { patient, headers, cids, storedHash }, signal);
+    return (await untilAborted(this.#copiesTo(node).run(headers, {}, send), signal)).sent;
   }
 
   /**
@@ -162,21 +185,25 @@ export class Replication {
    * background
    * @throws NetworkError `not-enough-holders` | `block-unavailable` | `aborted`
    */
-  async spread(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
+  async spread(cids: readonly CID[], options: TransferOptions & { signal: AbortSignal }): Promise<void> {
     const { network, logger } = this.#init;
     for (const cid of cids) {
       if (!(await network.blocks.has(cid)))
-        await network.blocks.put(cid, await network.blocks.get(cid, { signal }));
+        await network.blocks.put(cid, await network.blocks.get(cid, options));
     }
     const ours = new Set(cids.map(String));
     const needed = receiptsNeeded(this.#init.nodes().length) - 1;
-    await enough(network.connected(), needed, signal, async (node) => {
-      // A separate signal, so that a copy in progress finishes even after the caller has returned.
-      const own = AbortSignal.timeout(HOLDER_MS_MAX);
+    await enough(network.connected(), needed, options.signal, async (node) => {
       try {
-        const answer = await this.#ask(node, { kind: 'have', cids }, own);
-        if (answer.kind === 'missing' && answer.cids.length > 0)
-          await this.#observed(node, this.#push(node, answer.cids, ours, own));
+        await this.#copiesTo(node).run(cids, options, async () => {
+          const lacking = await this.lacking(node, cids, { signal: unending() });
+          // Attachments do not queue behind files, because a user waits for their transaction.
+          if (lacking.length > 0)
+            await this.#observed(
+              node,
+              this.#push(node, lacking, { ours, signal: unending(), isQueued: false }),
+            );
+        });
       } catch (error) {
         logger.warn(
           { peer: toHex(node), error: error instanceof NetworkError ? error.code : 'unknown' },
@@ -185,6 +212,12 @@ export class Replication {
         throw error;
       }
     });
+  }
+
+  #copiesTo(node: NodeId): HolderCopies {
+    const copies = this.#copies.get(toHex(node)) ?? new HolderCopies();
+    this.#copies.set(toHex(node), copies);
+    return copies;
   }
 
   async #observed<T>(node: NodeId, work: Promise<T>): Promise<T> {
@@ -213,13 +246,13 @@ export class Replication {
   async #gatherBlocks(
     patient: Uint8Array,
     headers: readonly CID[],
-    signal: AbortSignal,
+    options: TransferOptions,
   ): Promise<Pick<RecordDag, 'records'> & Pick<ReplicationJob, 'cids' | 'blocks'>> {
     const { parseHeader, network } = this.#init;
     let blocks: ReplicaBlock[] | undefined = [];
     let size = 0;
     const { present, records } = await walkRecords(headers, patient, parseHeader, async (cid) => {
-      const bytes = await network.blocks.get(cid, { signal });
+      const bytes = await network.blocks.get(cid, options);
       size += bytes.length;
       if (size > HOLD_BYTES_MAX || blocks?.length === REPLICA_STORE_BLOCKS_MAX) blocks = undefined;
       blocks?.push({ cid, bytes });
@@ -246,7 +279,11 @@ export class Replication {
       ? await this.#holder.receipt(patient, headers)
       : await this.#offer(node, job, signal);
     for (let round = 0; !isSelf && answer.kind === 'missing' && round < STORE_ROUNDS_MAX; round += 1) {
-      sent += await this.#push(node, answer.cids, new Set(job.cids.map(String)), signal);
+      sent += await this.#push(node, answer.cids, {
+        ours: new Set(job.cids.map(String)),
+        signal,
+        isQueued: true,
+      });
       answer = await this.#ask(node, { kind: 'receipt', chainId, patient, headers }, signal);
     }
     if (answer.kind === 'missing')
@@ -278,36 +315,48 @@ export class Replication {
   async #push(
     node: NodeId,
     lacking: readonly CID[],
-    ours: ReadonlySet<string>,
-    signal: AbortSignal,
+    { ours, signal, isQueued }: { ours: ReadonlySet<string>; signal: AbortSignal; isQueued: boolean },
   ): Promise<number> {
-    let batch: ReplicaBlock[] = [];
-    let bytes = 0;
-    let sent = 0;
-    for (const cid of lacking) {
-      if (!ours.has(cid.toString())) throw new NetworkError('receipt-refused');
-      const block = { cid, bytes: await this.#init.network.blocks.get(cid, { signal }) };
-      if (
-        batch.length === REPLICA_STORE_BLOCKS_MAX ||
-        bytes + block.bytes.byteLength > REPLICA_STORE_BYTES_MAX
-      ) {
-        await this.#ask(node, { kind: 'store', blocks: batch }, signal);
-        batch = [];
-        bytes = 0;
-      }
-      batch.push(block);
-      bytes += block.bytes.byteLength;
-      sent += block.bytes.byteLength;
-    }
-    if (batch.length > 0) await this.#ask(node, { kind: 'store', blocks: batch }, signal);
+    if (!lacking.every((cid) => ours.has(String(cid)))) throw new NetworkError('receipt-refused');
+    // Blocks are sent from the end of the list. A holder that fetches the same record starts at its beginning.
+    let left = [...new Map(lacking.map((cid) => [String(cid), cid])).values()];
+    let [sent, bytesMax, checkedAtMs] = [0, STORE_BYTES, performance.now()];
+    const storeNext = async (): Promise<void> => {
+      if (performance.now() - checkedAtMs > QUICK_MS) {
+        // On a slow line, the holder may have got some of the blocks in another way by now.
+        const still = new Set((await this.lacking(node, left, { signal })).map(String));
+        left = left.filter((cid) => still.has(String(cid)));
+        bytesMax = STORE_BYTES;
+      } else if (sent > 0) bytesMax = REPLICA_STORE_BYTES_MAX;
+      checkedAtMs = performance.now();
+      const blocks = await this.#takeBatch(left, bytesMax, signal);
+      if (blocks.length > 0) await this.#ask(node, { kind: 'store', blocks }, signal);
+      for (const { bytes } of blocks) sent += bytes.length;
+    };
+    while (left.length > 0) await (isQueued ? this.#stores.run(toHex(node), signal, storeNext) : storeNext());
     return sent;
+  }
+
+  /** Removes the blocks of one request from the end of `cids`, and reads them. */
+  async #takeBatch(cids: CID[], bytesMax: number, signal: AbortSignal): Promise<ReplicaBlock[]> {
+    const batch: ReplicaBlock[] = [];
+    let size = 0;
+    for (const cid of cids.slice(-REPLICA_STORE_BLOCKS_MAX).toReversed()) {
+      const bytes = await this.#init.network.blocks.get(cid, { signal });
+      size += bytes.length;
+      if (batch.length > 0 && size > bytesMax) break;
+      batch.push({ cid, bytes });
+      cids.pop();
+    }
+    return batch;
   }
 
   async #ask(node: NodeId, request: ReplicaRequest, signal: AbortSignal): Promise<ReplicaResponse> {
     const answer = await this.#init.network.request(node, REPLICA_PROTOCOL, encodeReplicaRequest(request), {
       bytesMax: REPLICA_RESPONSE_BYTES_MAX,
-      timeoutMs: HOLDER_REQUEST_MS_MAX,
+      timeoutMs: REQUEST_TIMEOUT_MS,
       signal,
+      onProgress: this.#copiesTo(node).onProgress,
     });
     return decodeReplicaResponse(answer);
   }

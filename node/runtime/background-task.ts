@@ -15,6 +15,11 @@ export class BackgroundTask {
     return this.#stopping.signal.aborted;
   }
 
+  /** A signal that aborts when the task is stopped. Each call gives a new one, so that listeners do not pile up. */
+  signal(): AbortSignal {
+    return AbortSignal.any([this.#stopping.signal]);
+  }
+
   /** A signal that aborts when the task is stopped, or after `timeoutMs`. */
   deadline(timeoutMs: number): AbortSignal {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)]);

@@ -58,6 +58,7 @@ import {
   type LedgerAccount,
   type NodeServices,
   type ServiceEvent,
+  type WaitOptions,
 } from './service-types.ts';
 import type { BackupLogEntry } from '../backup/backup-log.ts';
 import { answerBlockRequest } from '../backup/block-request.ts';
@@ -131,7 +132,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       const profile = kind === 'person.register' ? body.profile : null;
       return profile === null ? { sender, kind } : { sender, kind, profile: String(profile) };
     },
-    submit: (transaction, { signal }) => submit(init, lacksVotes, transaction, signal),
+    submit: (transaction, options) => submit(init, lacksVotes, transaction, options),
     read: (keys) => {
       presence.read(keys);
       return readProven(application, keys);
@@ -169,7 +170,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
         init,
         lacksVotes,
         signMailReport(init.signer, { get, height: application.head().height }, mail),
-        signal,
+        { signal },
       );
     },
     account: (id) => accountOf(get, id, application.head().height),
@@ -225,9 +226,9 @@ type StoreCalls = Pick<
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
   const { network } = init;
   return {
-    receipts: async (args, { signal }) => {
+    receipts: async (args, options) => {
       try {
-        return await init.replication.collectReceipts(args, { signal });
+        return await init.replication.collectReceipts(args, options);
       } catch (cause) {
         throw new ServiceError('not-enough-holders', {}, { cause });
       }
@@ -239,13 +240,13 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       await Promise.all(addressed.map(({ cid, bytes }) => keep(network, cid, bytes)));
       return addressed.map(({ cid }) => cid);
     },
-    getBlock: async (cid, { signal }) => {
+    getBlock: async (cid, options) => {
       // Fail fast when cut off, so that loading an incomplete chart does not wait for a timeout per member
       // and missing block.
       if (!(await network.blocks.has(cid)) && isCutOff(init.status()))
         throw new ServiceError('block-unavailable');
       try {
-        const bytes = await network.blocks.get(cid, { signal, keep: await init.disk.hasRoom() });
+        const bytes = await network.blocks.get(cid, { ...options, keep: await init.disk.hasRoom() });
         await init.retention.seen(cid);
         return bytes;
       } catch (cause) {
@@ -359,7 +360,7 @@ async function submit(
   init: NodeServicesInit,
   lacksVotes: () => boolean,
   transaction: Uint8Array,
-  signal: AbortSignal,
+  options: WaitOptions,
 ): Promise<{ hash: Uint8Array; height: number }> {
   const { hash, transaction: sent } = decoded(init, transaction);
   // A committed transaction has used its nonce, so look it up only if the nonce is spent.
@@ -372,9 +373,9 @@ async function submit(
   if (isFutileReport || !init.quorumInReach())
     throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
-  if (attachments.length > 0) await replicateAttachments(init, attachments, signal);
+  if (attachments.length > 0) await replicateAttachments(init, attachments, options);
   // Start watching before submitting, or a quick commit could be missed.
-  const { settlement, giveUp } = init.application.mempool.watch(hash, signal);
+  const { settlement, giveUp } = init.application.mempool.watch(hash, options.signal);
   const admission = init.relay.submit(transaction);
   if (admission.kind !== 'new' && admission.kind !== 'known') {
     giveUp();
@@ -398,10 +399,10 @@ async function submit(
 async function replicateAttachments(
   init: NodeServicesInit,
   attachments: readonly CID[],
-  signal: AbortSignal,
+  options: WaitOptions,
 ): Promise<void> {
   try {
-    await init.replication.spread(attachments, { signal });
+    await init.replication.spread(attachments, options);
   } catch (cause) {
     throw new ServiceError('not-enough-holders', {}, { cause });
   }

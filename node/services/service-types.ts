@@ -24,6 +24,13 @@ import type { SelfSealer } from '../backup/self-sealed-box.ts';
 import type { ReplicaReceipt } from '../replication/receipt-collection.ts';
 import type { StateWatch } from './state-watches.ts';
 
+/** The options of a call that may wait for a transfer between members. Repeating the call joins that transfer. */
+export interface WaitOptions {
+  readonly signal: AbortSignal;
+  /** Called with each further number of bytes that have moved. */
+  readonly onProgress?: (bytes: number) => void;
+}
+
 /**
  * The interface that a node offers to its dashboard and API. The dashboard has no other access to the node.
  *
@@ -41,10 +48,7 @@ export interface NodeServices {
   changes(): readonly SetChange[];
   onEvent(listener: (event: ServiceEvent) => void): () => void;
   /** Resolves when the transaction is in a committed block that is durable on this node. */
-  submit(
-    transaction: Uint8Array,
-    options: { signal: AbortSignal },
-  ): Promise<{ hash: Uint8Array; height: number }>;
+  submit(transaction: Uint8Array, options: WaitOptions): Promise<{ hash: Uint8Array; height: number }>;
   /**
    * Decodes a transaction without verifying it, and returns its sender, its kind and a registration's profile
    * link.
@@ -101,23 +105,20 @@ export interface NodeServices {
    * @throws ServiceError `storage-full`, `quota-reached`, or `forbidden` for an erased block
    */
   putBlocks(blocks: { codec: 'raw' | 'dag-cbor'; bytes: Uint8Array }[], person?: Uint8Array): Promise<CID[]>;
-  getBlock(cid: CID, options: { signal: AbortSignal }): Promise<Uint8Array>;
+  getBlock(cid: CID, options: WaitOptions): Promise<Uint8Array>;
   /** Reads a local block; undefined if it is missing or damaged. */
   getLocalBlock(cid: CID): Promise<Uint8Array | undefined>;
   /**
    * Makes a best-effort fetch of one batch of small blocks from other members, so that `getLocalBlock` finds
    * them.
    */
-  prefetchBlocks(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
+  prefetchBlocks(cids: readonly CID[], options: WaitOptions): Promise<void>;
   /**
    * Fetches blocks from any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key
    * sealed the request
    */
   backupBlocks(request: Uint8Array, options: { signal: AbortSignal }): Promise<(Uint8Array | null)[]>;
-  receipts(
-    args: { patient: Uint8Array; headers: CID[] },
-    options: { signal: AbortSignal },
-  ): Promise<ReplicaReceipt[]>;
+  receipts(args: { patient: Uint8Array; headers: CID[] }, options: WaitOptions): Promise<ReplicaReceipt[]>;
   /**
    * Asks the grant's proxies, except those in `without`, to convert the items of a committed access request.
    */

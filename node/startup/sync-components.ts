@@ -2,7 +2,7 @@ import { faultBound } from '#consensus';
 import type { Network, ProtocolId } from '../network/network.ts';
 import { Backfill, BACKFILL_PROTOCOL, BACKFILL_REQUEST_BYTES_MAX, serveBackfill } from '../sync/backfill.ts';
 import { LagDetector } from '../sync/lag-detector.ts';
-import { PEER_MESSAGE_BYTES_MAX } from '../consensus/messages.ts';
+import { PEER_MESSAGE_BYTES_MAX, RANGE_BYTES_MAX } from '../consensus/messages.ts';
 import {
   serveStateDiffs,
   STATE_DIFF_REQUEST_BYTES_MAX,
@@ -13,6 +13,7 @@ import {
   SNAPSHOT_PROTOCOL,
   SNAPSHOT_REQUEST_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
+  transferMsMax,
 } from '../sync/snapshot-protocol.ts';
 import { SnapshotServer } from '../sync/snapshot-server.ts';
 import { SnapshotSync } from '../sync/snapshot-sync.ts';
@@ -29,7 +30,7 @@ const STATE_DIFF_PROTOCOL = '/phr/changes/1.0.0';
  */
 const CONCURRENT_MAX = 8;
 const ASK_TIMEOUT_MS = 20_000;
-/** A short timeout, because a node that is catching up can execute the blocks itself instead. */
+/** Progress does not postpone this timeout, because a node that is catching up can execute the blocks itself. */
 const STATE_DIFF_TIMEOUT_MS = 5_000;
 
 interface Init {
@@ -71,7 +72,9 @@ export function openSync(context: NodeContext, init: Init): SyncComponents {
     ask: createRequester(network, BACKFILL_PROTOCOL, PEER_MESSAGE_BYTES_MAX),
     onBlocks,
   });
-  const blocksFrom = (peer: Uint8Array, height: number) => backfill.blocksFrom(peer, height);
+  // A node does not vote while it waits for these blocks, so they must arrive as fast as a snapshot.
+  const blocksFrom = (peer: Uint8Array, height: number) =>
+    backfill.blocksFrom(peer, height, AbortSignal.timeout(transferMsMax(RANGE_BYTES_MAX)));
   const snapshotSync = new SnapshotSync({
     ...parts,
     needed: () => Math.min(roster.peers().length - 1, faultBound(roster.members().length) + 1),
@@ -117,13 +120,14 @@ function openStateDiffSync({ clock, logger }: NodeContext, init: Init): StateDif
     requestBytesMax: STATE_DIFF_REQUEST_BYTES_MAX,
     responseBytesMax: STATE_DIFF_RESPONSE_BYTES_MAX,
   });
+  const ask = createRequester(network, STATE_DIFF_PROTOCOL, STATE_DIFF_RESPONSE_BYTES_MAX);
   return new StateDiffSync({
     application,
     clock,
     logger,
     newest: () => newestOf(init),
     peers: () => network.connected(),
-    ask: createRequester(network, STATE_DIFF_PROTOCOL, STATE_DIFF_RESPONSE_BYTES_MAX, STATE_DIFF_TIMEOUT_MS),
+    ask: (peer, request) => ask(peer, request, AbortSignal.timeout(STATE_DIFF_TIMEOUT_MS)),
   });
 }
 
@@ -138,6 +142,10 @@ function serve(
 }
 
 const createRequester =
-  (network: Network, protocol: ProtocolId, bytesMax: number, timeoutMs = ASK_TIMEOUT_MS) =>
-  (peer: Uint8Array, request: Uint8Array): Promise<Uint8Array> =>
-    network.request(peer, protocol, request, { bytesMax, timeoutMs });
+  (network: Network, protocol: ProtocolId, bytesMax: number) =>
+  (peer: Uint8Array, request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array> =>
+    network.request(peer, protocol, request, {
+      bytesMax,
+      timeoutMs: ASK_TIMEOUT_MS,
+      ...(signal && { signal }),
+    });

@@ -85,7 +85,7 @@ export interface BackfillInit {
   /** The reachable members. */
   readonly peers: () => readonly Uint8Array[];
   /** Requests a `serveBackfill` response. Rejects if the peer does not have the blocks. */
-  readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
+  readonly ask: (peer: Uint8Array, request: Uint8Array, signal?: AbortSignal) => Promise<Uint8Array>;
   /** Called after blocks were stored. */
   readonly onBlocks: () => void;
 }
@@ -98,7 +98,7 @@ export class Backfill {
   readonly #init: BackfillInit;
   #cancel: (() => void) | undefined;
   #work: Promise<void> = Promise.resolve();
-  #isStopped = false;
+  #stopping = new AbortController();
   #isComplete = true;
   #turn = 0;
 
@@ -122,25 +122,25 @@ export class Backfill {
 
   /** Starts backfilling, or resumes it after `stop`. */
   start(): void {
-    this.#isStopped = false;
+    this.#stopping = new AbortController();
     this.#isComplete = this.progress === undefined;
     this.#schedule(0);
   }
 
   #schedule(delayMs: number): void {
-    if (this.#isStopped || this.#isComplete) return;
+    if (this.#stopping.signal.aborted || this.#isComplete) return;
     this.#cancel = this.#init.clock.setTimeout(() => void (this.#work = this.#run()), delayMs);
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.#stopping.abort();
     this.#cancel?.();
     await this.#work;
   }
 
   /** Fetches certified blocks from a peer, starting at `from`. They are not verified here. */
-  async blocksFrom(peer: Uint8Array, from: number): Promise<StoredBlock[]> {
-    const response = decodePeerMessage(await this.#init.ask(peer, encode(from)));
+  async blocksFrom(peer: Uint8Array, from: number, signal?: AbortSignal): Promise<StoredBlock[]> {
+    const response = decodePeerMessage(await this.#init.ask(peer, encode(from), signal));
     if (response.kind !== 'range') throw new ConsensusError('malformed', 'past');
     return response.blocks.map((block, i) => ({ height: from + i, ...block }));
   }
@@ -149,7 +149,7 @@ export class Backfill {
     const { backend, genesis, application, peers, logger } = this.#init;
     const history = buildValidatorHistory(backend, genesis, application.changes());
     let failures = 0;
-    while (!this.#isStopped && this.progress !== undefined) {
+    while (!this.#stopping.signal.aborted && this.progress !== undefined) {
       const near = peers();
       const peer = near[this.#turn % near.length];
       if (peer === undefined || failures >= near.length) return this.#schedule(RETRY_MS);
@@ -157,7 +157,7 @@ export class Backfill {
         await this.#next(peer, history);
         failures = 0;
       } catch (error) {
-        if (this.#isStopped) return;
+        if (this.#stopping.signal.aborted) return;
         failures += 1;
         this.#turn += 1;
         logger.debug({ peer: toHex(peer), code: errorCode(error) }, 'past-not-taken');
@@ -171,13 +171,15 @@ export class Backfill {
     const step = createTimeSlicer(clock);
     const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
     const here = this.#storedBlocks(done + 1, all);
-    for (const block of here.length > 0 ? here : await this.blocksFrom(peer, done + 1)) {
+    for (const block of here.length > 0
+      ? here
+      : await this.blocksFrom(peer, done + 1, this.#stopping.signal)) {
       if (block.height > all) break;
       await step();
       const { transactions } = verifyBackfilledBlocks(block, history, blocks.at(-1) ?? this.#at(done));
       blocks.push({ ...block, transactions: transactions.map((wire) => hashTransaction(wire)) });
     }
-    if (this.#isStopped) return;
+    if (this.#stopping.signal.aborted) return;
     const through = done + blocks.length;
     store.putBlocks(blocks);
     this.#isComplete = through >= all;

@@ -15,6 +15,8 @@ import { decodeStateRows } from './state-diff-sync.ts';
 const PIECE_CONCURRENCY = 4;
 /** Maximum attempts per piece. A download can take hours, so it must survive a dropped connection. */
 const ATTEMPTS_MAX = 4;
+/** Bytes that are not verified yet keep a request alive only for as long as the pieces in flight may take. */
+const PIECE_MS_MAX = transferMsMax(PIECE_CONCURRENCY * PIECE_WEIGHT_MAX);
 const RETRY_MS = 3_000;
 /** Maximum staged bytes read for one piece. Its range comes from the peer, and may cover the whole state. */
 const STAGED_BYTES_MAX = 2 * PIECE_WEIGHT_MAX;
@@ -30,7 +32,7 @@ interface SnapshotDownloadInit {
   readonly staged: Pick<LedgerStore['stagedSnapshot'], 'between' | 'replace'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly ask: (request: Uint8Array) => Promise<Uint8Array>;
+  readonly ask: (request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
   /** Called with the weight that is staged so far. */
   readonly onProgress: (weight: number) => void;
 }
@@ -106,7 +108,7 @@ export class SnapshotDownload {
     const request = encode(number === undefined ? [height, root, from] : [height, number]);
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await ask(request);
+        return await ask(request, AbortSignal.any([this.#signal, AbortSignal.timeout(PIECE_MS_MAX)]));
       } catch (error) {
         if (attempt === ATTEMPTS_MAX || this.#signal.aborted) throw error;
       }

@@ -63,7 +63,7 @@ export interface SnapshotSyncInit {
   /** The reachable members. */
   readonly peers: () => readonly Uint8Array[];
   /** Requests a `SnapshotServer.answer` response. Rejects if the peer cannot answer. */
-  readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
+  readonly ask: (peer: Uint8Array, request: Uint8Array, signal?: AbortSignal) => Promise<Uint8Array>;
   /** Fetches certified blocks from a peer, starting at `height`. */
   readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
 }
@@ -183,7 +183,7 @@ export class SnapshotSync {
       staged: store.stagedSnapshot,
       clock,
       signal: this.#stopping.signal,
-      ask: (request) => ask(by, request),
+      ask: (request, signal) => ask(by, request, signal),
       onProgress: (done) => void (progress.done = done),
     }).run();
     const state = await this.#inPages(head.height, (stored) => {

@@ -65,6 +65,17 @@ export class Mesh {
     return mesh;
   }
 
+  /** Like `start`, for members that learn each other's addresses later. */
+  static async unconnected(
+    size: number,
+    configure: (index: number) => Partial<NetworkInit>,
+    prepare: (network: Network) => void,
+  ): Promise<Mesh> {
+    const mesh = new Mesh();
+    await mesh.#startNodes(size, configure, prepare);
+    return mesh;
+  }
+
   /**
    * Members in a line, each knowing only its neighbours, so that a message reaches the end only by
    * forwarding.

@@ -1,21 +1,18 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { toHex } from '#crypto';
-import type { DirectMessaging } from '../../node/network/direct-messaging.ts';
-import type { KnownMember } from '../../node/network/membership.ts';
 import { NETWORK_LIMITS as limits } from '../../node/network/network-limits.ts';
 import { Reconnector, type ReconnectorInit } from '../../node/network/reconnector.ts';
-import { Mesh, recordingLogger, text } from './mesh.ts';
+import { recordingLogger } from './mesh.ts';
 
 afterEach(() => void vi.useRealTimers());
 
 /**
- * Runs heartbeats against a member that never answers pings. `hasSentMessage` says whether the member sent a
- * message before each heartbeat.
+ * Runs heartbeats against a member that never answers pings. `hasReceived` says whether the member sent
+ * bytes before each heartbeat.
  */
-async function kept(connections: number, hasSentMessage: readonly boolean[]) {
+async function kept(connections: number, hasReceived: readonly boolean[]) {
   vi.useFakeTimers();
   const seen = { pings: 0, aborted: 0 };
-  const answers = [...hasSentMessage];
+  const answers = [...hasReceived];
   const connection = {
     timeline: { open: 0 },
     streams: [{ direction: 'outbound', writeStatus: 'writable', protocol: '/meshsub/1.2.0' }],
@@ -26,44 +23,36 @@ async function kept(connections: number, hasSentMessage: readonly boolean[]) {
     removeEventListener: () => undefined,
     getPeers: () => [],
     getConnections: () => Array.from({ length: connections }, () => connection),
-    services: { ping: { ping: () => Promise.reject(new Error(`ping ${(seen.pings += 1)}`)) } },
+    services: { ping: { ping: () => new Promise(() => (seen.pings += 1)) } },
   };
   const reconnector = new Reconnector({
     libp2p,
     membership: { others: () => [{ key: 'member' }] },
     limits,
     logger: recordingLogger([]),
-    hasSentMessage: () => answers.shift(),
+    hasReceived: () => answers.shift(),
   } as unknown as ReconnectorInit);
   reconnector.start();
-  await vi.advanceTimersByTimeAsync(hasSentMessage.length * limits.heartbeatMs);
+  await vi.advanceTimersByTimeAsync(hasReceived.length * limits.heartbeatMs);
   reconnector.stop();
   return seen;
 }
 
-it('a member that sends messages is not pinged', async () => {
-  expect(await kept(1, [true, true, true, true])).toEqual({ pings: 0, aborted: 0 });
+const SILENT = [false, false, false, false];
+
+it('a member that sends any bytes is not pinged', async () => {
+  expect(await kept(1, [true, true, true, true, true, true])).toEqual({ pings: 0, aborted: 0 });
 });
 
-it('a silent member is disconnected after three missed pings in a row', async () => {
-  expect(await kept(1, [true, false, false, false])).toEqual({ pings: 3, aborted: 1 });
-  expect(await kept(1, [false, false, true, false, false])).toEqual({ pings: 4, aborted: 0 });
+it('a silent member gets one ping at a time, and is disconnected after 25 seconds', async () => {
+  expect(await kept(1, [true, ...SILENT])).toEqual({ pings: 1, aborted: 0 });
+  expect(await kept(1, [true, ...SILENT, false])).toEqual({ pings: 1, aborted: 1 });
 });
 
-it('a member with two connections is pinged even though it sends messages', async () => {
-  expect(await kept(2, [true, true, true])).toEqual({ pings: 3, aborted: 2 });
+it('bytes keep a connection whose ping waits behind them', async () => {
+  expect(await kept(1, [...SILENT, true, ...SILENT])).toEqual({ pings: 1, aborted: 0 });
 });
 
-it('a message counts as activity for one heartbeat, and only for its sender', async ({ onTestFinished }) => {
-  // A long interval, so that no heartbeat calls `hasSentMessage` before the test does.
-  const mesh = await Mesh.start(3, () => ({ limits: { heartbeatMs: 3_600_000 } }));
-  onTestFinished(() => mesh.stop());
-  const direct = mesh.node(0).network.direct as DirectMessaging;
-  const spoken = () =>
-    [1, 2].map((at) => direct.hasSentMessage({ key: toHex(mesh.node(at).id) } as KnownMember));
-  const heard = new Promise((resolve) => direct.onMessage(resolve));
-  mesh.node(1).network.direct.send(mesh.node(0).id, text('here'));
-  await heard;
-  expect(spoken()).toEqual([true, false]);
-  expect(spoken()).toEqual([false, false]);
+it('a member with two connections is pinged even though it sends bytes', async () => {
+  expect(await kept(2, [true, true, true, true, true])).toEqual({ pings: 1, aborted: 2 });
 });

@@ -364,6 +364,35 @@ describe('replication', () => {
     }
   });
 
+  it('sends each block once, although a retry and a repair ask for the running copy', async () => {
+    await start(2);
+    const record = sealed(400);
+    const args = { patient, headers: await upload(0, record) };
+    const [gate, arrived] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { blocks } = mesh.node(1).network;
+    const putMany = blocks.putMany.bind(blocks);
+    const stored: CID[] = [];
+    blocks.putMany = async (batch) => {
+      stored.push(...batch.map(({ cid }) => cid));
+      arrived.resolve();
+      await gate.promise;
+      await putMany(batch);
+    };
+    const [sender, leaving] = [replications[0]!, new AbortController()];
+    const first = captureRejection(sender.collectReceipts(args, { signal: leaving.signal }));
+    await arrived.promise;
+    leaving.abort();
+    expect(await first).toMatchObject({ code: 'aborted' });
+    let moved = 0;
+    const retry = sender.collectReceipts(args, { signal, onProgress: (bytes) => void (moved += bytes) });
+    const repair = sender.copy(mesh.node(1).id, args, { signal });
+    gate.resolve();
+    expect(signers(await retry)).toEqual([0, 1]);
+    expect(await repair).toBe(0);
+    expect(stored).toHaveLength(record.blocks.length);
+    expect(moved).toBeGreaterThan(400_000);
+  });
+
   it('refuses an empty or oversized batch, and stops when the caller aborts', async () => {
     await start(2);
     const many = Array.from({ length: 65 }, () => randomBlock(1).cid);

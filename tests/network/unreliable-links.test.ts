@@ -113,7 +113,7 @@ it('a link that breaks during a large message does not delay the next message', 
 it.for(['dialler', 'both'] as const)(
   'active members notice when the traffic of %s stops arriving, and reconnect',
   async (whom) => {
-    const [one, two] = await pair({}, { limits: { heartbeatMs: 100, heartbeatTimeoutMs: 300 } });
+    const [one, two] = await pair({}, { limits: { heartbeatMs: 100, heartbeatTimeoutMs: 600 } });
     const heard = new Set<Network>();
     let downs = 0;
     for (const network of [one, two]) {

@@ -1,7 +1,8 @@
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createDashboard, DashboardError, type DashboardOptions } from '#dashboard';
-import { ServiceError } from '#node/services';
+import { PROGRESS_MEDIA_TYPE } from '#node/api';
+import { ServiceError, type NodeServices } from '#node/services';
 import { backend, FakeServices, hexOf, personOf } from './fake-services.ts';
 import {
   BLANK_PAGES,
@@ -310,6 +311,31 @@ describe('a slow service', () => {
     const reply = await asked;
     expect([reply.status, reply.json()]).toMatchObject([504, { error: { code: 'not-committed-in-time' } }]);
     expect(served.clock.timers).toBe(idle);
+  });
+
+  it.for([
+    ['tells a client that accepts it to ask again', PROGRESS_MEDIA_TYPE, 20_000, 202],
+    ['keeps an earlier client waiting', 'application/json', 20_000, 200],
+    ['does not count a trickle', PROGRESS_MEDIA_TYPE, 100, 504],
+  ] as const)('while a transfer advances, the server %s', async ([, accept, bytes, status]) => {
+    const { services, clock, ask } = await serve();
+    const called = Promise.withResolvers<((bytes: number) => void) | undefined>();
+    const done = Promise.withResolvers<{ hash: Uint8Array; height: number }>();
+    Object.assign(services, {
+      submit: (_: Uint8Array, { onProgress }: Parameters<NodeServices['submit']>[1]) => {
+        called.resolve(onProgress);
+        return done.promise;
+      },
+    });
+    const json = transactionOf('person.register', 'newcomer');
+    const asked = ask({ method: 'POST', path: '/api/v1/transactions', json, headers: { accept } });
+    const onProgress = await called.promise;
+    for (let i = 0; i < 3; i += 1) {
+      clock.advance(40_000);
+      onProgress?.(bytes);
+    }
+    done.resolve({ hash: new Uint8Array(32), height: 1 });
+    expect((await asked).status).toBe(status);
   });
 
   it('delays shutdown only until the service responds, even if the client keeps its connection open', async () => {

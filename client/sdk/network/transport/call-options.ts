@@ -17,7 +17,10 @@ export interface Progress {
 /** The options that every call to the network takes as its last argument. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** Timeout of each request to the node, not of the whole call; uploads get extra time. Default CALL_TIMEOUT_MS. */
+  /**
+   * Timeout of each request to the node, not of the whole call. Uploads get extra time, and so does any transfer for as long
+   * as it advances. Default CALL_TIMEOUT_MS.
+   */
   readonly timeoutMs?: number;
   readonly onProgress?: (progress: Progress) => void;
   /**
@@ -64,21 +67,6 @@ export interface CallOptions {
 export interface KnownValue {
   readonly value: Uint8Array | undefined;
   readonly head: { readonly height: number; readonly header: Header | null };
-}
-
-/** The slowest supported connection, 128 kbit/s, in bytes per millisecond. */
-const MIN_BYTES_PER_MS = 16;
-
-/**
- * Combines the caller's signal with the request's timeout.
- *
- * @param bytes the size of the transfer, whose duration is added to the timeout
- */
-export function deadline(options: CallOptions, bytes = 0): AbortSignal {
-  const limit = AbortSignal.timeout(
-    (options.timeoutMs ?? CALL_TIMEOUT_MS) + Math.ceil(bytes / MIN_BYTES_PER_MS),
-  );
-  return options.signal ? AbortSignal.any([options.signal, limit]) : limit;
 }
 
 /** Throws `aborted` if the caller has aborted the call. */

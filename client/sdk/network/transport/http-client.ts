@@ -2,19 +2,24 @@ import type * as z from 'zod/mini';
 import { sleep } from '#base';
 import {
   API_PREFIX,
+  IN_PROGRESS_STATUS,
+  PROGRESS_MEDIA_TYPE,
   RULES_MEDIA_TYPE,
   ClientError,
   errorSchema,
   parseAnswer,
   type ClientFacts,
 } from '#node/api';
-import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
+import { toNetworkError, type CallOptions } from './call-options.ts';
+import { startDeadline } from './request-deadline.ts';
 import { withRetry } from './retry.ts';
 
 /** Maximum size of a JSON response: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
 export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 /** How long a call waits for a node that is rate-limiting it. */
 const RATE_LIMIT_WAIT_MS_MAX = 60_000;
+/** How often a request is repeated because the node reports progress. The node does so every five seconds at most. */
+const REPEATS_MAX = 720;
 const ERROR_BYTES_MAX = 64 * 1024;
 const REQUEST_TIMEOUT = 408;
 /** Without the API's error body, these statuses come from the HTTP server or from a proxy in front of a stopped node. */
@@ -128,15 +133,28 @@ export class NodeHttpClient {
     }
   }
 
+  /** Repeats the request for as long as the node reports that a transfer between members advances. */
   async #send(
     request: ApiRequest,
     bytesMax: number,
     options: CallOptions,
     use: SessionUse,
   ): Promise<Uint8Array> {
-    const signal = deadline(options, (request.body?.bytes.length ?? 0) + (request.lineBytes ?? 0));
+    for (let repeats = 0; repeats <= REPEATS_MAX; repeats += 1) {
+      const answer = await this.#sendOnce(request, bytesMax, options, use);
+      if (answer !== undefined) return answer;
+    }
+    throw new ClientError('timed-out', { repeats: REPEATS_MAX });
+  }
+
+  async #sendOnce(
+    request: ApiRequest,
+    bytesMax: number,
+    options: CallOptions,
+    use: SessionUse,
+  ): Promise<Uint8Array | undefined> {
     const headers: Record<string, string> = {
-      accept: `application/json, application/octet-stream, ${RULES_MEDIA_TYPE}`,
+      accept: `application/json, application/octet-stream, ${RULES_MEDIA_TYPE}, ${PROGRESS_MEDIA_TYPE}`,
     };
     let body: Uint8Array | string | undefined;
     if (request.json !== undefined) {
@@ -150,6 +168,8 @@ export class NodeHttpClient {
     const pageOrigin = foreignPageOrigin(this.#base);
     // With `no-store`, Chromium repeats the preflight for every request. The node's answers forbid caching anyway.
     const cache = pageOrigin === undefined ? 'no-store' : 'default';
+    const deadline = startDeadline(options, (body?.length ?? 0) + (request.lineBytes ?? 0));
+    const { signal } = deadline;
     const init = { method: request.method, headers, signal, redirect: 'error', cache } as const;
     try {
       const url = `${this.#base}${request.path}`;
@@ -168,11 +188,14 @@ export class NodeHttpClient {
         response = await this.#fetch(url, whole);
       }
       if (!response.ok) throw await toApiError(response);
-      return await readBounded(response, bytesMax);
+      const answer = await readBounded(response, bytesMax, deadline.onReceived);
+      return response.status === IN_PROGRESS_STATUS ? undefined : answer;
     } catch (error) {
       throw error instanceof ClientError
         ? error
         : toNetworkError(error, options, signal, corsHint(pageOrigin));
+    } finally {
+      deadline.end();
     }
   }
 }
@@ -225,7 +248,11 @@ async function toApiError(response: Response): Promise<ClientError> {
 }
 
 /** Reads at most `bytesMax` bytes, whatever length the node claims. */
-async function readBounded(response: Response, bytesMax: number): Promise<Uint8Array> {
+async function readBounded(
+  response: Response,
+  bytesMax: number,
+  onReceived?: (bytes: number) => void,
+): Promise<Uint8Array> {
   if (!response.body) return new Uint8Array();
   const parts: Uint8Array[] = [];
   let length = 0;
@@ -234,6 +261,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<Uint8A
     const { done, value } = await reader.read();
     if (done) break;
     length += value.length;
+    onReceived?.(value.length);
     if (length > bytesMax) {
       await reader.cancel();
       throw new ClientError('answer-malformed', { what: 'too-large', bytesMax });

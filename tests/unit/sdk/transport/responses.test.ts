@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
 import { CryptoError, toHex } from '#crypto';
 import { ClientError, createClient, decodeProxyAnswer } from '#client/sdk';
 import { encodeProxyAnswer } from '#node/api';
 import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-client.ts';
+import { startDeadline } from '../../../../client/sdk/network/transport/request-deadline.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 import { until } from '../../../until.ts';
@@ -43,6 +44,32 @@ describe('a client’s handling of responses', () => {
     const call = client.status({ signal: controller.signal });
     controller.abort();
     expect(await codeOf(call)).toBe('aborted');
+  });
+
+  it('repeats a request while the node reports progress, but not for ever', async () => {
+    const ask = (interims: number) => {
+      let left = interims;
+      const answer = () => (left-- > 0 ? Response.json({}, { status: 202 }) : new Response('done'));
+      const api = new NodeHttpClient('http://node.test', () => Promise.resolve(answer()));
+      return api.bytes({ method: 'GET', path: '/store/block' }, 100, {});
+    };
+    expect(new TextDecoder().decode(await ask(30))).toBe('done');
+    expect(await codeOf(ask(Infinity))).toBe('timed-out');
+  });
+
+  it('starts the timeout again while a response keeps arriving, but not for a trickle', () => {
+    const timeouts: AbortController[] = [];
+    using _ = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => {
+      timeouts.push(new AbortController());
+      return timeouts.at(-1)!.signal;
+    });
+    const { signal, onReceived } = startDeadline({}, 0);
+    const aborted = [100_000, 100_000, 1_000].map((bytes) => {
+      onReceived(bytes);
+      timeouts.at(-1)!.abort();
+      return signal.aborted;
+    });
+    expect(aborted).toEqual([false, false, true]);
   });
 
   it('reports a node that cannot be reached', async () => {

@@ -1,0 +1,37 @@
+import { CALL_TIMEOUT_MS, type CallOptions } from './call-options.ts';
+
+/** The slowest supported connection, 128 kbit/s, in bytes per millisecond. */
+const BYTES_PER_MS_MIN = 16;
+/** The slowest response that counts as progress: that connection, shared by eight requests. */
+const PROGRESS_BYTES_PER_MS = BYTES_PER_MS_MIN / 8;
+
+export interface RequestDeadline {
+  /** The caller's signal, combined with the timeout. */
+  readonly signal: AbortSignal;
+  readonly onReceived: (bytes: number) => void;
+  end(): void;
+}
+
+/**
+ * Starts the timeout of one request. It starts again for as long as the response keeps arriving.
+ *
+ * @param bytes the size of the transfer, whose duration is added to the first timeout. `fetch` shows no progress of an upload.
+ */
+export function startDeadline(options: CallOptions, bytes: number): RequestDeadline {
+  const { timeoutMs = CALL_TIMEOUT_MS } = options;
+  const limit = new AbortController();
+  let received = 0;
+  let timeout: AbortSignal;
+  const wait = (ms: number): void => (timeout = AbortSignal.timeout(ms)).addEventListener('abort', check);
+  const check = (): void => {
+    if (received > timeoutMs * PROGRESS_BYTES_PER_MS) wait(timeoutMs);
+    else limit.abort(timeout.reason);
+    received = 0;
+  };
+  wait(timeoutMs + Math.ceil(bytes / BYTES_PER_MS_MIN));
+  return {
+    signal: options.signal ? AbortSignal.any([options.signal, limit.signal]) : limit.signal,
+    onReceived: (more) => void (received += more),
+    end: () => timeout.removeEventListener('abort', check),
+  };
+}
