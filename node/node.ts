@@ -416,6 +416,7 @@ class RunningNode implements PhrNode {
       consensus: driver.status(),
       restartApprovals: application.restartApprovals(),
       connected: network.connected(),
+      rates: network.rates(),
       mempool: application.mempool.size,
       rules: { ...application.rules.status(), heard: (node) => versions.heard(node) },
       networkKey: networkKeyStatus(get, height),

@@ -3,9 +3,9 @@ import { MINUTE_MS } from '#base';
 import { ClientError, type NodeStatus } from '#client/sdk';
 import { loadConfig, type Config } from '#node/config';
 import { confirmClock } from '#node/consensus/clock-jump-files.ts';
-import { canCompareClocks } from '#node/monitoring/network-advice.ts';
+import { describeClock } from '#node/monitoring/network-advice.ts';
 import { findProblems } from '#node/monitoring/problems.ts';
-import { describeDuration, describeOffset, describeTime } from '#node/monitoring/time-text.ts';
+import { describeDuration, describeTime } from '#node/monitoring/time-text.ts';
 import { CONFIG_OPTION, EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../command.ts';
 import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
 import { printRow } from '../terminal/text.ts';
@@ -68,17 +68,13 @@ async function fetchStatus(config: Config, io: CliIo): Promise<NodeStatus> {
 }
 
 function report(status: NodeStatus, io: CliIo): ExitCode {
-  const { othersAheadMs, validators, timeMs, futureBlock } = status;
+  const { validators, timeMs, futureBlock } = status;
   const problems = findProblems(status).filter(
     ({ part }) => part === 'clock' || (part === 'network' && futureBlock !== undefined),
   );
   const others = validators.filter(({ self }) => !self);
-  const isCompared = othersAheadMs !== undefined && canCompareClocks(status);
-  const offset = isCompared
-    ? `${describeOffset(-othersAheadMs)} the others`
-    : 'too few voting members to compare with';
   const rows: ReturnType<typeof memberRow>[] = [
-    ['clock', offset],
+    ['clock', describeClock(status) ?? 'too few voting members to compare with'],
     ['last block', describeTime(timeMs)],
     ...problems.map(problemRow),
     ...others.map(memberRow),

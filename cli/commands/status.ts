@@ -183,7 +183,7 @@ export function memberRow(member: NodeStatus['validators'][number]): Row {
     silence && SILENCE_TEXTS[silence],
     isClockPaused && 'not voting after a clock jump',
     clockAheadMs && `clock ${describeOffset(clockAheadMs)} this node's`,
-    refusal && `refuses records (${describeRefusal(refusal)})`,
+    refusal && describeRefusal(refusal),
   ].filter((text) => typeof text === 'string');
   if (faults.length > 0) return [`  ${name}`, [place, ...faults].join(', '), 'red'];
   return self ? [`  ${name}`, place] : [`  ${name}`, place, connected ? 'green' : 'red'];

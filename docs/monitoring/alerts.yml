@@ -111,7 +111,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: This node's clock differs from the others by more than half a second, so proposals are refused.
-          action: Turn on NTP with timedatectl set-ntp true.
+          action: Run phr clock, and turn on NTP with timedatectl set-ntp true. With only one other member, either clock may be wrong, so check both.
       - alert: PhrLedgerDamaged
         expr: phr_damaged_files_unrepaired > 0
         for: 2m

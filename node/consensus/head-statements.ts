@@ -1,5 +1,6 @@
 import { DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#crypto';
 import type { Validator } from '#consensus';
+import { MEMBERS_MIN } from '#consensus/ledger';
 import { isWithin } from '#consensus/pbft';
 import { monotonicTime } from '../runtime/clock.ts';
 import type { PeerClock } from './clock-guard.ts';
@@ -117,14 +118,14 @@ export class HeadStatements {
 
   /**
    * How far the other clocks are ahead of ours, in ms: the median over unpaused peers with a fresh statement,
-   * or 0 if there are fewer than two.
+   * or 0 if there are fewer than two. A pilot works with one other member, so there one is enough.
    */
   clockOffsetMs(): number {
     const offsets = [...this.#received.values()]
       .filter(({ isPaused }) => !isPaused)
       .flatMap((heard) => this.#aheadMs(heard, HEAD_FRESH_MS) ?? [])
       .toSorted((a, b) => a - b);
-    if (offsets.length < 2) return 0;
+    if (offsets.length < (this.#validatorIndex.present().length < MEMBERS_MIN ? 1 : 2)) return 0;
     const middle = (offsets.length - 1) / 2;
     const [lower = 0, upper = 0] = [offsets[Math.floor(middle)], offsets[Math.ceil(middle)]];
     // Break a tie in favour of this node's clock, so that one wrong peer out of two does not make it look

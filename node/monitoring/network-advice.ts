@@ -2,10 +2,10 @@
  * Advice for the operator of a stopped network. It recommends `phr recover` only if that command can help.
  */
 import { MINUTE_MS } from '#base';
-import { RULES } from '#consensus/ledger';
+import { MEMBERS_MIN, RULES } from '#consensus/ledger';
 import type { NodeStatus } from '#node/api';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
-import { describeDuration, describeTime } from './time-text.ts';
+import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 
 type Members = NodeStatus['validators'];
 
@@ -33,16 +33,32 @@ export const allowsRestart = ({ rules }: NodeStatus): boolean =>
  */
 export function blockingBlock({
   futureBlock,
+  validators,
   othersAheadMs = 0,
-}: Pick<NodeStatus, 'futureBlock' | 'othersAheadMs'>): NodeStatus['futureBlock'] {
-  return futureBlock && futureBlock.aheadMs - Math.max(0, othersAheadMs) > CLOCK_OFFSET_MS_MAX
-    ? futureBlock
-    : undefined;
+}: Pick<NodeStatus, 'futureBlock' | 'validators' | 'othersAheadMs'>): NodeStatus['futureBlock'] {
+  // A single other clock does not show that this one is behind.
+  const behindMs = soleOtherClock({ validators }) ? 0 : Math.max(0, othersAheadMs);
+  return futureBlock && futureBlock.aheadMs - behindMs > CLOCK_OFFSET_MS_MAX ? futureBlock : undefined;
 }
 
-/** At least two other clocks are needed to tell which clock is wrong. */
-export const canCompareClocks = ({ validators }: NodeStatus): boolean =>
-  validators.filter(({ self, connected, isClockPaused }) => connected && !self && !isClockPaused).length >= 2;
+const otherClocks = ({ validators }: Pick<NodeStatus, 'validators'>): Members =>
+  validators.filter(
+    ({ self, connected, silence, isClockPaused }) =>
+      connected && !self && silence !== 'unresponsive' && !isClockPaused,
+  );
+
+/** The only member of a pilot to compare clocks with. A difference then does not tell which clock is wrong. */
+export function soleOtherClock(status: Pick<NodeStatus, 'validators'>): Members[number] | undefined {
+  const others = otherClocks(status);
+  return others.length === 1 && status.validators.length < MEMBERS_MIN ? others[0] : undefined;
+}
+
+/** This node's clock against the others, such as "1.5 s behind the others"; undefined without any to compare. */
+export function describeClock(status: NodeStatus): string | undefined {
+  const sole = soleOtherClock(status);
+  if (status.othersAheadMs === undefined || (!sole && otherClocks(status).length < 2)) return undefined;
+  return `${describeOffset(-status.othersAheadMs)} ${sole ? `that of ${sole.name}` : 'the others'}`;
+}
 
 /** Advice for the operator of a network that has stopped or is about to; undefined when all is well. */
 export function networkAdvice(status: NodeStatus): string | undefined {
@@ -62,9 +78,7 @@ function votingAdvice(status: NodeStatus): string | undefined {
   if (voting < quorum)
     return [
       `Not voting: ${notVoting}.`,
-      ...(away.length > 0
-        ? [`Call the operators of ${namesOf(away)}: the network resumes automatically when they are back.`]
-        : []),
+      ...(away.length > 0 ? [absenceAdvice(status, away)] : []),
       ...(paused.length > 0
         ? [
             `The clock has jumped at ${namesOf(paused)}. Their operators must correct or confirm it: see "phr clock".`,
@@ -76,6 +90,14 @@ function votingAdvice(status: NodeStatus): string | undefined {
   if (voting === quorum && voting < validators.length)
     return `One more failure would stop the network. Not voting: ${notVoting}.`;
   return undefined;
+}
+
+/** If no other member answers, one cut line explains it better than a failure at each of them. */
+function absenceAdvice(status: NodeStatus, away: Members): string {
+  const call = `the operators of ${namesOf(away)}: the network resumes automatically when they are back.`;
+  return hasBlocks(status) && status.validators.every((member) => member.self || away.includes(member))
+    ? `No other member answers, so check this node's own internet line and firewall first. If they work, call ${call}`
+    : `Call ${call}`;
 }
 
 /** A node cannot tell which genesis was agreed, so this blames neither side. */

@@ -6,15 +6,17 @@ import type { NodeStatus } from '#node/api';
 import { bucketAdvice } from '../bucket/bucket-advice.ts';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
 import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
-import { networkAdvice } from './network-advice.ts';
+import { namesOf, networkAdvice, soleOtherClock } from './network-advice.ts';
 import { pilotWarning } from './pilot.ts';
 import { holdersNeeded, lacksHolders } from './readiness.ts';
+import { hasSlowUpload, slowLineWarning } from './slow-lines.ts';
 import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 import { describePagesFault } from './pages-advice.ts';
 
 export interface Problem {
   readonly part:
     | 'network'
+    | 'line'
     | 'pilot'
     | 'clock'
     | 'storage'
@@ -42,6 +44,8 @@ export function findProblems(status: NodeStatus): Problem[] {
   if (pilot !== undefined) add('pilot', false, pilot);
   const advice = networkAdvice(status);
   if (advice !== undefined) add('network', condition === 'stopped', advice);
+  const line = slowLineWarning(status);
+  if (line !== undefined) add('line', false, line);
   for (const find of [
     clockProblem,
     storageProblem,
@@ -98,16 +102,20 @@ const REFUSAL_TEXTS: Readonly<Record<string, string>> = {
   'write-failed': 'cannot write to its disk',
   'read-failed': 'cannot read its disk',
   'receipt-refused': 'returns no valid receipt',
-  timeout: 'too slow',
 };
 
-export const describeRefusal = (code: string): string => REFUSAL_TEXTS[code] ?? 'unexpected error';
+const describeCause = (code: string): string => REFUSAL_TEXTS[code] ?? 'unexpected error';
+
+/** A timeout is not worded as a refusal, because either end of the line can cause it. */
+export const describeRefusal = (code: string): string =>
+  code === 'timeout' ? 'copies to it time out' : `refuses records (${describeCause(code)})`;
 
 function clockProblem({
   clockJump,
   othersAheadMs = 0,
   futureBlock,
   timeMs,
+  validators,
 }: NodeStatus): Problem | undefined {
   const ntp = 'Turn on NTP: "timedatectl set-ntp true".';
   if (clockJump !== undefined) {
@@ -117,6 +125,12 @@ function clockProblem({
     return { part: 'clock', state: 'failed', text };
   }
   if (Math.abs(othersAheadMs) <= PROPOSAL_AHEAD_MS_MAX) return undefined;
+  const sole = soleOtherClock({ validators });
+  if (sole !== undefined) {
+    const isFailure = Math.abs(othersAheadMs) > CLOCK_OFFSET_MS_MAX;
+    const text = `This node's clock is ${describeOffset(-othersAheadMs)} that of ${sole.name}, so saving is slower${isFailure ? ' or stops' : ''}. Either clock may be the wrong one: compare both with a watch. At both members, turn on NTP: "timedatectl set-ntp true".`;
+    return { part: 'clock', state: isFailure ? 'failed' : 'warning', text };
+  }
   const offset = `This node's clock is ${describeOffset(-othersAheadMs)} the others`;
   if (Math.abs(othersAheadMs) <= CLOCK_OFFSET_MS_MAX)
     return {
@@ -144,11 +158,22 @@ function storageProblem({ storageFault }: NodeStatus): Problem | undefined {
 }
 
 function holdersProblem(status: NodeStatus): Problem | undefined {
-  const refusing = status.validators.flatMap(({ name, self, refusal }) =>
-    self || refusal === undefined ? [] : [`${name} (${describeRefusal(refusal)})`],
+  const failing = status.validators.filter(({ self, refusal }) => !self && refusal !== undefined);
+  if (failing.length === 0) return undefined;
+  const late = failing.filter(({ refusal }) => refusal === 'timeout');
+  const refusing = failing.flatMap(({ name, refusal = '' }) =>
+    refusal === 'timeout' ? [] : [`${name} (${describeCause(refusal)})`],
   );
-  if (refusing.length === 0) return undefined;
-  const text = `Refusing to store records: ${refusing.join(', ')}. Call their operators.`;
+  const isOwnLine = hasSlowUpload(status) || late.length === status.validators.length - 1;
+  const remedy = isOwnLine
+    ? "Check this node's own line first."
+    : 'Ask their operators to check their lines and disks.';
+  const text = [
+    ...(refusing.length > 0
+      ? [`Refusing to store records: ${refusing.join(', ')}. Call their operators.`]
+      : []),
+    ...(late.length > 0 ? [`Copies to ${namesOf(late)} time out. ${remedy}`] : []),
+  ].join(' ');
   if (!lacksHolders(status)) return { part: 'holders', state: 'warning', text };
   const rule = `No records can be saved, because ${holdersNeeded(status)} members must store each one.`;
   return { part: 'holders', state: 'failed', text: `${rule} ${text}` };

@@ -8,8 +8,10 @@ import type { DriverStatus, RestartApproval } from '../consensus/ports.ts';
 import type { RulesVersionGate } from '../ledger/rules-version-gate.ts';
 import type { PeerVersion } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
+import type { MemberRates } from '../network/network.ts';
 import { blockingBlock } from './network-advice.ts';
 import { isReady } from './readiness.ts';
+import { findSlowLines } from './slow-lines.ts';
 
 /**
  * The time without a block after which the network counts as stopped. Even an idle network produces a block
@@ -62,6 +64,7 @@ export interface NodeStatusInit {
   lastGoodHeight?: number | undefined;
   /** The error code with which another member refuses to store records. */
   refusalOf?(node: Uint8Array): string | undefined;
+  rates?: readonly MemberRates[];
   joining?: NodeStatus['joining'];
   networkKey?: NodeStatus['networkKey'];
   pilot?: NodeStatus['pilot'];
@@ -88,6 +91,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const upcoming = newest > inForce ? newest : null;
   const lost = init.lost.filter((part) => !isBack(part, init));
   const futureBlock = futureBlockOf(init);
+  const slowLines = findSlowLines(init.self, init.rates ?? []);
   const status: NodeStatus = {
     node: toHex(init.self),
     name: init.name,
@@ -105,7 +109,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     condition: conditionOf(
       init,
       isOutdated || isSplit,
-      voting >= needed && !blockingBlock({ futureBlock, othersAheadMs: consensus.othersAheadMs }),
+      voting >= needed && !blockingBlock({ futureBlock, validators, othersAheadMs: consensus.othersAheadMs }),
     ),
     quorum: needed,
     reachable,
@@ -126,6 +130,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     othersAheadMs: consensus.othersAheadMs,
     ...(init.clockJump && { clockJump: { byMs: init.clockJump.byMs, nowMs: init.nowMs } }),
     ...(futureBlock && { futureBlock }),
+    ...(slowLines.length > 0 && { slowLines }),
     ...init.health,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),

@@ -10,6 +10,7 @@ export interface Diagnostic {
     | 'disk'
     | 'storage'
     | 'holders'
+    | 'line'
     | 'requests'
     | 'mail'
     | 'clients'

@@ -67,7 +67,7 @@ export function diagnosePeers(
       if (member?.isClockPaused)
         return failed(`${name} is not voting after a clock jump`, 'Call its operator.');
       if (member?.refusal !== undefined) {
-        const text = `${name} is connected, but refuses records (${describeRefusal(member.refusal)})`;
+        const text = `${name} is connected, but ${describeRefusal(member.refusal)}`;
         return { part: 'member', state: 'warning', text };
       }
       if (member?.connected) return okDiagnostic('member', `${name} is connected`);

@@ -1,8 +1,8 @@
 import type { NodeStatus } from '#client/sdk';
 import { RULES } from '#consensus/ledger';
-import { allowsRestart, canCompareClocks, namesOf, networkAdvice } from '#node/monitoring/network-advice.ts';
+import { allowsRestart, describeClock, namesOf, networkAdvice } from '#node/monitoring/network-advice.ts';
 import { findProblems, type Problem } from '#node/monitoring/problems.ts';
-import { describeDuration, describeOffset } from '#node/monitoring/time-text.ts';
+import { describeDuration } from '#node/monitoring/time-text.ts';
 import { nodeVersion } from '#node/version.ts';
 import { describeNetworkCondition, isNetworkWell } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
@@ -11,6 +11,7 @@ import { diagnoseNetworkKey } from './network-key.ts';
 /** The kinds of problem in the node's status that no other check of `phr doctor` covers. */
 const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
   'pilot',
+  'line',
   'storage',
   'holders',
   'requests',
@@ -51,7 +52,7 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
 }
 
 function clockDiagnostic(status: NodeStatus): Diagnostic {
-  const { othersAheadMs, futureBlock } = status;
+  const { futureBlock } = status;
   const problem = findProblems(status).find(({ part }) => part === 'clock');
   if (problem !== undefined) {
     const [text = '', ...advice] = problem.text.split('. ');
@@ -62,9 +63,10 @@ function clockDiagnostic(status: NodeStatus): Diagnostic {
     const text = `${describeDuration(futureBlock.aheadMs)} behind the newest block`;
     return { part: 'clock', state: 'failed', text, mend: 'Follow the advice under "network".' };
   }
-  if (othersAheadMs === undefined || !canCompareClocks(status))
-    return { part: 'clock', state: 'skipped', text: 'two other members must be connected to compare clocks' };
-  return okDiagnostic('clock', `${describeOffset(-othersAheadMs)} the others`);
+  const offset = describeClock(status);
+  return offset === undefined
+    ? { part: 'clock', state: 'skipped', text: 'too few other members are connected to compare clocks' }
+    : okDiagnostic('clock', offset);
 }
 
 /**

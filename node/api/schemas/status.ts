@@ -111,7 +111,7 @@ export const statusSchema = z.object({
       approvals: z.array(z.object({ term: integer, institution: hex32 })),
     }),
   ),
-  /** How far the other members' clocks are ahead of this node's. */
+  /** How far the other members' clocks are ahead of this node's. In a pilot, it may be that of a single member. */
   othersAheadMs: z.optional(integer),
   /** Present while this node's votes are paused: the size of the clock jump and the current clock reading. */
   clockJump: z.optional(z.object({ byMs: integer, nowMs: integer })),
@@ -120,6 +120,20 @@ export const statusSchema = z.object({
    * block with a valid time.
    */
   futureBlock: z.optional(z.object({ aheadMs: integer, lastGoodHeight: z.optional(integer) })),
+  /**
+   * The lines on which large transfers were slow in the last five minutes. `way` is the direction as that member sees it.
+   * Unless `isCertain`, the other end of the transfer may be the cause.
+   */
+  slowLines: z.optional(
+    z.array(
+      z.object({
+        member: hex32,
+        way: z.enum(['up', 'down']),
+        bitsPerSecond: integer,
+        isCertain: z.boolean(),
+      }),
+    ),
+  ),
   /** The part of the data directory that is gone or cannot be written, and the system's error code. */
   storageFault: z.optional(z.object({ part: z.string(), code: z.string() })),
   /** API routes whose last requests have all ended in an unexpected error. */

@@ -93,6 +93,15 @@ describe('the measured clock offset', () => {
     ]);
   });
 
+  test.each([15_000, 45_000])('both members of a pilot report a difference of %d ms', async (aheadMs) => {
+    const cluster = new DriverCluster(backend, 2, 37);
+    cluster.clockAheadMs.set(1, aheadMs);
+    await cluster.startAll();
+    await cluster.run(8_000);
+    expect(offsets(cluster)).toEqual([aheadMs, -aheadMs]);
+    expect(cluster.codes.filter((code) => code.includes('clock-differs'))).toHaveLength(2);
+  });
+
   test('a few delayed messages do not inflate the measured clock offset', async () => {
     const cluster = await running(36);
     await cluster.run(6_000);

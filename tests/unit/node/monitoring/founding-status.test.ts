@@ -4,6 +4,7 @@ import { networkAdvice } from '#node/monitoring/network-advice.ts';
 import { findProblems } from '#node/monitoring/problems.ts';
 import { buildNodeStatus } from '#node/monitoring/status.ts';
 import { VersionExchange } from '#node/network/version-exchange.ts';
+import { diagnoseRunningNode } from '../../../../cli/commands/doctor/running-node.ts';
 import { describeNetworkCondition, exitCodeForStatus, memberRow } from '../../../../cli/commands/status.ts';
 
 const bytesOf = (byte: number) => new Uint8Array(32).fill(byte);
@@ -79,4 +80,62 @@ it('a working pilot states its price as a warning', async () => {
     { part: 'pilot', text: expect.stringMatching(/no dishonest member.*one copy.*lost node key/) },
   ]);
   expect(exitCodeForStatus(status)).toBe(0);
+});
+
+it('a node that reaches no other member suspects its own line first', async () => {
+  const statusAt = northAmong([OURS, OURS, OURS]);
+  expect(networkAdvice(await statusAt(5, { connected: [] }))).toMatch(/own internet line and firewall first/);
+  const withEast = networkAdvice(await statusAt(5, { connected: [bytesOf(1)] }));
+  expect(withEast).toMatch(/^Not voting: south, west\. Call the operators of south, west/);
+});
+
+it.for([
+  [0, 'ok', 0],
+  [1_500, 'warning', 0],
+  [-15_000, 'failed', 3],
+] as const)(
+  'a pilot of two compares clocks that are %d ms apart, and blames neither',
+  async ([othersAheadMs, state, exitCode]) => {
+    const status = { ...(await northAmong([OURS])(5)), othersAheadMs };
+    const clock = diagnoseRunningNode(status).find(({ part }) => part === 'clock');
+    expect(clock).toMatchObject({ state, text: expect.stringContaining('that of east') });
+    expect(clock?.mend?.includes('Either clock may be the wrong one') ?? false).toBe(state !== 'ok');
+    expect(exitCodeForStatus(status)).toBe(exitCode);
+  },
+);
+
+/** Rates in Mbit/s for east, south and west, in one direction. */
+const ratesOf = (way: 'sent' | 'received', mbits: readonly number[], agesMs: readonly number[] = []) =>
+  mbits.map((mbit, i) => ({
+    node: bytesOf(i + 1),
+    [way]: { bitsPerSecond: mbit * 1e6, ageMs: agesMs[i] ?? 0 },
+  }));
+
+it.for([
+  [ratesOf('sent', [0.7, 0.7, 0.6]), "This node's line is slow: it sent at 2.0 Mbit/s. Large"],
+  [ratesOf('sent', [1, 1, 90], [0, 0, 120_000]), "This node's line is slow: it sent at 2.0 Mbit/s. Large"],
+  [ratesOf('sent', [1]), "This node's line is probably slow: it sent at 1.0 Mbit/s. If it tests well"],
+  [ratesOf('sent', [90, 0.2]), 'The line of south is slow: it received from this node at 200 kbit/s. Large'],
+  [ratesOf('received', [1]), 'The line of east is probably slow: it sent to this node at 1.0 Mbit/s.'],
+  [ratesOf('received', [1, 90]), 'The line of east is slow: it sent to this node at 1.0 Mbit/s. Large'],
+  [ratesOf('received', [1, 1]), "This node's line is slow: it received at 2.0 Mbit/s. Large"],
+  [ratesOf('sent', [3, 3, 3]), undefined],
+  [ratesOf('received', [90]), undefined],
+] as const)('the status names the side of a slow line: %j', async ([rates, text]) => {
+  const status = await northAmong([OURS, OURS, OURS])(5, { rates });
+  const expected = text && { part: 'line', state: 'warning', text: expect.stringContaining(text) };
+  expect(findProblems(status)).toEqual(expected ? [expected] : []);
+});
+
+it('copies that time out on this node’s slow line are not called a refusal of the other member', async () => {
+  const refusalOf = (node: Uint8Array) => (node[0] === 1 ? 'timeout' : undefined);
+  const statusAt = northAmong([OURS, OURS, OURS]);
+  const holdersText = async (rates: unknown) =>
+    findProblems(await statusAt(5, { refusalOf, rates })).find(({ part }) => part === 'holders')?.text;
+  expect(await holdersText(ratesOf('sent', [0.05]))).toBe(
+    "Copies to east time out. Check this node's own line first.",
+  );
+  expect(await holdersText(ratesOf('sent', [0.05, 90]))).toMatch(
+    /^Copies to east time out\. Ask their operators/,
+  );
 });
