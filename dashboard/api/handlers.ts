@@ -381,10 +381,13 @@ function storeHandlers({ services }: HandlerDeps) {
       }
       return { kind: 'bytes', bytes: encode(blocks) };
     },
-    'POST /backups/blocks': async ({ body, signal }) => ({
+    'POST /backups/blocks': async ({ body, signal, onProgress }) => ({
       kind: 'bytes',
       bytes: encode(
-        await services.backupBlocks(new Uint8Array(Buffer.from(body.request, 'base64url')), { signal }),
+        await services.backupBlocks(new Uint8Array(Buffer.from(body.request, 'base64url')), {
+          signal,
+          onProgress,
+        }),
       ),
     }),
     'POST /receipts': async ({ body, signal, onProgress }) => {

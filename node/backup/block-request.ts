@@ -13,7 +13,7 @@ import {
   type Backend,
   type NodeKeys,
 } from '#crypto';
-import type { NetworkBlocks } from '../network/network.ts';
+import type { NetworkBlocks, TransferOptions } from '../network/network.ts';
 import { ServiceError } from '../services/service-types.ts';
 import { createSelfSealer } from './self-sealed-box.ts';
 
@@ -42,12 +42,12 @@ export async function answerBlockRequest(
   signer: Signer,
   blocks: Pick<NetworkBlocks, 'get'>,
   request: Uint8Array,
-  signal: AbortSignal,
+  options: TransferOptions,
 ): Promise<(Uint8Array | null)[]> {
   const cids = openRequest(signer, request);
   // Store fetched headers and block lists locally, so that the node can tell which blocks an erasure must
   // delete.
-  const get = (cid: CID) => blocks.get(cid, { signal, keep: !isLink(cid, 'raw') }).catch(() => null);
+  const get = (cid: CID) => blocks.get(cid, { ...options, keep: !isLink(cid, 'raw') }).catch(() => null);
   const answer: (Uint8Array | null)[] = [];
   const endMs = performance.now() + ANSWER_MS;
   for (let bytes = 0; cids.length > 0 && bytes < ANSWER_BYTES && performance.now() < endMs;) {

@@ -44,6 +44,7 @@ import type { NetworkKeyDealer, NetworkKeyStep } from './network-key-dealer.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { selectDeals } from './select-deals.ts';
 import { ShareStore } from './share-store.ts';
+import { Deadline } from '../network/deadline.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import { errorName } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -91,7 +92,7 @@ export interface ResharerInit {
   timeAt(height: number): number;
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
   /** Stores the boxes here and at f+1 nodes. */
-  spread(boxes: readonly Box[], signal: AbortSignal): Promise<void>;
+  spread(boxes: readonly Box[], signal: AbortSignal, onProgress?: (bytes: number) => void): Promise<void>;
   /** Resolves when the transaction is in a block or refused, or `signal` aborts. */
   submit(wire: Uint8Array, signal: AbortSignal): Promise<void>;
   /**
@@ -198,11 +199,14 @@ export class Resharer {
 
   async #round(): Promise<void> {
     if (this.#task.isStopped) return;
-    const signal = this.#task.deadline(ROUND_TIMEOUT_MS);
+    // A round that times out deals new boxes, so on a slow line it must be allowed to finish sending its own.
+    const deadline = new Deadline(ROUND_TIMEOUT_MS, [this.#task.signal()]);
     try {
-      await this.step(signal);
+      await this.step(deadline.signal, (bytes) => deadline.advance(bytes));
     } catch (error) {
       this.#init.logger.info({ code: errorName(error) }, 'reshare-waits');
+    } finally {
+      deadline.clear();
     }
     if (this.#isIdle()) return;
     const retryMs = this.#init.head().height === 0 ? FIRST_BLOCK_RETRY_MS : RETRY_MS;
@@ -226,7 +230,7 @@ export class Resharer {
   }
 
   /** Finds pending re-sharings, and sends the next transaction for the first few. */
-  async step(signal: AbortSignal): Promise<void> {
+  async step(signal: AbortSignal, onProgress?: (bytes: number) => void): Promise<void> {
     await this.#stepNetworkKeys(signal);
     this.#scan();
     const { keys, height, timeMs, state } = { ...this.#init, ...this.#init.head() };
@@ -250,7 +254,7 @@ export class Resharer {
     if (bodies.length === 0 && !this.#isFinished() && !this.#isMoving(epoch))
       bodies.push({ kind: 'reshare.finish', body: { epoch: epoch.number } });
     if (bodies.length === 0) return;
-    await this.#init.spread(boxes, signal);
+    await this.#init.spread(boxes, signal, onProgress);
     await this.#send(bodies, height, signal);
   }
 

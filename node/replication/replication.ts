@@ -45,9 +45,9 @@ const STORE_ROUNDS_MAX = 3;
 /** New records up to this size are sent to a holder directly, without first asking which blocks it lacks. */
 const HOLD_BYTES_MAX = 1 << 20;
 
-/** Size of a `store` request, which is all that a broken connection loses. It grows only after a quick answer. */
+/** Size of a `store` request, which is all that a broken connection loses. A fast line gets what crosses it in `QUICK_MS`. */
 const STORE_BYTES = 1 << 20;
-const QUICK_MS = 1_000;
+const QUICK_MS = 2_000;
 /** Concurrent `store` requests of records to one holder. The other slots stay free for small saves. */
 const STORES_CONCURRENT = 2;
 
@@ -326,12 +326,14 @@ export class Replication {
         // On a slow line, the holder may have got some of the blocks in another way by now.
         const still = new Set((await this.lacking(node, left, { signal })).map(String));
         left = left.filter((cid) => still.has(String(cid)));
-        bytesMax = STORE_BYTES;
-      } else if (sent > 0) bytesMax = REPLICA_STORE_BYTES_MAX;
+      }
       checkedAtMs = performance.now();
       const blocks = await this.#takeBatch(left, bytesMax, signal);
       if (blocks.length > 0) await this.#ask(node, { kind: 'store', blocks }, signal);
-      for (const { bytes } of blocks) sent += bytes.length;
+      const size = blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
+      const quickBytes = (size * QUICK_MS) / Math.max(1, performance.now() - checkedAtMs);
+      bytesMax = Math.min(REPLICA_STORE_BYTES_MAX, Math.max(STORE_BYTES, quickBytes));
+      sent += size;
     };
     while (left.length > 0) await (isQueued ? this.#stores.run(toHex(node), signal, storeNext) : storeNext());
     return sent;

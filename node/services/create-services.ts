@@ -253,7 +253,7 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
         throw new ServiceError('block-unavailable', {}, { cause });
       }
     },
-    backupBlocks: (request, { signal }) => answerBlockRequest(init.signer, network.blocks, request, signal),
+    backupBlocks: (request, options) => answerBlockRequest(init.signer, network.blocks, request, options),
     prefetchBlocks: async (cids, options) => {
       if (!isCutOff(init.status()) && (await init.disk.hasRoom()))
         await network.blocks.prefetch(cids, options);

@@ -117,7 +117,7 @@ export interface NodeServices {
    * Fetches blocks from any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key
    * sealed the request
    */
-  backupBlocks(request: Uint8Array, options: { signal: AbortSignal }): Promise<(Uint8Array | null)[]>;
+  backupBlocks(request: Uint8Array, options: WaitOptions): Promise<(Uint8Array | null)[]>;
   receipts(args: { patient: Uint8Array; headers: CID[] }, options: WaitOptions): Promise<ReplicaReceipt[]>;
   /**
    * Asks the grant's proxies, except those in `without`, to convert the items of a committed access request.

@@ -396,12 +396,12 @@ function openResharer(core: Core, replication: Replication, relay: TransactionRe
       return known === undefined ? 0 : decodeBlock(known.block).header.time;
     },
     fetchBlock: (cid, signal) => network.blocks.get(cid, { signal }),
-    spread: async (boxes, signal) => {
+    spread: async (boxes, signal, onProgress) => {
       await network.blocks.putMany(boxes);
       if (boxes.length > 0)
         await replication.spread(
           boxes.map(({ cid }) => cid),
-          { signal },
+          { signal, ...(onProgress && { onProgress }) },
         );
     },
     submit: async (wire, signal) => {

@@ -8,7 +8,8 @@ import { localApiUrl } from '../../fetch-status.ts';
 import type { BlockSupplier } from './records.ts';
 
 const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
-const TIMEOUT_MS = 90_000;
+/** The node itself gives up after a minute without progress, so this only has to allow for a slow line. */
+const TIMEOUT_MS = 300_000;
 /**
  * The number of consecutive failures after which the node is no longer called, so that the backup of an
  * unresponsive node still finishes.

@@ -167,7 +167,7 @@ describe('a backup', () => {
         { backend, keys: node('north') },
         { get: () => Promise.resolve(bytes) },
         sealBlockRequest({ backend, keys: node(name) }, [linkOf('raw', bytes)]),
-        new AbortController().signal,
+        { signal: new AbortController().signal },
       );
     expect(await ask('north')).toEqual([bytes]);
     await expect(ask('east')).rejects.toMatchObject({ code: 'forbidden' });
