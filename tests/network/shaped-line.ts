@@ -45,7 +45,8 @@ export class ShapedLine {
           const piece = chunk.subarray(at, at + PIECE_BYTES);
           const startMs = Math.max(this.#freeAtMs, performance.now() - BURST_MS);
           this.#freeAtMs = startMs + piece.length / (125 * this.mbitPerSecond);
-          if (this.#freeAtMs > performance.now()) await delay(this.#freeAtMs - performance.now());
+          const waitMs = this.#freeAtMs - performance.now();
+          if (waitMs > 0) await delay(waitMs);
           this.#sent.set(other, this.sentTo(other) + piece.length);
           if (this.delayMs === 0) to.write(piece);
           else setTimeout(() => to.write(piece), this.delayMs);

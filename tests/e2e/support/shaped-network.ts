@@ -171,6 +171,9 @@ export async function shareDocuments(
     expiresAtMs: Date.now() + 86_400_000,
   } as const;
   const { grant } = await patient.chart().share(share);
+  // The colleague's node learns of the block a moment later.
+  const { height } = await patient.status();
+  await poll(async () => (await colleague.status()).height >= height || undefined, { timeoutMs: WAIT_MS });
   return async () => {
     const chart = colleague.chart({ grant });
     const [file] = listAttachedFiles(await chart.records.open((await chart.records.find({})).hits));
