@@ -3,7 +3,7 @@ import process from 'node:process';
 import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
 import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
-import { HEAP_FLAGS } from './heap-flags.ts';
+import { HEAP_FLAGS, needsHeapFlags } from './heap-flags.ts';
 
 /**
  * The minimum SQLite version. Earlier versions can corrupt a database that one thread writes while another
@@ -140,7 +140,7 @@ const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
 async function main(): Promise<void> {
   exitIfSqliteIsUnsafe();
-  if (process.argv[2] === 'start') restartWithHeapLimits();
+  if (needsHeapFlags(process.argv.slice(2))) restartWithHeapLimits();
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // Flush the output first: a pipe takes 64 KiB at a time, and the rest would be lost at exit.
   await Promise.all(

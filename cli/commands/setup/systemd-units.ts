@@ -99,14 +99,15 @@ export function serverUnit(service: ServerService): string {
   const { kind, program, backup } = service;
   // The disk is named instead of the directory on it, which may be created after the start.
   const disk = dirname(backup) === '/' ? backup : dirname(backup);
-  const words = kind === 'fhir' ? ['fhir'] : ['gateway', 'serve'];
+  const [node, script] = program;
+  const words = kind === 'fhir' ? [script, 'fhir'] : [...HEAP_FLAGS, script, 'gateway', 'serve'];
   return `[Unit]
 Description=PHR Mesh ${kind === 'fhir' ? 'FHIR and HL7 server' : 'gateway for apps'}
 Wants=network-online.target
 After=network-online.target remote-fs.target ${NODE_UNIT}
 
 [Service]
-ExecStart=${commandLine([...program, ...words, '--options', service.optionsFile])}
+ExecStart=${commandLine([node, ...words, '--options', service.optionsFile])}
 Environment=${quoted(`PHR_STATE_DIR=${service.stateDirectory}`)}
 ${sandbox(service, [...service.directories, `-${disk}`])}
 ${capabilities(service.hasPrivilegedPort)}

@@ -2,6 +2,7 @@ import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
+import { HEAP_FLAGS, needsHeapFlags } from '../../../cli/heap-flags.ts';
 import { HL7_SERVER_OPTIONS, writeServerFolder } from '../../support/servers.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { actAsRootOn } from './other-user.ts';
@@ -29,6 +30,9 @@ it.each([
     expect(await phr(words)).toMatchObject({ code: 0, err: '' });
     expect(JSON.parse(read('options.json'))).toMatchObject({ ...options, backup: `/mnt/safe/${kind}` });
     expect(read(`phr-${kind}.service`)).toContain(` ${command} --options ${file}\n`);
+    expect(read(`phr-${kind}.service`).includes(` ${HEAP_FLAGS.join(' ')} `)).toBe(kind === 'gateway');
+    // A unit of an earlier release has no flags, so the program adds them.
+    expect(needsHeapFlags([...command.split(' '), '--options', file])).toBe(kind === 'gateway');
     expect(read(`phr-${kind}.service`)).toContain(`User=phr-${kind}\nReadWritePaths=${folder} -/mnt/safe\n`);
     expect(JSON.parse(read(`phr-${kind}-targets.json`))).toEqual([{ targets: [`127.0.0.1:${port}`] }]);
     expect((await phr(words)).out).toMatch(/^\nNext:/);
