@@ -32,7 +32,7 @@ export interface BluetoothReading {
   readonly clockMs?: number | null | undefined;
   /** The number of the user whom a cuff was switched to. */
   readonly user?: number | undefined;
-  readonly warnings: readonly ('invalid' | (typeof STATUS_BITS)[number][0])[];
+  readonly warnings: readonly ('invalid' | 'no-pulse' | (typeof STATUS_BITS)[number][0])[];
 }
 
 const INVALID: BluetoothReading = { values: {}, warnings: ['invalid'] };
@@ -50,14 +50,16 @@ export function decodeBloodPressure(view: DataView): BluetoothReading {
   const diastolic = valueOf(DIASTOLIC, numberAt(3), unit, systolic);
   const pulse = rate === undefined ? undefined : valueOf(HEART_RATE, numberAt(rate), HEART_RATE.ucum);
   const hasPressure = systolic !== undefined && diastolic !== undefined && systolic > diastolic;
-  const isWhole = hasPressure && (rate === undefined || pulse !== undefined);
+  // Some cuffs always send the pulse in the wrong byte order, so measuring again would not help.
+  const lacksPulse = hasPressure && rate !== undefined && pulse === undefined;
   const bits = status === undefined ? 0 : view.getUint16(status, true);
   return {
     values: { ...(hasPressure && { systolic, diastolic }), ...(pulse !== undefined && { pulse }) },
     clockMs: time === undefined ? undefined : decodeDateTime(view, time),
     user: user === undefined || view.getUint8(user) === UNKNOWN_USER ? undefined : view.getUint8(user),
     warnings: [
-      ...(isWhole ? [] : INVALID.warnings),
+      ...(hasPressure ? [] : INVALID.warnings),
+      ...(lacksPulse ? (['no-pulse'] as const) : []),
       ...STATUS_BITS.flatMap(([name, mask]) => (bits & mask ? name : [])),
     ],
   };
@@ -107,6 +109,8 @@ function valueOf(sign: VitalSign, sent: number, unit: string, systolic?: number)
 const QUIET_MS = 10_000;
 /** Tolerance for a clock that was set by hand, and the age up to which a reading counts as just taken. */
 const RECENT_MS = 2 * MINUTE_MS;
+/** The further error that a clock may have if it cannot be read. A person must confirm such a reading. */
+const DRIFT_MS = 5 * MINUTE_MS;
 /** An older time more likely comes from a clock that was never set. */
 const AGE_MS_MAX = 365 * DAY_MS;
 
@@ -125,6 +129,11 @@ export interface TimedReading extends BluetoothReading {
   readonly timeMs?: number | undefined;
   /** Only a `live` reading was surely taken on request. A `recent` or `stored` one may be somebody else's. */
   readonly age: 'live' | 'recent' | 'stored';
+  /**
+   * Set if only a clock that cannot be checked speaks against a live reading. This is its time if a person
+   * confirms that it was just taken.
+   */
+  readonly arrivalMs?: number | undefined;
 }
 
 /** Decides when a reading was taken. */
@@ -136,15 +145,18 @@ export function timeReading(
   const isAfterPause = receivedMs - previousMs >= QUIET_MS;
   if (clockMs === undefined) return { ...reading, timeMs: receivedMs, age: isAfterPause ? 'live' : 'recent' };
   const timeMs = (clockMs ?? Number.NaN) + (behindMs ?? 0);
-  if (!(timeMs <= receivedMs + RECENT_MS && timeMs >= receivedMs - AGE_MS_MAX))
-    return { ...reading, age: 'stored' };
-  const isLive =
-    behindMs === undefined
-      ? isAfterPause && timeMs >= receivedMs - RECENT_MS
-      : timeMs >= askedMs && timeMs <= receivedMs + QUIET_MS;
+  const isUnchecked = behindMs === undefined;
+  const marginMs = RECENT_MS + (isUnchecked ? DRIFT_MS : 0);
+  const isBelieved = timeMs <= receivedMs + marginMs && timeMs >= receivedMs - AGE_MS_MAX;
+  const timed = { ...reading, ...(isBelieved && { timeMs: Math.min(timeMs, receivedMs) }) };
+  const isLive = isUnchecked
+    ? isAfterPause && Math.abs(timeMs - receivedMs) <= RECENT_MS
+    : timeMs >= askedMs && timeMs <= receivedMs + QUIET_MS;
+  if (isLive) return { ...timed, age: 'live' };
+  const isRecent = isBelieved && timeMs >= askedMs - marginMs;
   return {
-    ...reading,
-    timeMs: Math.min(timeMs, receivedMs),
-    age: isLive ? 'live' : timeMs >= askedMs - RECENT_MS ? 'recent' : 'stored',
+    ...timed,
+    age: isRecent ? 'recent' : 'stored',
+    ...(isUnchecked && (isRecent || isAfterPause) && { arrivalMs: receivedMs }),
   };
 }

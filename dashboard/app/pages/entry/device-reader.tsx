@@ -45,16 +45,24 @@ export function DeviceReader(props: DeviceReaderProps) {
       <div role="status" class="stack">
         <p class="hint">{t(`bluetooth.state.${state}`)}</p>
         {warnings.length === 0 ? null : <Notice tone="wait" text={warningText(warnings)} />}
-        {left?.age === 'stored' ? <Notice text={t('bluetooth.ignored')} /> : null}
-        {left?.age === 'recent' ? (
-          <Notice title={valuesText(left)} text={detailsText(left)}>
-            <Button kind="secondary" onClick={() => fill(left)}>
-              {t('bluetooth.recent')}
-            </Button>
-          </Notice>
-        ) : null}
+        {left === undefined ? null : <LeftReading reading={left} onConfirm={fill} />}
       </div>
     </div>
+  );
+}
+
+/** Lets a clinician confirm a reading that may have been taken just now. */
+function LeftReading(props: { reading: TimedReading; onConfirm: (reading: TimedReading) => void }) {
+  const { reading, onConfirm } = props;
+  const { age, timeMs, arrivalMs } = reading;
+  if (age === 'stored' && arrivalMs === undefined) return <Notice text={t('bluetooth.ignored')} />;
+  return (
+    <Notice title={valuesText(reading)} text={detailsText(reading, '')}>
+      {arrivalMs === undefined ? null : <p>{t('bluetooth.clock')}</p>}
+      <Button kind="secondary" onClick={() => onConfirm({ ...reading, timeMs: arrivalMs ?? timeMs })}>
+        {t('bluetooth.recent')}
+      </Button>
+    </Notice>
   );
 }
 
@@ -82,9 +90,12 @@ function useDevice(props: DeviceReaderProps) {
     if (live) return fill(live);
     const isInvalid = received.some(({ values }) => Object.keys(values).length === 0);
     // After a failed measurement, the last valid one is the previous patient's.
+    const last = isShared && !isInvalid ? others.at(-1) : undefined;
+    // Old readings that arrive together come from the device's memory, even after a pause.
+    const isMemory = last?.age === 'stored' && others.length > 1;
     update({
       warnings: isInvalid ? ['invalid'] : [],
-      left: isShared && !isInvalid ? others.at(-1) : undefined,
+      left: isMemory ? { ...last, arrivalMs: undefined } : last,
     });
   };
   const start = (): void => {
@@ -177,10 +188,10 @@ const warningText = (warnings: TimedReading['warnings']): string =>
     ' ',
   );
 
-const detailsText = ({ timeMs, user, warnings }: TimedReading): string =>
+const detailsText = ({ timeMs, user, warnings }: TimedReading, noTime = t('bluetooth.no-time')): string =>
   listText(
     [
-      timeMs === undefined ? t('bluetooth.no-time') : minuteText(timeMs),
+      timeMs === undefined ? noTime : minuteText(timeMs),
       user === undefined ? '' : t('bluetooth.user', { user }),
       warningText(warnings),
     ].filter(Boolean),
