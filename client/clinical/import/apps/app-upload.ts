@@ -9,8 +9,10 @@ import { plainText } from '../table/table-row.ts';
 export interface AppUpload {
   readonly lists: readonly AppList[];
   /** Set if every time is the start of a local hour or day, as it is when the app averages over them. */
-  readonly grid?: 'hour' | 'day' | undefined;
+  readonly grid?: TimeGrid | undefined;
 }
+
+export type TimeGrid = 'hour' | 'day';
 
 /** The entries of one measure. */
 export interface AppList {
@@ -18,6 +20,8 @@ export interface AppList {
   readonly entries: readonly unknown[];
   /** Undefined for an unknown measure. */
   readonly read: ((entry: JsonObject) => AppEntry) | undefined;
+  /** Set if the entries look like averages over each local hour or day. */
+  readonly averagedBy?: TimeGrid | undefined;
 }
 
 /** The readings in an entry, or the reason why it has none. */

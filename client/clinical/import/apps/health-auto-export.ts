@@ -22,6 +22,7 @@ import {
   type AppEntry,
   type AppList,
   type AppUpload,
+  type TimeGrid,
 } from './app-upload.ts';
 
 const METRICS: Readonly<Record<string, VitalSign | 'pressure'>> = {
@@ -36,21 +37,65 @@ const METRICS: Readonly<Record<string, VitalSign | 'pressure'>> = {
   weight_body_mass: WEIGHT,
 };
 
+/** The app's other kinds of data. An automation for one of them sends no list of metrics. */
+const OTHER_LISTS = [
+  'cycleTracking',
+  'ecg',
+  'heartRateNotifications',
+  'medications',
+  'stateOfMind',
+  'symptoms',
+  'workouts',
+];
+
+/** Measures that are often entered with only a date, and whose average over a day hides nothing. */
+const BODY_MEASURES: readonly unknown[] = [BODY_MASS_INDEX, HEIGHT, WEIGHT];
+
 export function readHealthAutoExport(json: unknown, nowMs: number): AppUpload | undefined {
   const all = isObject(json) ? json['data'] : undefined;
-  if (!isObject(all) || !Array.isArray(all['metrics'])) return undefined;
-  const metrics = objectsOf(all['metrics']).flatMap(({ name: given, units, data }): AppList[] => {
-    const name = textOf(given) ?? '';
-    const measure = lookupOwn(METRICS, name);
-    const read = measure && ((entry: JsonObject) => readEntry(measure, entry, units, nowMs));
-    return Array.isArray(data) ? [{ name, entries: data, read }] : [];
-  });
-  if (metrics.length === 0 && all['metrics'].length > 0) return undefined;
+  if (!isObject(all) || !['metrics', ...OTHER_LISTS].some((name) => Array.isArray(all[name])))
+    return undefined;
+  const { metrics: sent = [] } = all;
+  if (!Array.isArray(sent)) return undefined;
+  const metrics = objectsOf(sent).flatMap((metric) => readMetric(metric, nowMs) ?? []);
+  if (metrics.length === 0 && sent.length > 0) return undefined;
   const others = Object.entries(all).flatMap(([name, entries]): AppList[] =>
     name !== 'metrics' && Array.isArray(entries) ? [{ name, entries, read: undefined }] : [],
   );
-  return { lists: [...metrics, ...others], grid: gridOf(metrics, nowMs) };
+  const grids = metrics.filter(({ times }) => times > 0).map(({ grid }) => grid);
+  const grid = grids.includes(undefined) ? undefined : grids.includes('hour') ? 'hour' : grids[0];
+  // One grouping applies to a whole upload, so one list can show what the others at midnight are.
+  const isDaily = grid === 'day' && metrics.some(({ list }) => list.averagedBy === 'day');
+  const lists = metrics.map(({ list }): AppList => (isDaily ? { ...list, averagedBy: 'day' } : list));
+  return { lists: [...lists, ...others], grid };
 }
+
+interface Timing {
+  /** The coarsest grid on which all times lie. */
+  readonly grid: TimeGrid | undefined;
+  /** The number of distinct times, up to the first that is not on the hour. */
+  readonly times: number;
+}
+
+function readMetric(
+  { name: given, units, data: entries }: JsonObject,
+  nowMs: number,
+): (Timing & { list: AppList }) | undefined {
+  if (!Array.isArray(entries)) return undefined;
+  const name = textOf(given) ?? '';
+  const measure = lookupOwn(METRICS, name);
+  if (measure === undefined) return { list: { name, entries, read: undefined }, grid: undefined, times: 0 };
+  const rows = objectsOf(entries);
+  const { grid, times } = timingOf(rows, nowMs);
+  // One reading can fall on the hour by chance, but a cuff measures whole millimetres of mercury.
+  const hasFraction =
+    units === 'mmHg' && rows.some((row) => [row['systolic'], row['diastolic']].some(isFractional));
+  const isAveraged = !BODY_MEASURES.includes(measure) && (times > 1 || hasFraction);
+  const read = (entry: JsonObject): AppEntry => readEntry(measure, entry, units, nowMs);
+  return { list: { name, entries, read, averagedBy: isAveraged ? grid : undefined }, grid, times };
+}
+
+const isFractional = (value: unknown): boolean => toNumber(value) % 1 > 0;
 
 function readEntry(
   measure: VitalSign | 'pressure',
@@ -68,14 +113,15 @@ function readEntry(
   return toReadings(measure, [Min, Max], isFraction ? '1' : units, time);
 }
 
-function gridOf(metrics: readonly AppList[], nowMs: number): AppUpload['grid'] {
-  let grid: AppUpload['grid'];
-  for (const { entries } of metrics.filter(({ read }) => read !== undefined))
-    for (const { date } of objectsOf(entries)) {
-      const time = parseAppTime(date, nowMs);
-      if (time === undefined) continue;
-      if (time.localMs % HOUR_MS !== 0) return undefined;
-      grid = time.localMs % DAY_MS === 0 ? (grid ?? 'day') : 'hour';
-    }
-  return grid;
+function timingOf(rows: readonly JsonObject[], nowMs: number): Timing {
+  const times = new Set<number>();
+  let grid: TimeGrid | undefined;
+  for (const { date } of rows) {
+    const time = parseAppTime(date, nowMs);
+    if (time === undefined) continue;
+    times.add(time.localMs);
+    if (time.localMs % HOUR_MS !== 0) return { grid: undefined, times: times.size };
+    grid = time.localMs % DAY_MS === 0 ? (grid ?? 'day') : 'hour';
+  }
+  return { grid, times: times.size };
 }

@@ -2,7 +2,7 @@
  * Imports an app's upload from a file. Earlier releases read some of its lists as tables, and a repeated
  * import must give the same records, so the table reader's record of an entry is kept where there is one.
  */
-import { codingsOf, objectsOf } from '../../resource.ts';
+import { at, codingsOf, objectsOf } from '../../resource.ts';
 import { measure, measureBloodPressure } from '../../fhir/measure.ts';
 import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
@@ -43,13 +43,19 @@ export async function* importAppUpload(
     }
     const records = table.filter((item) => item.kind === 'record');
     const byLine = Map.groupBy(records, ({ line }) => line);
+    const isDaily = list.read !== undefined && (grid === 'day' || list.averagedBy === 'day');
     for (let i = rows.length; i < list.entries.length; i += 1) warnings.add('bad-value', 1, about);
     for (const [i, row] of rows.entries()) {
       const line = FIRST_LINE + i;
       const earlier = byLine.get(line) ?? [];
-      const read = grid === 'day' && list.read ? 'column-summary' : readAppEntry(list, row);
+      const read = isDaily ? 'column-summary' : readAppEntry(list, row);
       if (typeof read !== 'string') {
-        const same = earlier.filter(({ resource }) => codingsOf(resource['code'])[0]?.code === read[0]?.code);
+        // The table reader does not know every way in which an app marks the limit of its sensor.
+        const same = earlier.filter(
+          ({ resource }) =>
+            codingsOf(resource['code'])[0]?.code === read[0]?.code &&
+            (read[0]?.comparator === undefined || at(resource, 'valueQuantity', 'comparator') !== undefined),
+        );
         yield* same.length > 0 ? same : read.map((reading) => readingItem(reading, line, subject, about));
       } else if (earlier.length > 0 && !NOT_MEASURED.includes(read)) yield* earlier;
       else warnings.add(read, line, about);

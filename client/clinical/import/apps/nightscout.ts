@@ -1,7 +1,7 @@
 /** The entries of Nightscout's API version 1, as xDrip+ uploads them (`NightscoutUploader.java`). */
-import { objectsOf, type JsonObject } from '../../resource.ts';
+import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
-import { NIGHTSCOUT } from '../table/device-formats.ts';
+import { NIGHTSCOUT, type DeviceCode } from '../table/device-formats.ts';
 import { parseAppTime, toNumber, toReadings, type AppEntry, type AppUpload } from './app-upload.ts';
 
 /** The protocol uses this unit whatever the app displays. */
@@ -23,10 +23,17 @@ function readEntry(entry: JsonObject, nowMs: number): AppEntry {
   const time = parseAppTime(date, nowMs) ?? parseAppTime(dateString, nowMs);
   const value = toNumber(entry[type]);
   const code = NIGHTSCOUT.codeOf(value, UNIT, type);
-  if (code === undefined) return toReadings(GLUCOSE, [value], UNIT, time);
   if (code === 'error') return 'device-error';
   const [low, high] = NIGHTSCOUT.range[UNIT];
-  const comparator = code === 'below-range' ? '<' : '>';
-  const readings = toReadings(GLUCOSE, [comparator === '<' ? low : high], UNIT, time);
-  return typeof readings === 'string' ? readings : readings.map((one) => ({ ...one, comparator }));
+  const readings = toReadings(GLUCOSE, [code ? (code === 'below-range' ? low : high) : value], UNIT, time);
+  const side = code ?? statedSide(entry);
+  if (side === undefined || typeof readings === 'string') return readings;
+  return readings.map((one) => ({ ...one, comparator: side === 'below-range' ? '<' : '>' }));
+}
+
+/** Some apps send the sensor's limit itself. Loop then says so, and xDrip+ shows its maximum of 400 as HIGH. */
+function statedSide({ condition, device, sgv }: JsonObject): DeviceCode | undefined {
+  if (condition === 'belowRange') return 'below-range';
+  const isMaximum = toNumber(sgv) === NIGHTSCOUT.range[UNIT][1] && /^xDrip/i.test(textOf(device) ?? '');
+  return condition === 'aboveRange' || isMaximum ? 'above-range' : undefined;
 }

@@ -37,14 +37,17 @@ export interface DeviceTableFormat {
 
 const DEXCOM_RANGE = { 'mg/dL': [40, 400], 'mmol/L': [2.2, 22.2] } as const;
 
-/** Nightscout passes on a Dexcom receiver's codes: 0 to 12 for errors, 39 for LOW and 401 for HIGH. */
+/**
+ * Nightscout passes on a Dexcom receiver's codes: 0 to 12 for errors, 39 for LOW and 401 for HIGH. xDrip+ adds
+ * 38 for a value that is too low to calculate, and shows everything below 40 as LOW (`BgReading.java`).
+ */
 export const NIGHTSCOUT = {
   name: 'Nightscout',
   range: DEXCOM_RANGE,
   codeOf(value: number, unit: string, heading: string): DeviceCode | undefined {
     if (heading !== 'sgv' || unit !== 'mg/dL') return undefined;
     if (value <= 12) return 'error';
-    return value === 39 ? 'below-range' : value === 401 ? 'above-range' : undefined;
+    return value < DEXCOM_RANGE[unit][0] ? 'below-range' : value === 401 ? 'above-range' : undefined;
   },
 };
 
