@@ -10,6 +10,9 @@ interface Conversion {
 /** A mole of glucose weighs 180.156 g: one mmol/L is 18.0156 mg/dL. */
 const GLUCOSE_MG_PER_MMOL = 18.0156;
 
+/** A glucose in mmol/L as mg/dL. */
+export const glucoseMgPerDl = (mmolPerL: number): number => mmolPerL * GLUCOSE_MG_PER_MMOL;
+
 /**
  * Keyed by target UCUM code, then by source. Inch, pound and degree are exact by definition; pascal and
  * glucose are rounded.

@@ -45,7 +45,7 @@ const KNOWN_MAX = 10_000;
  * The UTC offset in minutes at an instant. It is cached by the hour, so that a table covering years needs few
  * look-ups.
  */
-function offsetAt(place: string, timeMs: number): number {
+export function offsetAt(place: string, timeMs: number): number {
   const hour = Math.floor(timeMs / HOUR_MS);
   const key = `${place} ${hour}`;
   const before = known.get(key);

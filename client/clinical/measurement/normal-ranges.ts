@@ -1,6 +1,8 @@
+import { glucoseMgPerDl } from '../codes/units.ts';
 import {
   BODY_MASS_INDEX,
   DIASTOLIC,
+  GLUCOSE,
   HEART_RATE,
   RESPIRATION,
   SYSTOLIC,
@@ -77,3 +79,10 @@ export function normalRangeForAge(sign: VitalSign, years?: number): Limits | und
   if (sign === BODY_MASS_INDEX) return undefined;
   return CHILDREN.get(sign.code)?.find(([yearsMax]) => years < yearsMax)?.[1] ?? sign.usual;
 }
+
+/**
+ * A value or a limit on the scale on which they are compared. Glucose limits are published as pairs, such as
+ * 3.9 mmol/L and 70 mg/dL, which are equal only in whole mg/dL.
+ */
+export const comparableValue = (sign: VitalSign, value: number): number =>
+  sign === GLUCOSE ? Math.round(glucoseMgPerDl(value)) : value;

@@ -1,6 +1,7 @@
 import { DAY_MS, MINUTE_MS } from '#base';
 import {
   BLOOD_PRESSURE_PANEL,
+  comparableValue,
   convertUnit,
   DIASTOLIC,
   GLUCOSE,
@@ -150,8 +151,11 @@ export function abnormalValues({
   const signs = vitalSignsForCode(code) ?? [];
   return values.flatMap((value, i): AbnormalValue[] => {
     const sign = signs[i];
-    if (sign === undefined || (value >= sign.usual[0] && value <= sign.usual[1])) return [];
-    return [{ sign: sign.code, side: value < sign.usual[0] ? 'low' : 'high', value }];
+    if (sign === undefined) return [];
+    const [low, high] = sign.usual;
+    const isLow = comparableValue(sign, value) < comparableValue(sign, low);
+    const isHigh = comparableValue(sign, value) > comparableValue(sign, high);
+    return isLow || isHigh ? [{ sign: sign.code, side: isLow ? 'low' : 'high', value }] : [];
   });
 }
 

@@ -38,6 +38,13 @@ describe('a cuff’s measurement', () => {
     ]),
   ])('is read %s', (_, bytes, values) => expect(decodeBloodPressure(hex(bytes)).values).toEqual(values));
 
+  it('keeps its pressure, and asks only for the pulse, if that is in the wrong byte order', () => {
+    expect(decodeBloodPressure(hex('04 7800 5000 0000 0048'))).toEqual({
+      values: { systolic: 120, diastolic: 80 },
+      warnings: ['no-pulse'],
+    });
+  });
+
   it('is invalid if it is cut off anywhere', () => {
     const bytes = Buffer.from(FULL.replaceAll(' ', ''), 'hex');
     for (const length of bytes.keys())
@@ -108,3 +115,23 @@ it.each([
   const timed = timeReading({ values: {}, warnings: [], clockMs: at(clock) }, reception);
   expect([timed.age, timed.timeMs]).toEqual([age, at(time)]);
 });
+
+it.each([
+  ['three minutes slow', -180, 30, undefined, 'recent', true],
+  ['three minutes fast', 180, 30, undefined, 'recent', true],
+  ['three minutes slow, on connecting', -200, 0, undefined, 'recent', true],
+  ['three minutes fast, on connecting', 180, 0, undefined, 'recent', true],
+  ['still on summer time', 3600, 30, undefined, 'stored', true],
+  ['not set', null, 30, undefined, 'stored', true],
+  ['ten minutes back, on connecting', -600, 0, undefined, 'stored', false],
+  ['known to be right', -180, 30, 0, 'stored', false],
+])(
+  'says whether a reading can be confirmed if the clock is %s',
+  (_, clock, pause, behindMs, age, isOffered) => {
+    const timed = timeReading(
+      { values: {}, warnings: [], clockMs: clock && nowMs + clock * 1000 },
+      { askedMs: nowMs - 40_000, receivedMs: nowMs, previousMs: nowMs - pause * 1000, behindMs },
+    );
+    expect([timed.age, timed.arrivalMs]).toEqual([age, isOffered ? nowMs : undefined]);
+  },
+);

@@ -68,13 +68,13 @@ describe('series of readings', () => {
 
   it('shows a daily record instead of the segments that it covers, and a new version instead of the old', () => {
     const records = [
-      record('01', row([60])),
+      record('01', row([58])),
       record('02', row([60, 61], covering('01')), { isAmended: true }),
       record('03', row([60, 61, 62], covering('01'))),
     ];
     expect(seriesOf(records)[0]!.readings.map(({ value }) => value)).toEqual([60, 61, 62]);
-    // Control: without the daily record's coverage, the segment appears twice.
-    expect(seriesOf([records[0]!, record('03', row([60, 61, 62]))])[0]!.readings).toHaveLength(4);
+    // Control: without the daily record's coverage, a segment with another value still appears.
+    expect(seriesOf([records[0]!, record('03', row([59, 61, 62]))])[0]!.readings).toHaveLength(4);
   });
 
   it("does not let one writer's daily record hide readings from another writer", () => {
