@@ -1,9 +1,11 @@
-/** Readings from emulated Bluetooth devices, NEWS2, and the rows of a doctor's patients. */
+/** Readings from emulated Bluetooth devices, NEWS2, the rows of a doctor's patients, and a plot's summary. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { HOUR_MS } from '#base';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
+import { convertUnit, GLUCOSE, HEART_RATE, measureBloodPressure, measureSamples } from '#client/clinical';
 import { emptyProfile, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { WAIT_MS } from '../../tier.ts';
 import { emulateBluetooth } from './support/bluetooth.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { inspect } from './support/desk-steps.ts';
@@ -106,6 +108,7 @@ it('190/125 reaches the doctor’s worklist, and puts the patient first in her l
 it('a clinician is never offered the stored readings of a shared cuff', async () => {
   await navigateInApp(page, `/doctor/patients/${toHex(erna.keys.id)}?form=reading`);
   await connect('cuff');
+  await radio.send(page, storedPressure(171, 1, HOUR_MS));
   await radio.send(page, storedPressure(177, 1, HOUR_MS / 6));
   await see(uiText('bluetooth.ignored'));
   expect([await field('systolic').inputValue(), await page.getByText(/pressure 177/).count()]).toEqual([
@@ -113,6 +116,15 @@ it('a clinician is never offered the stored readings of a shared cuff', async ()
     0,
   ]);
   await press('bluetooth.stop');
+});
+
+it('a clinician can confirm a reading from a cuff whose clock is three minutes slow', async () => {
+  await connect('cuff');
+  await radio.send(page, storedPressure(123, 1, 3 * MINUTE_MS));
+  await see(uiText('bluetooth.clock'));
+  await inspect(page, 'cuff clock');
+  await press('bluetooth.recent');
+  await expect.poll(() => field('systolic').inputValue()).toBe('123');
 });
 
 it('a set with a thermometer’s reading scores 9, on the chart, the list and the worklist', async () => {
@@ -145,5 +157,49 @@ it('a set with a thermometer’s reading scores 9, on the chart, the list and th
     .getByText(/NEWS2 9;/)
     .waitFor();
   await inspect(page, 'worklist');
+  expect(fixture.complaints).toEqual([]);
+});
+
+it('the timeline gives the range of device readings, and a plot its summary in either unit', async () => {
+  const context = { subject: `Patient/${toHex(ove.keys.id)}`, device: 'Device/sensor' };
+  const startMs = Date.now() - 10 * DAY_MS;
+  const mgPerDl = (i: number): number => [45, 54, 70, 110, 140, 180, 180, 250, 251, 120][Math.floor(i / 48)]!;
+  const glucose = measureSamples(
+    GLUCOSE,
+    {
+      startMs,
+      periodMs: 15 * MINUTE_MS,
+      values: Array.from({ length: 480 }, (_, i) => convertUnit(mgPerDl(i), 'mg/dL', 'mmol/L')!),
+    },
+    context,
+  );
+  const pulse = measureSamples(HEART_RATE, { startMs, periodMs: MINUTE_MS, values: [62, 104, 88] }, context);
+  const effective = `${new Date(startMs).toISOString().slice(0, 10)}T07:00:00+09:00`;
+  const pressure = measureBloodPressure({ value: 158 }, { value: 96 }, { ...context, effective });
+  // The second copy stands for an app that was given a new address.
+  for (const [i, resource] of [glucose, glucose, pulse, pressure].entries())
+    await ove.chart().create({ ...resource, id: `reading-${i}` });
+  const base = `/doctor/patients/${toHex(ove.keys.id)}`;
+  const textOf = async (selector: string): Promise<string> =>
+    (await page.locator(selector).allInnerTexts()).join(' ').replaceAll(/\s+/g, ' ');
+  const shows = (selector: string, text: RegExp) =>
+    expect.poll(() => textOf(selector), { timeout: WAIT_MS }).toMatch(text);
+
+  await navigateInApp(page, `${base}?tab=timeline`);
+  await shows('.list-row', /2\.5–13\.9 mmol\/L Urgent: low.*483 readings/i);
+  await shows('.list-row', /62–104 \/min high/i);
+  await inspect(page, 'device row');
+  await navigateInApp(page, `${base}/series/all`);
+  await page.getByText(uiText('record.series.period.fortnight')).click();
+  await shows('.plot-summary', /Mean 7\.8 mmol\/L Days covered 5 of 14 Time very low 10% \(<3\.0\)/);
+  await shows('.plot-summary', /Morning mean, 4:00 to 12:00 \d+\/\d+ mmHg/);
+  await inspect(page, 'summaries');
+  await page.getByRole('radio', { name: 'mg/dL' }).check();
+  await shows(
+    '.plot-summary',
+    /Mean 140 mg\/dL.* 10% \(54–69\) Time in range 60% \(70–180\) .* 10% \(>250\)/,
+  );
+  await see('Usual range 70–180');
+  await inspect(page, 'summaries in mg');
   expect(fixture.complaints).toEqual([]);
 });

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { DAY_MS } from '#base';
 import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -43,6 +44,8 @@ export interface PlotSeries {
    * interval.
    */
   gapMs?: number;
+  /** Describes the whole period below the last line, and is hidden while the plot is zoomed. */
+  summary?: ComponentChildren;
 }
 
 /** Formats a time of the plot. A date without a time of day is represented as midnight UTC. */

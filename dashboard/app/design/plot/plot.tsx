@@ -1,5 +1,5 @@
 import './plot.css';
-import type { ComponentType } from 'preact';
+import { Fragment, type ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
@@ -78,21 +78,28 @@ export function Plot({ series }: { series: readonly PlotSeries[] }) {
         </div>
       </div>
       {isTable ? (
-        series.map((one, i) => <PlotTable key={i} series={one} />)
+        series.map((one, i) => (
+          <Fragment key={i}>
+            <PlotTable series={one} />
+            {one.summary}
+          </Fragment>
+        ))
       ) : drawing === undefined ? (
         <Loading />
       ) : (
         rows.map(({ one, line, isLast }, i) => (
-          <PlotRow
-            key={i}
-            {...drawing}
-            line={line}
-            series={one}
-            spanMs={spanMs}
-            height={height}
-            hasTimeLabels={isLast}
-            onZoom={setZoom}
-          />
+          <Fragment key={i}>
+            <PlotRow
+              {...drawing}
+              line={line}
+              series={one}
+              spanMs={spanMs}
+              height={height}
+              hasTimeLabels={isLast}
+              onZoom={setZoom}
+            />
+            {isLast && zoom === undefined ? one.summary : null}
+          </Fragment>
         ))
       )}
     </div>

@@ -14,11 +14,12 @@ import {
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
-import { categoryName, measurementName } from '../../i18n/clinical-names.ts';
+import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { localDateTime, localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { DeviceRow } from './measurements/device-row.tsx';
 import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
 
 /** `unmatched`: the words of a search that this record lacks. */
@@ -27,8 +28,8 @@ type Row = RecordListRow & { unmatched?: string[] | undefined };
 /** Rows grouped by day; `children` follow the oldest day. */
 export function RecordsByDay(props: { rows: readonly Row[]; base: string; children?: ComponentChildren }) {
   const { rows, base, children } = props;
-  // A Binary is shown with the document that refers to it.
-  const listed = rows.filter(({ read }) => read?.type !== 'Binary');
+  // A Binary is shown with the document that refers to it, and a copy of readings with their other record.
+  const listed = rows.filter(({ read, series }) => read?.type !== 'Binary' && series?.readings !== 0);
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
@@ -76,9 +77,6 @@ function groupIntoRuns(days: readonly [string, Row[]][]): RowRun[] {
  */
 function Group(props: { title: ComponentChildren; rows: readonly Row[]; base: string }) {
   const { title, rows, base } = props;
-  const allSeries = rows.flatMap(({ series }) => series ?? []);
-  const codes = [...new Set(allSeries.map(({ code }) => code))];
-  const readings = allSeries.reduce((sum, series) => sum + series.readings, 0);
   return (
     <div>
       <h2 class="day">{title}</h2>
@@ -88,21 +86,7 @@ function Group(props: { title: ComponentChildren; rows: readonly Row[]; base: st
           .map((row) => (
             <RecordRow key={row.id} row={row} base={base} />
           ))}
-        {codes.length === 0 ? null : (
-          <ListRow
-            icon="device"
-            title={t('record.list.measured')}
-            time={t('record.samples', { count: readings })}
-          >
-            <span class="line-facts">
-              {codes.map((code) => (
-                <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
-                  {measurementName(code)}
-                </a>
-              ))}
-            </span>
-          </ListRow>
-        )}
+        <DeviceRow series={rows.flatMap(({ series }) => series ?? [])} base={base} />
       </List>
     </div>
   );

@@ -10,19 +10,7 @@ import {
   type KeyRecords,
   type OpenedRecord,
 } from '#client/sdk';
-import {
-  noteExcerpt,
-  isInRangesOf,
-  at,
-  BLOOD_PRESSURE_PANEL,
-  LOINC,
-  measuredSignOf,
-  objectsOf,
-  PERIOD_ALL,
-  textOf,
-  type RecordContext,
-  type Resource,
-} from '#client/clinical';
+import { noteExcerpt, isInRangesOf, at, objectsOf, PERIOD_ALL, type RecordContext } from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
 import { writerFacts } from './authorship.ts';
 import { withheldEntries } from './withheld.ts';
@@ -35,6 +23,7 @@ import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import type { SearchNotes } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
+import type { SampledRow } from './measurements/sampled-rows.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
 /** One record as a list shows it. */
@@ -43,8 +32,8 @@ export interface RecordListRow extends RecordFacts {
   isWithheld: boolean;
   /** The beginning of a note's text; empty for other records. */
   excerpt: string;
-  /** For sampled data: the LOINC code of its plot, and the number of readings. */
-  series: { code: string; readings: number } | null;
+  /** Set for sampled data that a plot shows. */
+  series: SampledRow | null;
 }
 
 export interface RecordListView extends SearchNotes {
@@ -231,13 +220,18 @@ export async function recordRows(
   const { client, options } = chart;
   const writers = records.map(({ hit }) => originalOf(hit).writer);
   const [who, withheld] = await Promise.all([lookUpPeople(client, writers, options), withheldEntries(chart)]);
+  const sampled = records.filter(hasSamples);
+  const series =
+    sampled.length === 0
+      ? undefined
+      : (await import('./measurements/sampled-rows.ts')).sampledRows(sampled, displayContext);
   const rows = [...entries].map(([record, behind]) => ({
     ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
     ...writerFacts(chart, who(originalOf(record.hit).writer)),
     isWithheld: withheld.has(toHex(record.hit.recordId)),
     isByPatient: equalBytes(originalOf(record.hit).writer, record.hit.patient),
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
-    series: seriesSummary(parseRecordResource(record)),
+    series: series?.get(toHex(record.hit.recordId)) ?? null,
   }));
   const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
   return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
@@ -267,19 +261,7 @@ export async function newestRecordRows(
   return recordRows(chart, records, await loadDisplayContext(chart, records, { isFirstLook: true }));
 }
 
-/** Summarises a device's sampled measurements, which are shown as a plot instead of a row each. */
-function seriesSummary(resource: Resource | undefined): RecordListRow['series'] {
-  if (resource === undefined) return null;
-  const parts = [resource, ...objectsOf(resource['component'])];
-  const readings = Math.max(...parts.map(samplesOf));
-  if (readings === 0) return null;
-  const codes = objectsOf(at(resource, 'code', 'coding'))
-    .filter(({ system }) => system === LOINC)
-    .flatMap(({ code }) => textOf(code) ?? []);
-  const code = codes.find((one) => one === BLOOD_PRESSURE_PANEL.code || measuredSignOf(one) !== undefined);
-  return code === undefined ? null : { code, readings };
+function hasSamples(record: OpenedRecord): boolean {
+  const resource = parseRecordResource(record);
+  return [resource, ...objectsOf(resource?.['component'])].some((part) => at(part, 'valueSampledData'));
 }
-
-const samplesOf = (part: object): number =>
-  (textOf(at(part, 'valueSampledData', 'data')) ?? '').split(' ').filter((one) => one !== 'E' && one !== '')
-    .length;

@@ -21,7 +21,7 @@ import { backToChart, chartLocation, formPath } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for all time. */
-const PERIOD_DAYS = { day: 1, week: 7, month: 31, year: 366, all: 0 } as const;
+const PERIOD_DAYS = { day: 1, week: 7, fortnight: 14, month: 31, year: 366, all: 0 } as const;
 type Period = keyof typeof PERIOD_DAYS;
 const PERIODS = Object.keys(PERIOD_DAYS) as Period[];
 

@@ -9,6 +9,7 @@ import {
   type ResultFlag,
   type Series,
   type SeriesReading,
+  type SeriesSummary,
 } from '#client/clinical';
 import { loadKeyInformation, type BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
@@ -38,6 +39,8 @@ export interface SeriesView {
     /** 1 where a value is out of range, 2 where it is urgent. */
     levels: Uint8Array;
   }[];
+  /** One for each line, on a vital sign's own page. */
+  summaries?: (SeriesSummary | undefined)[];
   /** The number of readings that the gateway flagged as doubtful. */
   doubted: number;
   /** Whether it has a value that was copied by a merge that was undone. */
@@ -66,13 +69,14 @@ export async function loadSeriesPlots(
   const last = new Date(chart.share?.newestMs ?? Date.now());
   const toMs = Math.min(Date.now(), Date.UTC(last.getUTCFullYear(), last.getUTCMonth() + 1) - 1);
   const span = days > 0 ? { fromMs: toMs - days * DAY_MS, toMs } : { toMs };
-  const [{ banner }, { series, proof, isComplete }] = await Promise.all([
+  const [{ banner }, { series, proof, isComplete }, { withSummaries }] = await Promise.all([
     loadKeyInformation(chart),
     loadVitalSeries(chart, span),
+    import('./plot-summaries.ts'),
   ]);
   const wanted = PRESSURES.includes(code) ? PRESSURE : code;
   const found = measurementPlots(series, span).filter((plot) => wanted === 'all' || plot.code === wanted);
-  return { banner, found, proof, isComplete };
+  return { banner, found: found.map((plot) => withSummaries(plot, series)), proof, isComplete };
 }
 
 /** Plots of everything that was measured, both pressures in one. Without `fromMs` each begins with its first value. */
