@@ -77,7 +77,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'readings-averaged': [
     'The app sent hourly or daily averages, which can hide an urgent value. Nothing was stored.',
-    'In Health Auto Export, set the time grouping to Default or Minutes.',
+    'In Health Auto Export, set the time grouping to Minutes.',
   ],
   'account-unfit': [
     'This account cannot run the institution’s gateway.',

@@ -1,39 +1,75 @@
 /** Turns an app's upload into readings. An entry that cannot be used is counted, and costs no other entry. */
 import { DAY_MS } from '#base';
-import { readAppEntry, type AppUpload } from '#client/clinical';
+import { readAppEntry, sideOfValue, type AppUpload, type WriterLimits } from '#client/clinical';
 import { GatewayError } from '../gateway-error.ts';
-import { flagReading, READING_BEHIND_MS_MAX, type FlaggedReading } from './device-reading.ts';
+import {
+  flagReading,
+  isCrossed,
+  isWithinSensorLimits,
+  READING_BEHIND_MS_MAX,
+  vitalSignsForCode,
+  type FlaggedReading,
+} from './device-reading.ts';
+import { thinReadings } from './thinning.ts';
 
-/** Enough for two days of every measure of a watch, minute by minute. */
-export const APP_UPLOAD_BYTES_MAX = 8 * 1024 * 1024;
-const ENTRIES_MAX = 50_000;
+/** Bounds the time that one upload takes. Two days of a pulse every second are 172,800 entries. */
+const ENTRIES_MAX = 250_000;
 const RANGE_FLAGS = { '<': 'below-range', '>': 'above-range' } as const;
 
 export interface AppBatch {
   readonly readings: readonly FlaggedReading[];
+  /** Everything that is left out, including `thinned` and `averaged`. */
   readonly skipped: number;
+  readonly thinned: number;
+  /** The entries that are left out because they look like averages. */
+  readonly averaged: number;
+  readonly isUrgent: (reading: FlaggedReading) => boolean;
 }
 
-/** @throws GatewayError `message-too-large` */
-export function toAppBatch({ lists }: AppUpload, nowMs: number): AppBatch {
+/** @throws GatewayError `message-too-large`; `readings-averaged` if averages are all that it could store */
+export function toAppBatch(
+  { lists }: AppUpload,
+  nowMs: number,
+  limits: WriterLimits = { limits: {} },
+): AppBatch {
   const known = lists.reduce((sum, { read, entries }) => sum + (read ? entries.length : 0), 0);
   if (known > ENTRIES_MAX) throw new GatewayError('message-too-large', { readingsMax: ENTRIES_MAX });
-  const readings: FlaggedReading[] = [];
-  let skipped = 0;
+  const isUrgent = (reading: FlaggedReading): boolean => isPastLimits(reading, limits);
+  const all: FlaggedReading[] = [];
+  let [unused, averaged] = [0, 0];
   for (const list of lists)
     for (const entry of list.entries) {
-      const read = readAppEntry(list, entry);
-      const before = readings.length;
-      for (const { code, values, effective, comparator } of typeof read === 'string' ? [] : read) {
-        const timeMs = Date.parse(effective);
-        // A phone's old reading is history, not a wrong clock. Filed under today, it could raise a false alert.
-        if (timeMs < nowMs - READING_BEHIND_MS_MAX || timeMs > nowMs + DAY_MS) continue;
-        const reading = flagReading({ n: 0, timeMs, code, values }, nowMs);
-        readings.push(
-          comparator ? { ...reading, flags: [...reading.flags, RANGE_FLAGS[comparator]] } : reading,
-        );
-      }
-      if (readings.length === before) skipped += 1;
+      const found = flaggedReadings(readAppEntry(list, entry), nowMs);
+      if (found.length === 0) unused += 1;
+      // An average is only suspected, so an urgent value that may be a single measurement stays.
+      else if (list.averagedBy !== undefined && (found.length > 1 || !found.some(isUrgent))) averaged += 1;
+      else all.push(...found);
     }
-  return { readings, skipped };
+  if (averaged > 0 && all.length === 0)
+    throw new GatewayError('readings-averaged', { skipped: unused + averaged });
+  const readings = thinReadings(all, isUrgent);
+  const thinned = all.length - readings.length;
+  return { readings, skipped: unused + averaged + thinned, thinned, averaged, isUrgent };
 }
+
+function flaggedReadings(entry: ReturnType<typeof readAppEntry>, nowMs: number): FlaggedReading[] {
+  if (typeof entry === 'string') return [];
+  return entry.flatMap(({ code, values, effective, comparator }) => {
+    const timeMs = Date.parse(effective);
+    // A phone's old reading is history, not a wrong clock. Filed under today, it could raise a false alert.
+    if (timeMs < nowMs - READING_BEHIND_MS_MAX || timeMs > nowMs + DAY_MS) return [];
+    const reading = flagReading({ n: 0, timeMs, code, values }, nowMs);
+    return comparator ? { ...reading, flags: [...reading.flags, RANGE_FLAGS[comparator]] } : reading;
+  });
+}
+
+/** Whether a plausible value of the reading is urgent for the patient, however old it is. */
+const isPastLimits = ({ code, values, timeMs }: FlaggedReading, limits: WriterLimits): boolean =>
+  !isCrossed(values) &&
+  (vitalSignsForCode(code) ?? []).some((sign, i) => {
+    const value = values[i] ?? Number.NaN;
+    return (
+      isWithinSensorLimits(value, sign) &&
+      sideOfValue({ code: sign.code, value, timeMs }, limits) !== undefined
+    );
+  });

@@ -6,6 +6,7 @@ import type { QueueDatabase } from '../queue/database.ts';
 import type { AppBatch } from './app-readings.ts';
 import { decodeDeviceMessage, flagReading, type FlaggedReading } from './device-reading.ts';
 import { advanceCounters, type CounterGaps, type SourceCounters } from './source-counters.ts';
+import type { StoredReadings } from './stored-readings.ts';
 
 export const SOURCES_MAX = 4_096;
 /** The group commit window: messages that arrive within this time share one fsync. */
@@ -57,13 +58,20 @@ export class Intake {
   readonly #file: QueueDatabase;
   readonly #now: () => number;
   readonly #bytesMax: number;
+  readonly #stored: StoredReadings | undefined;
   readonly #counters = new Map<string, SourceCounters>();
   #pending: Pending[] = [];
   #timer: NodeJS.Timeout | undefined;
   #sources: number;
   #failure: GatewayError | undefined;
 
-  constructor(init: { file: QueueDatabase; now: () => number; bytesMax?: number }) {
+  constructor(init: {
+    file: QueueDatabase;
+    now: () => number;
+    bytesMax?: number;
+    stored?: StoredReadings | undefined;
+  }) {
+    this.#stored = init.stored;
     this.#file = init.file;
     this.#now = init.now;
     this.#bytesMax = init.bytesMax ?? QUEUE_BYTES_MAX;
@@ -115,15 +123,18 @@ export class Intake {
     const { queue, history } = lane;
     this.#requireRoom(queue, source);
     const { readings, answer } = this.#file.transaction(() => {
-      const { fresh, overflow } = history.add(source, batch.readings, this.#now());
-      if (fresh.length > 0) queue.accept({ source, readings: fresh }, queue.countersOf(source));
+      const { fresh, overflow } = history.add(source, batch.readings, this.#now(), batch.isUrgent);
+      const missing = this.#stored?.missing(lane.patient, source, fresh) ?? fresh;
+      if (missing.length > 0) queue.accept({ source, readings: missing }, queue.countersOf(source));
       const skipped = batch.skipped + overflow;
       const lastReadingMs = fresh.reduce(
         (last, { timeMs }) => Math.max(last ?? 0, timeMs),
         history.activity.lastReadingMs,
       );
-      history.note({ lastReadingMs, skipped, refusal: null });
-      return { readings: fresh, answer: { accepted: batch.readings.length - overflow, skipped } };
+      history.note({ lastReadingMs, skipped, refusal: batch.averaged > 0 ? 'readings-averaged' : null });
+      const count = batch.thinned + overflow;
+      if (count > 0) history.note({ thinned: { count, timeMs: this.#now() } });
+      return { readings: missing, answer: { accepted: batch.readings.length - overflow, skipped } };
     });
     if (readings.length > 0) lane.onTaken?.(readings);
     return answer;

@@ -1,6 +1,8 @@
 import type { AppUpload } from '#client/clinical';
 import { GatewayError } from '../gateway-error.ts';
+import { APP_UPLOAD_BYTES_MAX } from './app-body.ts';
 import { toAppBatch } from './app-readings.ts';
+import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
 import { lookupKey } from './source-index.ts';
 import type { AppAcknowledgement, Intake, IntakeAcknowledgement } from './intake.ts';
 import type { GatewayLane } from '../lane.ts';
@@ -9,15 +11,18 @@ import { parseSourceAddress } from './source-secrets.ts';
 
 /** An upload costs a proof and a sync whatever its size, so the rate limit adds this to it. */
 const UPLOAD_COST_BYTES = 16 * 1024;
+const LIMITS_TIMEOUT_MS = 5_000;
 /** Refusals that the app's user must repair, and that her page therefore shows. */
 const SHOWN_REFUSALS: readonly string[] = ['message-malformed', 'message-too-large', 'readings-averaged'];
 
 export interface AppEndpoint {
   /** The source's address. */
   readonly name: string;
+  /** Receives a body within the source's rate. @throws GatewayError `too-fast` */
+  receive(read: () => Promise<Uint8Array>): Promise<Uint8Array>;
   /** @throws GatewayError, see `Intake.acceptBatch`; `too-fast`, `source-unknown` */
   upload(
-    receive: () => Promise<Uint8Array>,
+    read: () => Promise<Uint8Array>,
     decode: (body: Uint8Array, nowMs: number) => AppUpload,
   ): Promise<AppAcknowledgement>;
 }
@@ -52,10 +57,12 @@ export class IntakeRouter {
   readonly refusals: Record<string, number> = {};
   readonly #init: IntakeRouterInit;
   readonly #limits: SourceRateLimiter;
+  readonly #appLimits: SourceRateLimiter;
 
   constructor(init: IntakeRouterInit) {
     this.#init = init;
     this.#limits = new SourceRateLimiter(init.monotonic);
+    this.#appLimits = new SourceRateLimiter(init.monotonic, 2 * APP_UPLOAD_BYTES_MAX);
   }
 
   /** @throws GatewayError `forged` for a malformed address, `source-unknown` */
@@ -91,20 +98,29 @@ export class IntakeRouter {
   #appEndpoint(lane: GatewayLane, source: string): AppEndpoint {
     const { intake, now, admits } = this.#init;
     const name = `${lane.name}/${source}`;
-    const upload: AppEndpoint['upload'] = async (receive, decode) => {
+    const upload: AppEndpoint['upload'] = async (read, decode) => {
       try {
-        const body = await this.#limits.within(name, UPLOAD_COST_BYTES, receive);
-        return await this.#limits.within(name, body.length, async () => {
+        const body = await this.#appLimits.within(name, UPLOAD_COST_BYTES, read);
+        return await this.#appLimits.within(name, body.length, async () => {
+          // A large upload may be thinned, and a first one can arrive before the lane has asked for the limits.
+          if (body.length > DEVICE_MESSAGE_BYTES_MAX)
+            await lane.refreshLimits(AbortSignal.timeout(LIMITS_TIMEOUT_MS));
           if ((await admits?.(lane.name)) === false || !lane.isOpen) throw new GatewayError('source-unknown');
-          return intake.acceptBatch(lane, source, toAppBatch(decode(body, now()), now()));
+          return intake.acceptBatch(lane, source, toAppBatch(decode(body, now()), now(), lane.limits));
         });
       } catch (error) {
-        if (error instanceof GatewayError && SHOWN_REFUSALS.includes(error.code) && lane.isOpen)
-          lane.queue.transaction(() => lane.history.note({ refusal: error.code }));
+        if (error instanceof GatewayError && SHOWN_REFUSALS.includes(error.code) && lane.isOpen) {
+          const skipped = Number(error.facts['skipped'] ?? 0);
+          lane.queue.transaction(() => lane.history.note({ refusal: error.code, skipped }));
+        }
         throw error;
       }
     };
-    return { name, upload };
+    const receive: AppEndpoint['receive'] = async (read) => {
+      const body = await this.#appLimits.within(name, 0, read);
+      return await this.#appLimits.within(name, body.length, async () => body);
+    };
+    return { name, receive, upload };
   }
 
   /** Counts a refusal for the gateway and for the lane concerned. */

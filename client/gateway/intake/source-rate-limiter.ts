@@ -21,11 +21,13 @@ interface Allowance {
  */
 export class SourceRateLimiter {
   readonly #now: () => number;
+  readonly #burstBytes: number;
   readonly #allowances = new Map<string, Allowance>();
 
-  /** @param now monotonic time in milliseconds */
-  constructor(now: () => number) {
+  /** @param now monotonic time in milliseconds @param burstBytes must exceed the largest message */
+  constructor(now: () => number, burstBytes = BURST_BYTES_MAX) {
     this.#now = now;
+    this.#burstBytes = burstBytes;
   }
 
   /** @throws GatewayError `too-fast`, with the delay before a retry in milliseconds */
@@ -48,12 +50,12 @@ export class SourceRateLimiter {
     const atMs = this.#now();
     const known = this.#allowances.get(source);
     if (known === undefined) {
-      const fresh = { bytes: BURST_BYTES_MAX, atMs, inFlight: 0 };
+      const fresh = { bytes: this.#burstBytes, atMs, inFlight: 0 };
       this.#allowances.set(source, fresh);
       return fresh;
     }
     const earned = (Math.max(0, atMs - known.atMs) / 1000) * BYTES_PER_SECOND;
-    known.bytes = Math.min(BURST_BYTES_MAX, known.bytes + earned);
+    known.bytes = Math.min(this.#burstBytes, known.bytes + earned);
     known.atMs = atMs;
     return known;
   }

@@ -66,7 +66,89 @@ it.each(CASES)('the gateway and the importer agree on %s', async (_, json, expec
   expect(lines).toEqual(expected);
 });
 
+it.each([
+  [{ sgv: 12 }, []],
+  ...[13, 37, 38, 39].map((sgv) => [{ sgv }, ['<2.2']]),
+  [{ sgv: 40 }, ['2.2']],
+  [{ sgv: 40, device: 'loop://iPhone', condition: 'belowRange' }, ['<2.2']],
+  [{ sgv: 399 }, ['22.1']],
+  [{ sgv: 400 }, ['>22.2']],
+  [{ sgv: 400, device: 'Juggluco' }, ['22.2']],
+  [{ sgv: 500, device: 'loop://iPhone', condition: 'aboveRange' }, ['>27.8']],
+  [{ sgv: 401 }, ['>22.2']],
+  [{ type: 'mbg', mbg: 38, sgv: undefined }, ['2.1']],
+])("the gateway and the importer agree on a sensor's limit: %j", async (fields, expected) => {
+  const json = [{ ...xdripEntry(NOW, 0), ...fields }];
+  const marks = { 'below-range': '<', 'above-range': '>' };
+  expect(
+    batchOf(json).readings.map(({ values, flags }) => `${marks[flags[0]] ?? ''}${rounded(values)}`),
+  ).toEqual(expected);
+  expect(
+    (await imported(json)).resources.map(
+      ({ valueQuantity: { comparator = '', value } }) => `${comparator}${rounded([value])}`,
+    ),
+  ).toEqual(expected);
+});
+
+describe('suspected averages', () => {
+  const atMidnights = (name: string, units: string, ...days: object[]) =>
+    appleMetric(
+      name,
+      units,
+      days.map((fields, i) => [MIDNIGHT - i * DAY_MS, fields]),
+    );
+  const glucose = atMidnights('blood_glucose', 'mmol/L', { qty: 7 }, { qty: 8 });
+  const weights = atMidnights('weight_body_mass', 'kg', { qty: 80 }, { qty: 81 });
+  const cuff = appleMetric('blood_pressure', 'mmHg', [[NOW, { systolic: 205, diastolic: 125 }]]);
+  const valuesOf = (metrics: object[], headers = {}) =>
+    batchOf(autoExportBody(...metrics), headers).readings.map(({ values }) => rounded(values));
+
+  it.each([
+    ['several days', [glucose]],
+    [
+      'one day of pressure with fractions',
+      [atMidnights('blood_pressure', 'mmHg', { systolic: 161.5, diastolic: 95 })],
+    ],
+    ['every measure of such an upload', [glucose, weights]],
+  ])('are refused for %s', (_, metrics) => expect(() => valuesOf(metrics)).toThrow('readings-averaged'));
+
+  it('are counted and cost no other reading, also in an import', async () => {
+    const body = autoExportBody(glucose, weights, cuff);
+    expect(valuesOf(body.data.metrics)).toEqual(['80', '81', '205/125']);
+    expect(batchOf(body)).toMatchObject({ skipped: 2, averaged: 2 });
+    const { resources, rejects } = await imported(body);
+    expect([resources.length, rejects]).toEqual([3, ['column-summary']]);
+  });
+
+  it('do not include a lone reading at midnight, dated weights or an urgent value', () => {
+    expect(valuesOf([atMidnights('blood_pressure', 'mmHg', { systolic: 150, diastolic: 90 })])).toEqual([
+      '150/90',
+    ]);
+    expect(valuesOf([weights])).toEqual(['80', '81']);
+    expect(valuesOf([atMidnights('blood_glucose', 'mmol/L', { qty: 7 }, { qty: 2.4 })])).toEqual(['2.4']);
+  });
+
+  it('include readings on the hour only if the header names that grouping', () => {
+    const hourly = appleMetric(
+      'heart_rate',
+      'bpm',
+      [1, 2].map((hours) => [MIDNIGHT + hours * HOUR_MS, { qty: 60 }]),
+    );
+    expect(valuesOf([hourly, cuff])).toEqual(['60', '60', '205/125']);
+    expect(valuesOf([hourly, cuff], { 'automation-aggregation': 'Hours' })).toEqual(['205/125']);
+  });
+});
+
 describe('the gateway', () => {
+  it('counts ECGs and heart notifications, and refuses JSON that no app sends', () => {
+    for (const name of ['ecg', 'heartRateNotifications'])
+      expect(batchOf({ data: { [name]: [{}, {}] } })).toMatchObject({ readings: [], skipped: 2 });
+    expect(() => batchOf({ data: { rows: [{}] } })).toThrow('message-malformed');
+  });
+
+  it('refuses a body with too many values before it parses it', () =>
+    expect(() => decodeAppUpload({ headers: {} }, utf8('['.repeat(3e6)), NOW)).toThrow('message-too-large'));
+
   it.each([
     '2026-03-13 11:57:00 -0800',
     '2026-03-13 8:57:00\u202Fpm +0100',

@@ -184,10 +184,40 @@ it('a day that is sent again is stored once, also after a restart', async () => 
   await send(gzipSync(JSON.stringify(day(60, 61, 62))), { headers: { 'content-encoding': 'gzip' } });
   expect(await valuesOf(maria)).toEqual(['60', '61', '62']);
   expect(await statusOf(maria)).toMatchObject([{ skipped: 1, refusal: null }]);
-  expect((await send(gzipSync(' '.repeat(9e6)), { headers: { 'content-encoding': 'gzip' } })).status).toBe(
+  expect((await send(gzipSync(' '.repeat(51e6)), { headers: { 'content-encoding': 'gzip' } })).status).toBe(
     413,
   );
   expect(await statusOf(maria)).toMatchObject([{ refusal: 'message-too-large' }]);
+});
+
+it('an app with a new address repeats no stored reading or acknowledged alert', async () => {
+  const { gp, partner, patient } = region;
+  const urgent = async () => (await partner.worklist.list({ kinds: ['urgent-value'] })).items;
+  const startMs = now() - HOUR_MS;
+  const day = (...pulses: number[]) =>
+    autoExportBody(
+      appleMetric(
+        'heart_rate',
+        'bpm',
+        pulses.map((qty, i) => [startMs + i * MINUTE_MS, { qty }]),
+      ),
+    );
+  const old = await connect(gp, patient, 'health-auto-export');
+  await old.send(day(170, 70));
+  await written();
+  for (const item of await urgent()) await partner.worklist.acknowledge(item);
+  await gp.care.revokeDevice(old.device);
+  await running.sweep();
+  await restart();
+  const { send } = await connect(gp, patient, 'health-auto-export');
+  expect((await send(day(170, 70, 71))).body).toEqual({ accepted: 3, skipped: 0 });
+  await written();
+  expect(await urgent()).toEqual([]);
+  const { readings } = await readBack(gp, patient, '*');
+  expect(readings.filter((line) => line.includes('8867-4'))).toHaveLength(3);
+  await send(day(170, 70, 71, 150));
+  await written();
+  expect(await urgent()).toHaveLength(1);
 });
 
 it('an address can only write, and ends as soon as its device is disconnected', async () => {
@@ -197,8 +227,8 @@ it('an address can only write, and ends as soon as its device is disconnected', 
   expect((await send(undefined, { method: 'GET', path: 'status.json' })).status).toBe(200);
   expect((await send({ insulin: 2 }, { method: 'PUT', path: 'treatments' })).status).toBe(200);
   expect((await send(undefined, { method: 'GET', path: 'treatments' })).body).toEqual([]);
-  for (const path of ['entries.json', '../../v1/status'])
-    expect((await send(undefined, { method: 'GET', path })).status).toBe(404);
+  expect(await send(undefined, { method: 'GET', path: 'entries.json' })).toEqual({ status: 200, body: [] });
+  expect((await send(undefined, { method: 'GET', path: '../../v1/status' })).status).toBe(404);
   expect((await send([], { headers: { 'api-secret': '0'.repeat(40) } })).status).toBe(401);
   await maria.care.revokeDevice(device);
   expect((await send([xdripEntry(now(), 120)])).status).toBe(401);
@@ -255,6 +285,63 @@ it.each(['with the request', 'after the approval'])(
     expect([await connected(), (await pulse(60)).status]).toEqual([0, 401]);
   },
 );
+
+it('Loop, xDrip4iOS and the LibreLinkUp uploader get the answers that they need', async () => {
+  const { send } = await connect(await newPatient(), undefined, 'nightscout');
+  const check = { method: 'GET', path: 'experiments/test' };
+  expect((await send(undefined, check)).status).toBe(200);
+  expect((await send(undefined, { ...check, headers: { 'api-secret': '0'.repeat(40) } })).status).toBe(401);
+  const entries = [xdripEntry(now(), 100), xdripEntry(now() - MINUTE_MS, 10), { type: 'cal' }];
+  expect((await send(entries)).body).toEqual([{ accepted: 1, skipped: 2 }, {}, {}]);
+  expect((await send(undefined, { method: 'GET', path: 'entries?count=1' })).body).toEqual([]);
+  for (const path of ['treatments', 'devicestatus', 'profile'])
+    expect((await send([{ insulin: 2 }, { carbs: 9 }], { path })).body).toEqual([{}, {}]);
+  expect((await send(undefined, { method: 'DELETE' })).status).toBe(404);
+});
+
+it("a first upload of two days is thinned by the patient's own limits, and its page keeps the count", async () => {
+  const { gp, partner, patient } = region;
+  await gp.alerts.setLimits(patient, { limits: { '8867-4': { low: 40, high: 100 } } });
+  const { send, pulse, device } = await connect(gp, patient);
+  const endMs = now() - (now() % MINUTE_MS) - 1_000;
+  const bpmAt = (i: number): number => (i < 20 ? 101 + i : 60 + (i % 20));
+  const { status, body } = await send({
+    ...healthConnectBody(now(), { blood_pressure: { systolic: 205, diastolic: 125 } }),
+    heart_rate: Array.from({ length: 57_600 }, (_, i) => ({
+      bpm: bpmAt(i),
+      time: new Date(endMs - i * 3_000).toISOString(),
+      metadata: { data_origin: 'com.example.watch'.padEnd(250) },
+    })),
+  });
+  const kept = 20 + 2 * (48 * 60 - 1);
+  expect([status, body]).toEqual([200, { accepted: kept + 1, skipped: 57_600 - kept }]);
+  await pulse(71);
+  const app = (await statusOf(gp, patient))!.find((one) => one.device === toHex(device));
+  expect(app).toMatchObject({ skipped: 0, thinned: { count: 57_600 - kept } });
+  await written();
+  const { alerts } = await partner.alerts.list({ patient });
+  expect(JSON.stringify(alerts.map(({ resource }) => resource))).toContain('"value":205');
+});
+
+it('the page says that averages were left out, whether or not other readings were stored', async () => {
+  const maria = await newPatient();
+  const { send } = await connect(maria, undefined, 'health-auto-export');
+  const midnightMs = now() - (now() % DAY_MS);
+  const averages = appleMetric(
+    'blood_pressure',
+    'mmHg',
+    [0, 1, 2].map((days) => [midnightMs - days * DAY_MS, { systolic: 161.5, diastolic: 95.33 }]),
+  );
+  const pulse = appleMetric('heart_rate', 'bpm', [[midnightMs - MINUTE_MS, { qty: 64 }]]);
+  for (const [metrics, status] of [
+    [[averages], 422],
+    [[averages, pulse], 200],
+  ] as const) {
+    expect((await send(autoExportBody(...metrics))).status).toBe(status);
+    expect(await statusOf(maria)).toMatchObject([{ skipped: 3, refusal: 'readings-averaged' }]);
+  }
+  expect(await valuesOf(maria)).toEqual(['64']);
+});
 
 it('the gateway refuses anybody without the right to manage the devices', async () => {
   const { network, gp, desk, patient } = region;
@@ -388,7 +475,7 @@ it('a gateway at home takes the same apps, until their secret is withdrawn', asy
     await sendAsApp(`${url}/apps/${secret}`, body),
     await home.post(url, 'phone', JSON.stringify(body)),
   ];
-  for (const answer of await sendAll()) expect(answer.body).toEqual({ accepted: 1, skipped: 0 });
+  for (const answer of await sendAll()) expect([answer.body].flat()).toEqual([{ accepted: 1, skipped: 0 }]);
   new SourceEpochs(home.directory, root).withdraw('phone');
   for (const answer of await sendAll()) expect(answer.status).toBe(401);
 });

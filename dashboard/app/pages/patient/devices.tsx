@@ -15,7 +15,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { dateText, numberText } from '../../i18n/format.ts';
+import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConnectApp, lastReadingText } from './connect-app.tsx';
@@ -188,6 +188,11 @@ function AppFacts({ app }: { app: AppStatus }) {
     <>
       <span>{lastReadingText(app)}</span>
       {app.skipped === 0 ? null : <span>{t('apps.skipped', { number: numberText(app.skipped) })}</span>}
+      {app.thinned === undefined ? null : (
+        <span>
+          {t('apps.thinned', { time: minuteText(app.thinned.timeMs), number: numberText(app.thinned.count) })}
+        </span>
+      )}
       {app.waiting > 0 && app.isFailing ? <strong>{t('apps.stuck')}</strong> : null}
       {refusal === undefined ? null : <strong>{t(`apps.refusal.${refusal}`)}</strong>}
     </>

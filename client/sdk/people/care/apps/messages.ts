@@ -35,7 +35,9 @@ const statusSchema = z.object({
   lastReadingMs: z.nullable(count),
   /** Entries of the last upload that were not stored. */
   skipped: count,
-  /** The code with which the last upload was refused. */
+  /** The readings that were left out of the last upload that had too many, and when it arrived. */
+  thinned: z.optional(z.object({ count, timeMs: count })),
+  /** The code with which the last upload, or a part of it, was refused. */
   refusal: z.nullable(z.string()),
   /** Readings that the gateway has not written to the record yet. */
   waiting: count,
