@@ -1,9 +1,10 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { HOUR_MS, MINUTE_MS } from '#base';
-import { equalBytes, type Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import type { LocalCodes } from '#client/clinical';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
+import { StoredReadings } from './intake/stored-readings.ts';
 import { IntakeRouter } from './intake/router.ts';
 import { GatewayClock, type ClockSources } from './gateway-clock.ts';
 import {
@@ -50,6 +51,8 @@ export interface GatewayInit {
   readonly institution?: PublicListener & {
     readonly directory: string;
     readonly admits: (enrolment: string) => Promise<boolean>;
+    /** The root key of the gateway's account. */
+    readonly root: Uint8Array;
   };
   /** Enrolments that exist but failed to open. Their queued readings are kept. */
   readonly leftOut?: readonly string[];
@@ -158,19 +161,26 @@ export class Gateway {
       quietMs: init.quietMs ?? QUIET_MS_DEFAULT,
       graceMs: init.graceMs ?? GRACE_MS_DEFAULT,
       ...(fetch === undefined ? {} : { fetch }),
-      ...(onAnchored === undefined ? {} : { onAnchored }),
     };
+    const stored = institution && new StoredReadings(this.#file, institution.root);
     this.#laneOf = (enrolment) =>
       new GatewayLane({
         enrolment,
         ...shared,
-        onRestart: (readings) =>
-          this.#onEnrolment({ kind: 'network-restarted', enrolment: enrolment.name, readings }),
+        onAnchored: (objects, height) => {
+          const contents = objects.map(({ object }) => object);
+          stored?.add(toHex(enrolment.patient), contents, this.#clock.now());
+          onAnchored?.(objects, height);
+        },
+        onRestart: (readings) => {
+          stored?.clear();
+          this.#onEnrolment({ kind: 'network-restarted', enrolment: enrolment.name, readings });
+        },
       });
     this.#lanes = new Map(enrolments.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
     this.#dropKeyless(leftOut);
     this.#watch = first && this.#watchOf(init, first.genesis);
-    this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now() });
+    this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now(), stored });
     this.#line = new RoundRobin((lane) => this.#turn(lane));
     this.#router = new IntakeRouter({
       lanes: this.#lanes,
@@ -180,7 +190,11 @@ export class Gateway {
       admits: institution?.admits,
       statusOf: (lane) => this.#statusOf([lane], lane.refusals),
     });
-    this.#http = new HttpIntake({ router: this.#router, port, listener: institution });
+    this.#http = new HttpIntake({
+      router: this.#router,
+      port,
+      listener: institution && { host: institution.host, tls: institution.tls },
+    });
     if (mqttUrl !== undefined)
       this.#mqtt = new MqttIntake({
         router: this.#router,

@@ -139,6 +139,16 @@ export class GatewayLane {
     return this.#fingerprint.isSame();
   }
 
+  /** The patient's limits, as last fetched. */
+  get limits(): WriterLimits {
+    return this.#limits;
+  }
+
+  /** Asks the node for the patient's limits. On a failure, the last known ones stay. */
+  async refreshLimits(signal: AbortSignal): Promise<void> {
+    await this.#fetchLimits(signal).catch(() => undefined);
+  }
+
   /** Whether the lane has nothing left to send. */
   get isEmpty(): boolean {
     return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;

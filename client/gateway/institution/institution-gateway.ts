@@ -90,7 +90,13 @@ export class InstitutionGateway {
       backend: init.client.backend,
       enrolments,
       leftOut,
-      institution: { directory, host, tls, admits: (name) => this.#admits(name) },
+      institution: {
+        directory,
+        host,
+        tls,
+        root: init.client.keys.root,
+        admits: (name) => this.#admits(name),
+      },
       onEnrolment: (event) => {
         if (event.kind === 'ended') this.#enrolments.delete(event.enrolment);
         init.onEnrolment?.(event);

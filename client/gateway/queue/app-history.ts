@@ -1,9 +1,10 @@
 import { DAY_MS } from '#base';
 import { READING_BEHIND_MS_MAX, type FlaggedReading } from '../intake/device-reading.ts';
+import { SPARSE_READINGS_MAX } from '../intake/thinning.ts';
 import type { QueueDatabase } from './database.ts';
 import type { DiskCipher } from './disk-encryption.ts';
 
-/** Maximum readings of one source for one day. Further ones are skipped. */
+/** Maximum readings of one source for one day. As many again are reserved for urgent values and sparse measures. */
 const DAY_READINGS_MAX = 100_000;
 const ACTIVITY = 'activity';
 
@@ -12,15 +13,32 @@ export interface AppActivity {
   readonly lastReadingMs: number | null;
   readonly skipped: number;
   readonly refusal: string | null;
+  /** The readings that were left out of the last upload that had too many, and when it arrived. */
+  readonly thinned?: { readonly count: number; readonly timeMs: number };
 }
 
 const sentMs = ({ claimedMs, timeMs }: FlaggedReading): number => claimedMs ?? timeMs;
+const dayOf = (reading: FlaggedReading): number => Math.floor(sentMs(reading) / DAY_MS);
 /**
  * The value is part of a reading's identity, because an app may round two measurements to the same minute. It
  * is rounded, so that a change of the app's units repeats nothing.
  */
 const identityOf = (reading: FlaggedReading): string =>
   [reading.code, sentMs(reading) % DAY_MS, ...reading.values.map((value) => value.toFixed(1))].join();
+
+/** Decides whether a reading still fits among a day's `known` identities. */
+function roomIn(
+  known: ReadonlySet<string>,
+  arriving: readonly FlaggedReading[],
+  isUrgent: (reading: FlaggedReading) => boolean,
+): (reading: FlaggedReading) => boolean {
+  if (known.size + arriving.length <= DAY_READINGS_MAX) return () => true;
+  const all = new Set([...known, ...arriving.map(identityOf)]);
+  const byCode = Map.groupBy(all, (identity) => identity.split(',', 1)[0]);
+  const isSparse = ({ code }: FlaggedReading): boolean =>
+    (byCode.get(code)?.length ?? 0) <= SPARSE_READINGS_MAX;
+  return (reading) => known.size < DAY_READINGS_MAX * (isSparse(reading) || isUrgent(reading) ? 2 : 1);
+}
 
 /**
  * Remembers what a lane's apps have sent. Apps have no counters and resend whole days, so there is one sealed
@@ -42,18 +60,20 @@ export class AppHistory {
     source: string,
     readings: readonly FlaggedReading[],
     nowMs: number,
+    isUrgent: (reading: FlaggedReading) => boolean,
   ): { fresh: FlaggedReading[]; overflow: number } {
     this.#file.run('DELETE FROM app_history WHERE lane = ? AND expires < ?', this.#lane, nowMs);
     const fresh: FlaggedReading[] = [];
     let overflow = 0;
-    for (const [day, ofDay] of Map.groupBy(readings, (reading) => Math.floor(sentMs(reading) / DAY_MS))) {
+    for (const [day, ofDay] of Map.groupBy(readings, dayOf)) {
       const name = `${source}/${day}`;
       const known = new Set(this.#read(name)?.split(' '));
       const before = known.size;
+      const hasRoom = roomIn(known, ofDay, isUrgent);
       for (const reading of ofDay) {
         const identity = identityOf(reading);
         if (known.has(identity)) continue;
-        if (known.size >= DAY_READINGS_MAX) overflow += 1;
+        if (!hasRoom(reading)) overflow += 1;
         else {
           known.add(identity);
           fresh.push(reading);
@@ -63,6 +83,14 @@ export class AppHistory {
         this.#write(name, [...known].join(' '), (day + 2) * DAY_MS + READING_BEHIND_MS_MAX);
     }
     return { fresh, overflow };
+  }
+
+  /** The readings that were never added. */
+  unknown(source: string, readings: readonly FlaggedReading[]): FlaggedReading[] {
+    return [...Map.groupBy(readings, dayOf)].flatMap(([day, ofDay]) => {
+      const known = new Set(this.#read(`${source}/${day}`)?.split(' '));
+      return ofDay.filter((reading) => !known.has(identityOf(reading)));
+    });
   }
 
   get activity(): AppActivity {
