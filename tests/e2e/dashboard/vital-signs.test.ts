@@ -182,8 +182,8 @@ it('the timeline gives the range of device readings, and a plot its summary in e
   const base = `/doctor/patients/${toHex(ove.keys.id)}`;
   const textOf = async (selector: string): Promise<string> =>
     (await page.locator(selector).allInnerTexts()).join(' ').replaceAll(/\s+/g, ' ');
-  const shows = (selector: string, text: RegExp) =>
-    expect.poll(() => textOf(selector), { timeout: WAIT_MS }).toMatch(text);
+  const shows = async (selector: string, text: RegExp) =>
+    await expect.poll(() => textOf(selector), { timeout: WAIT_MS }).toMatch(text);
 
   await navigateInApp(page, `${base}?tab=timeline`);
   await shows('.list-row', /2\.5–13\.9 mmol\/L Urgent: low.*483 readings/i);

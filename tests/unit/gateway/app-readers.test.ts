@@ -66,9 +66,9 @@ it.each(CASES)('the gateway and the importer agree on %s', async (_, json, expec
   expect(lines).toEqual(expected);
 });
 
-it.each([
+it.each<[object, string[]]>([
   [{ sgv: 12 }, []],
-  ...[13, 37, 38, 39].map((sgv) => [{ sgv }, ['<2.2']]),
+  ...[13, 37, 38, 39].map((sgv): [object, string[]] => [{ sgv }, ['<2.2']]),
   [{ sgv: 40 }, ['2.2']],
   [{ sgv: 40, device: 'loop://iPhone', condition: 'belowRange' }, ['<2.2']],
   [{ sgv: 399 }, ['22.1']],

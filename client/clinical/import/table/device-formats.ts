@@ -51,6 +51,16 @@ export const NIGHTSCOUT = {
   },
 };
 
+/** xDrip+'s own export has the same codes, and its maximum of 400 means HIGH. */
+const XDRIP = {
+  name: 'xDrip',
+  range: DEXCOM_RANGE,
+  codeOf(value: number, unit: string, heading: string): DeviceCode | undefined {
+    if (heading !== 'udt cgms') return undefined;
+    return value === DEXCOM_RANGE['mg/dL'][1] ? 'above-range' : NIGHTSCOUT.codeOf(value, unit, 'sgv');
+  },
+};
+
 /** Glooko aggregates sensors with different ranges, so the bound behind its out-of-range codes is unknown. */
 const GLOOKO = {
   name: 'Glooko',
@@ -110,7 +120,7 @@ export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   { ...GLOOKO, headings: ['cgm glucose value'] },
   { ...GLOOKO, headings: ['cgm glukosewert'] },
   { ...GLOOKO, headings: ['glucose value', 'manual reading'] },
-  { name: 'xDrip', headings: ['day', 'time', 'udt cgms'], units: ['mg/dL'] },
+  { ...XDRIP, headings: ['day', 'time', 'udt cgms'], units: ['mg/dL'] },
   // Only this meter has a column that warns about strip temperature.
   { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
   { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },

@@ -92,6 +92,7 @@ const DEVICES: readonly ImportTestCase[] = [
   table('LibreView in Spanish', 'Datos de glucosa,Generado el,20-03-2026 08:00 UTC,Generado por,Ana Prueba | Dispositivo,Sello de tiempo del dispositivo,Historial de glucosa mg/dL,Escaneo de glucosa mg/dL | ,13-03-2026 08:10,104, | ,13-03-2026 08:12,,99', ['5.773 2026-03-13T08:10:00+01:00', '5.495 2026-03-13T08:12:00+01:00']),
   table('LibreView in Dutch', 'Tijdstempel apparaat,Historische glucose mmol/l,Scan Glucose mmol/l | 13-03-2026 08:10,"5,8",', ['5.8 mmol/L']),
   table('xDrip', 'DAY;TIME;UDT_CGMS;BG_LEVEL;CH_GR | 13.03.2026;08:10;104;;', ['5.773 mmol/L']),
+  table('xDrip at its limits', 'DAY;TIME;UDT_CGMS;BG_LEVEL;CH_GR | 13.03.2026;08:10;104;; | 13.03.2026;08:15;38;; | 13.03.2026;08:20;400;;', ['5.773', '< 2.2 mmol/L', '> 22.2 mmol/L']),
   table('Tandem', 'EventDateTime,Readings (CGM / BGM) | 2026-03-13T08:10:00,104', ['5.773 mmol/L'], [], { answers: [...ZONE, '--unit', 'mg/dL'] }),
   table('Whoop', 'Cycle start time,Cycle timezone,Skin temp (celsius),Blood oxygen % | 2026-03-13 22:10:00,UTC-07:00,33.4,96.5', ['96.5 % 2026-03-13T22:10:00-07:00'], ['Skin temp (celsius) column-qualified']),
   table('an oximeter that writes the clock first', 'Time,SpO2(%),Pulse Rate(bpm), | "10:48:26PM Mar 13, 2026",96,72, | "10:48:30PM Mar 13, 2026",255,65535,', ['96 % 2026-03-13T22:48:26+01:00', '72'], ['SpO2(%) implausible', 'Pulse Rate(bpm) implausible']),
