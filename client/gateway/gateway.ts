@@ -120,6 +120,7 @@ export class Gateway {
   readonly #file: QueueDatabase;
   readonly #clock: GatewayClock;
   readonly #intake: Intake;
+  readonly #stored: StoredReadings | undefined;
   readonly #lanes: Map<string, GatewayLane>;
   readonly #line: RoundRobin<GatewayLane>;
   readonly #router: IntakeRouter;
@@ -163,6 +164,7 @@ export class Gateway {
       ...(fetch === undefined ? {} : { fetch }),
     };
     const stored = institution && new StoredReadings(this.#file, institution.root);
+    this.#stored = stored;
     this.#laneOf = (enrolment) =>
       new GatewayLane({
         enrolment,
@@ -319,6 +321,7 @@ export class Gateway {
     }
     try {
       this.#remember();
+      this.#stored?.expire(this.#clock.now());
     } catch (error) {
       this.#fail(error);
     }

@@ -1,8 +1,14 @@
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { MINUTE_MS } from '#base';
+import { DAY_MS, MINUTE_MS } from '#base';
 import { BLOOD_PRESSURE_PANEL, HEART_RATE, OXYGEN_SATURATION, seededRandom } from '#client/clinical';
 import { flagReading, type FlaggedReading } from '../../../client/gateway/intake/device-reading.ts';
 import { thinReadings } from '../../../client/gateway/intake/thinning.ts';
+import { StoredReadings } from '../../../client/gateway/intake/stored-readings.ts';
+import { AppHistory } from '../../../client/gateway/queue/app-history.ts';
+import { QueueDatabase } from '../../../client/gateway/queue/database.ts';
+import { DiskCipher } from '../../../client/gateway/queue/disk-encryption.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
 
 const NOW = Date.UTC(2026, 2, 13, 20);
 const everySecond = (code: string, length: number, valuesAt: (i: number) => number[]): FlaggedReading[] =>
@@ -39,4 +45,33 @@ it('never thins a sparse measure, even if the dense one is urgent throughout', (
     ...everySecond(BLOOD_PRESSURE_PANEL.code, 9, () => [120, 80]),
   ];
   expect(thinReadings(all, isUrgent)).toHaveLength(all.length);
+});
+
+it('a day that is full still takes urgent values and sparse measures', ({ onTestFinished }) => {
+  const file = new QueueDatabase(join(scratchDirectory(), 'queue.sqlite'));
+  onTestFinished(() => file.close());
+  const history = new AppHistory(file, 'lane', new DiskCipher(new Uint8Array(32)));
+  const pulses = [60, 61].flatMap((bpm) => everySecond(HEART_RATE.code, 50_001, () => [bpm]));
+  const last = [
+    ...everySecond(HEART_RATE.code, 1, () => [170]),
+    ...everySecond(BLOOD_PRESSURE_PANEL.code, 1, () => [120, 80]),
+  ];
+  const { fresh, overflow } = history.add('app', [...pulses, ...last], NOW, isUrgent);
+  expect([fresh.slice(-2), overflow]).toEqual([last, 2]);
+});
+
+it('a stored reading is remembered for its own patient, until it is too old to be sent again', ({
+  onTestFinished,
+}) => {
+  const file = new QueueDatabase(join(scratchDirectory(), 'queue.sqlite'));
+  onTestFinished(() => file.close());
+  const stored = new StoredReadings(file, new Uint8Array(32));
+  const samples = everySecond(HEART_RATE.code, 2, () => [60]);
+  const stream = { source: 'app', code: HEART_RATE.code, day: '2026-03-13', flags: [] };
+  stored.add('ann', [{ kind: 'segment', stream, samples: samples.slice(1), covers: [], amends: null }], NOW);
+  stored.expire(NOW + 31 * DAY_MS);
+  expect(stored.missing('ann', 'app', samples)).toEqual(samples.slice(0, 1));
+  expect(stored.missing('ben', 'app', samples)).toEqual(samples);
+  stored.expire(NOW + 33 * DAY_MS);
+  expect(stored.missing('ann', 'app', samples)).toEqual(samples);
 });
