@@ -2,17 +2,18 @@
  * Decides which resources with the same type and id are versions of each other. They always are within one
  * server, and never across servers. If a server is unknown, a resource is replaced only on evidence;
  * otherwise both are kept as a clash. A patient's or guardian's version never replaces a clinician's, but is
- * attached to it as a correction.
+ * attached to it as a correction. An import that would undo a clinician's edit is kept beside it, as a clash.
  */
 import { categoryOf } from '../category.ts';
 import { changeOf } from './clinical-change.ts';
-import { authorshipOf, NON_CLINICAL_CATEGORIES, yieldsTo } from './authorship.ts';
+import { authorshipOf, isByClinician, NON_CLINICAL_CATEGORIES, yieldsTo } from './authorship.ts';
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
+import { contentDigest, differingElements, judgeArrival, type ClinicianEdit } from './source-version.ts';
 import { isForeignTo } from './undone-merge.ts';
 
 /**
@@ -23,6 +24,7 @@ const COMPARED_MAX = 64;
 /** Fields that identify a resource's topic and time, which an update rarely changes. */
 const TOPIC = /^(?:code|vaccineCode|medicationCodeableConcept|substance|type|title|birthDate)$/;
 const TIME = /^(?:effective|onset|performed|occurrence|authoredOn|recordedDate|date$)/;
+const LIST_TYPE = /^(?:AllergyIntolerance|Condition|Medication(?:Request|Statement))$/;
 
 export interface Versions {
   /** Resources that have a newer version in the record. */
@@ -31,15 +33,26 @@ export interface Versions {
   readonly clashing: ReadonlySet<unknown>;
   /** The patient's and guardians' corrections, each with the clinician's entry that it is attached to. */
   readonly corrections: ReadonlyMap<unknown, Resource>;
+  /** The newest version that supersedes each resource. @internal */
+  readonly successors: ReadonlyMap<unknown, Resource>;
+  /** Resources that are versions of another, whether or not one of the two is superseded. @internal */
+  readonly related: ReadonlySet<unknown>;
 }
 
 export function findVersions(all: readonly Resource[]): Versions {
-  const [superseded, clashing] = [new Set<Resource>(), new Set<Resource>()];
+  const superseded = new Map<Resource, Resource>();
+  const [clashing, related] = [new Set<Resource>(), new Set<Resource>()];
   const links = ledgerCorrections(all);
+  const arrivals: Arrival[] = [];
   const supersede = (older: Resource, newer: Resource): void => {
     if (isForeignTo(newer, older)) return;
-    if (standsBeside(newer, older)) links.push([newer, older]);
-    else if (!isLinked(older, newer) && !outlasts(older, newer)) superseded.add(older);
+    related.add(older).add(newer);
+    if (standsBeside(newer, older)) return void links.push([newer, older]);
+    if (isLinked(older, newer)) return;
+    const arrival =
+      arrivalOf(newer, older) ?? (followsEdited(older, newer) ? arrivalOf(older, newer) : undefined);
+    if (arrival) arrivals.push(arrival);
+    else if (!(settles(newer, older) && isLocalEdit(older))) superseded.set(older, newer);
   };
   const groups = [...Map.groupBy(all, versionKeyOf)].flatMap(([key, namesakes]) =>
     key === undefined || namesakes.length === 1 ? [] : [[...new Set(namesakes)].toSorted(byVersion)],
@@ -53,15 +66,16 @@ export function findVersions(all: readonly Resource[]): Versions {
         supersede(only, withdrawal);
     }
   }
+  applyArrivals(arrivals, superseded);
   const current = links.filter(([, entry]) => !superseded.has(entry));
   for (const [correction, entry] of current)
     if (isAnswered(correction, entry) || contentOf(correction) === contentOf(entry))
-      superseded.add(correction);
+      superseded.set(correction, entry);
   const corrections = new Map(current.filter(([correction]) => !superseded.has(correction)));
   for (const sorted of groups)
-    for (const pair of pairsOf(sorted.filter((one) => !superseded.has(one) && !corrections.has(one))))
-      if (!areDistinct(...pair)) for (const one of pair) clashing.add(one);
-  return { superseded, clashing, corrections };
+    for (const [a, b] of pairsOf(sorted.filter((one) => !superseded.has(one) && !corrections.has(one))))
+      if (!areDistinct(a, b) && !settles(a, b) && !settles(b, a)) clashing.add(a).add(b);
+  return { superseded: new Set(superseded.keys()), clashing, corrections, successors: superseded, related };
 }
 
 /** Returns the corrections that the ledger links to a clinician's entry, each paired with that entry. */
@@ -94,15 +108,98 @@ function isAnswered(correction: Resource, entry: Resource): boolean {
   return theirs?.previous !== undefined && hers !== undefined && theirs.timeMs > hers.timeMs;
 }
 
+/** A source's version that is newer than the one which somebody edited here. */
+interface Arrival {
+  readonly version: Resource;
+  readonly edit: ClinicianEdit;
+}
+
+/** Undefined unless `version` comes from a source, and `current` has a change that the source must not undo. */
+function arrivalOf(version: Resource, current: Resource): Arrival | undefined {
+  const isSent = authorshipOf(version)?.isImported === true || editNoteOf(version)?.elements.length === 0;
+  if (!isSent || !authorshipOf(version) || yieldsTo(current, version)) return undefined;
+  // An export of another chart carries that chart's edits, and its next export may replace them.
+  if (!isLocalEdit(current) && !(hasChange(current) && !hasChange(version))) return undefined;
+  const note = editNoteOf(current);
+  return {
+    version,
+    edit: { current, elements: note?.elements, sent: note ? [note.digest] : [], earlier: [] },
+  };
+}
+
+/** Only a source's last version can replace an edit, because the source may adopt a change and then drop it. */
+function applyArrivals(arrivals: readonly Arrival[], superseded: Map<Resource, Resource>): void {
+  const judged = arrivals.map((one) => ({ ...one, verdict: judgeArrival(one.version, one.edit) }));
+  for (const [current, same] of Map.groupBy(judged, ({ edit }) => edit.current))
+    if (same.every(({ verdict }) => verdict === 'repeats'))
+      for (const { version } of same) superseded.set(version, current);
+  for (const { version, edit, verdict } of judged)
+    if (verdict === 'replaces' && !superseded.has(version)) superseded.set(edit.current, version);
+}
+
+const hasChange = (resource: Resource): boolean =>
+  (editNoteOf(resource)?.elements.length ?? 0) > 0 || changeOf(resource) !== undefined;
+
+/** Whether a list entry was changed in this chart. Earlier releases left no note, so any clinician's version counts. */
+function isLocalEdit(resource: Resource): boolean {
+  const author = authorshipOf(resource);
+  if (author?.isImported !== false || !LIST_TYPE.test(resource.resourceType)) return false;
+  if (hasChange(resource)) return true;
+  const hasPredecessor = (author.previous ?? originOf(resource).server) !== undefined;
+  return hasPredecessor && isByClinician(resource) && editNoteOf(resource) === undefined;
+}
+
+/** Whether a clinician marked one of two listed versions as entered in error, which leaves the other. */
+const settles = (struck: Resource, other: Resource): boolean =>
+  isEnteredInError(struck) &&
+  !isEnteredInError(other) &&
+  isLocalEdit(struck) &&
+  (authorshipOf(struck)?.timeMs ?? 0) >= (authorshipOf(other)?.timeMs ?? 0);
+
+/** Whether a source's version is newer than the one that was edited. It may still be dated before the edit. */
+export function followsEdited(version: Resource, edited: Resource): boolean {
+  const note = editNoteOf(edited);
+  if (note === undefined) return versionOf(edited) > 0 && versionOf(version) > versionOf(edited);
+  const arrivedMs = (authorshipOf(version)?.timeMs ?? Infinity) - (authorshipOf(edited)?.timeMs ?? 0);
+  return (writtenMs(version) - note.timeMs || versionOf(version) - note.version || arrivedMs) >= 0;
+}
+
+/** Parses `Origin.edit`. */
+function editNoteOf(
+  resource: Resource,
+): { version: number; timeMs: number; digest: string; elements: string[] } | undefined {
+  const [version, timeMs, digest, ...elements] = originOf(resource).edit?.split(' ') ?? [];
+  return digest === undefined || !LIST_TYPE.test(resource.resourceType)
+    ? undefined
+    : { version: Number(version), timeMs: Number(timeMs), digest, elements };
+}
+
 /**
- * Whether a local stop or dose change survives a newer import. The source system does not know about such
- * changes, so its next export must not undo them. Both versions are kept.
+ * Adds `Origin.edit` to the origin of a new version of an imported list entry.
+ * @param before.isEdited whether that version has a predecessor itself
  */
-const outlasts = (older: Resource, newer: Resource): boolean =>
-  authorshipOf(newer)?.isImported === true &&
-  changeOf(older) !== undefined &&
-  changeOf(newer) === undefined &&
-  !yieldsTo(older, newer);
+export function withEditNote(
+  origin: Origin,
+  before: { readonly resource: Resource; readonly isEdited: boolean },
+  after: Resource,
+): Origin {
+  const { resource, isEdited } = before;
+  const known = editNoteOf(resource);
+  if (!LIST_TYPE.test(resource.resourceType) || (isEdited && known === undefined)) return origin;
+  const { version, timeMs, digest, elements } = known ?? {
+    version: versionOf(resource),
+    timeMs: writtenMs(resource),
+    digest: contentDigest(resource),
+    elements: [],
+  };
+  const changed = digest === contentDigest(after) ? [] : [...elements, ...differingElements(resource, after)];
+  return { ...origin, edit: [version, timeMs, digest, ...new Set(changed)].join(' ') };
+}
+
+/** Whether a source's retraction would remove a change that was made in this chart. */
+export const isRetractionRefused = (stored: Resource, retraction: Resource): boolean =>
+  isLocalEdit(stored) &&
+  judgeArrival(retraction, { current: stored, elements: undefined, sent: [], earlier: [] }) === 'conflicts';
 
 /** The content to compare. A copy that only adds a study label or undoes a withdrawal is not a correction. */
 const contentOf = ({ meta: _meta, text: _text, ...content }: Resource): string => JSON.stringify(content);

@@ -63,3 +63,8 @@ function indexMappings(resources: RecordContext['resources']): Map<string, Set<s
     }
   return mappings;
 }
+
+/** Whether a FHIR server stored this version of a list entry. An edit copies the server's tags, but adds its own time. */
+export const isServerWrite = (resource: JsonObject): boolean =>
+  objectsOf(at(resource, 'meta', 'tag')).some(({ system }) => system === SERVER_TAG_SYSTEM) &&
+  at(resource, 'meta', 'lastUpdated') === undefined;

@@ -1,5 +1,6 @@
 /** Writes to a chart under a submission key. */
 import { deviceStreamOf, isEnteredInError } from '#client/clinical';
+import { isListEntry, isServerWrite, objectsOf } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
@@ -84,7 +85,8 @@ export async function updateEntry(
 ): Promise<UploadedRecord> {
   const { key, input, ...options } = given;
   const patient = await patientToTreat(context, options);
-  const { records } = await prepareResource(context.client, resource, { ...options, patient });
+  const edited = asEdit(resource, context.now());
+  const { records } = await prepareResource(context.client, edited, { ...options, patient });
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
     const before = await openVersionToChange(context.records, id, seen, options);
     const isRetracted =
@@ -106,6 +108,12 @@ export async function updateEntry(
 }
 
 const loadReadingCopies = () => import('./reading-copies.ts').catch(throwUnreachable);
+
+/** Dates the copy of a FHIR server's list entry, so that a server under the same account does not take it for its own write. */
+const asEdit = (resource: ResourceInput, nowMs: number): ResourceInput =>
+  isListEntry(resource) && isServerWrite(resource)
+    ? { ...resource, meta: { ...objectsOf(resource['meta'])[0], lastUpdated: new Date(nowMs).toISOString() } }
+    : resource;
 
 export function onlyRecord([written]: readonly UploadedRecord[]): UploadedRecord {
   if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
