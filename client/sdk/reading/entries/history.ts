@@ -5,7 +5,8 @@ import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { completenessOf, recordGaps, searchGaps } from './gaps.ts';
-import { findPossibleVersions, type Reading } from './read-current.ts';
+import { findPossibleVersions } from './find-current.ts';
+import type { Reading } from './read-current.ts';
 import {
   areImportedVersions,
   correctionChains,

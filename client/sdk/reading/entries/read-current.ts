@@ -2,23 +2,20 @@
 import {
   formerTypeNames,
   isInRangesOf,
-  isListEntry,
   isR4Type,
   rangeFaultOf,
   searchTermsOf,
-  versionKeyOf,
   type Category,
 } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { withoutRepeatedReadings } from '../../records/store/repeated-readings.ts';
 import { checkCategories, MONTH, RESOURCE_TYPE } from '../../records/store/resources.ts';
-import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { ChartRecords } from './chart-records.ts';
+import { findCurrent } from './find-current.ts';
 import { completenessOf, recordGaps, searchGaps, type ChartGap, type Completeness } from './gaps.ts';
-import type { RecordQuery } from './source.ts';
 import { currentRecords, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 
 /** A search of a chart. A resource must match every field that is given. */
@@ -38,8 +35,6 @@ export interface ChartQuery {
 export interface Reading extends Completeness {
   readonly records: readonly OpenedRecord[];
 }
-
-const CODE_KEYWORD = /^(?:loinc|snomed|rxnorm|cvx):[\w.-]+$/;
 
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
@@ -89,17 +84,16 @@ export async function readCurrent(
   );
   const matches = readable.filter((record) => isInRangesOf(text, parseRecordResource(record)));
   const isNarrowed = text !== '' || scope.months !== undefined || hits.length < newest.length;
-  const others = await chart.openAvailable(
-    isNarrowed ? await findPossibleVersions(chart, matches, options) : [],
-    options,
-  );
+  const versions = isNarrowed
+    ? await findCurrent(chart, matches, options, { known: readable })
+    : { current: currentRecords(matches, readable), unavailable: [] };
   return {
-    records: withoutRepeatedReadings(currentRecords(matches, [...readable, ...others.records])),
+    records: withoutRepeatedReadings(versions.current),
     ...completenessOf(
       searchGaps(found),
       (await chart.share?.gapsFor(query, options)) ?? [],
       searchGaps({ complete: hits.length === newest.length }),
-      recordGaps('unavailable', [...unavailable, ...others.unavailable]),
+      recordGaps('unavailable', [...unavailable, ...versions.unavailable]),
       recordGaps(
         'unreadable',
         unreadable.map(({ hit }) => hit),
@@ -113,41 +107,3 @@ export async function readCurrent(
 /** Any type can be stored, so an unknown one is not refused. But a misspelling must not prove that no records exist. */
 const unknownTypeGaps = async (type: string): Promise<ChartGap[]> =>
   (await isR4Type(type).catch(throwUnreachable)) ? [] : [{ reason: 'unknown-type', records: [] }];
-
-/**
- * Finds the records that could be other imported versions of these. For example, a search for "daily" finds
- * an old dose, and only the newer version shows that it is outdated. Lists are short, so all entries of the
- * type are candidates. Other imports are compared only within the same month and code, so that one result
- * does not open the whole history.
- */
-export async function findPossibleVersions(
-  chart: ChartRecords,
-  records: readonly OpenedRecord[],
-  options: CallOptions,
-): Promise<Hit[]> {
-  const identified = records.filter((record) => {
-    const resource = parseRecordResource(record);
-    return (
-      resource !== undefined &&
-      versionKeyOf(resource) !== undefined &&
-      (isListEntry(resource) || record.origin !== undefined)
-    );
-  });
-  const typeOf = ({ keywords }: OpenedRecord): string =>
-    keywords.find(({ keyword }) => keyword.startsWith('type:'))?.keyword ?? '*';
-  const queries = [...Map.groupBy(identified, typeOf)].map(([type, same]): RecordQuery => {
-    const categories = [...new Set(same.map(({ hit }) => hit.compartment.category))];
-    const query = { categories, keywords: [type], isByPeople: true };
-    if (same.some((record) => isListEntry(parseRecordResource(record)))) return query;
-    const codes = same.map(
-      ({ keywords }) => keywords.find(({ keyword }) => CODE_KEYWORD.test(keyword))?.keyword,
-    );
-    return {
-      ...query,
-      months: [...new Set(same.map(({ hit }) => hit.compartment.period))],
-      ...(codes.every((code) => code !== undefined) && { anyOf: [...new Set(codes)] }),
-    };
-  });
-  const found = await Promise.all(queries.map((query) => chart.find(query, options)));
-  return found.flatMap(({ hits }) => hits).filter((hit) => !isReplaced(hit));
-}

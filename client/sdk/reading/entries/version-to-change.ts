@@ -4,8 +4,8 @@ import { errorFor } from '#node/api';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
-import { findPossibleVersions } from './read-current.ts';
-import { currentRecords, isReplaced } from '../../records/store/versions.ts';
+import { findCurrent } from './find-current.ts';
+import { isReplaced } from '../../records/store/versions.ts';
 
 /**
  * Opens the record that a change replaces. The ledger refuses the change if the record's hit is outdated.
@@ -24,7 +24,6 @@ export async function openVersionToChange(
   if (hit.upheld?.isErased === false && isObject(seenHit) && seenHit['amendedBy'] === null)
     return { ...record, hit: { ...hit, upheld: undefined } };
   if (origin === undefined || isReplaced(hit)) return record;
-  const others = await chart.openAvailable(await findPossibleVersions(chart, [record], options), options);
-  if (currentRecords([record], others.records).length === 0) throw errorFor('entry-outdated');
+  if ((await findCurrent(chart, [record], options)).current.length === 0) throw errorFor('entry-outdated');
   return record;
 }

@@ -28,6 +28,8 @@ export interface Hit {
   readonly previous: Uint8Array | null;
   /** The newer version, if there is one. */
   readonly amendedBy: Uint8Array | null;
+  /** The import that supersedes this one. Only lists that have opened both set it; see `isReplaced`. @internal */
+  readonly supersededBy?: Uint8Array | undefined;
   /**
    * Set on a clinician's record whose newer versions were all written by the patient or a guardian. The
    * clinician's record is still current, and this field identifies the newest of those versions.

@@ -24,6 +24,8 @@ export interface Placement {
 export interface Version {
   readonly resource: Resource | undefined;
   readonly placement: Placement;
+  /** Whether it is a stored record that corrects another. */
+  readonly isEdited?: boolean;
 }
 
 /** A record's slots share its 64 search tags, so an entry that changes every month keeps only its first and latest months. */

@@ -1,6 +1,7 @@
 /**
  * Which version of an entry is current. There are two kinds of version: a correction names its predecessor on the ledger,
- * and a later import repeats the id that the resource has at its source.
+ * and a later import repeats the id that the resource has at its source. A reader that has opened only some records asks
+ * `findCurrent` in `../../reading/entries/find-current.ts`.
  *
  * A replaced version never becomes current again, even if its successor is erased or out of the reader's reach.
  * A patient's or guardian's version does not replace a clinician's: both are current. `../search/upheld.ts` decides that for
@@ -18,7 +19,9 @@ import {
   type Authorship,
   parseJsonKeepingDecimals,
   toR4,
+  withEditNote,
   withOrigin,
+  type Origin,
   type RecordContext,
   type Resource,
 } from '#client/clinical';
@@ -32,13 +35,13 @@ export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' 
   readonly quotedAuthorship?: Authorship | undefined;
 };
 
-/** The id of the correction that replaced a record, if there is one. */
-export const successorOf = ({ amendedBy, upheld }: Hit): Uint8Array | undefined =>
-  upheld ? undefined : (amendedBy ?? undefined);
+/** The id of the version that replaced a record, as far as its hit shows. */
+export const successorOf = ({ amendedBy, upheld, supersededBy }: Hit): Uint8Array | undefined =>
+  (upheld ? undefined : amendedBy) ?? supersededBy;
 
 /**
- * Whether a correction has replaced a record. Replacement by a later import can only be detected after
- * decryption; see `currentRecords`.
+ * Whether a correction has replaced a record. A later import can only be detected after decryption, so only the hits of
+ * alerts and of results to review show it; `chart.search` returns only current versions.
  */
 export const isReplaced = (hit: Hit): boolean => successorOf(hit) !== undefined;
 
@@ -150,14 +153,23 @@ export function currentRecords<T extends RecordContent>(
  * The patient's and guardians' corrections among `records`, each with the clinician's record that it
  * corrects.
  */
-export function findCorrections<T extends RecordContent>(records: readonly T[]): Map<T, T> {
-  const { corrections } = findVersions(unreplacedResources(records));
-  if (corrections.size === 0) return new Map();
+export const findCorrections = <T extends RecordContent>(records: readonly T[]): Map<T, T> =>
+  asRecords(findVersions(unreplacedResources(records)).corrections, records);
+
+/** The superseded imports among `records`, each with the record that supersedes it. */
+export const findSuccessors = <T extends RecordContent>(records: readonly T[]): Map<T, T> =>
+  asRecords(findVersions(unreplacedResources(records)).successors, records);
+
+function asRecords<T extends RecordContent>(
+  pairs: ReadonlyMap<unknown, Resource>,
+  records: readonly T[],
+): Map<T, T> {
+  if (pairs.size === 0) return new Map();
   const byResource = new Map<unknown, T>(records.map((record) => [parseRecordResource(record), record]));
   return new Map(
-    [...corrections].flatMap((pair): [T, T][] => {
-      const [correction, entry] = pair.map((one) => byResource.get(one));
-      return correction && entry ? [[correction, entry]] : [];
+    [...pairs].flatMap((pair): [T, T][] => {
+      const [one, other] = pair.map((resource) => byResource.get(resource));
+      return one && other ? [[one, other]] : [];
     }),
   );
 }
@@ -218,10 +230,16 @@ export function correctionChains(hits: readonly Hit[]): Hit[][] {
     });
 }
 
+/** The origin for a new version of an import that is no clinician's change, such as one that adds a label. */
+export function uneditedOrigin(record: RecordContent): Origin {
+  const [{ hit, origin = {} }, resource] = [record, parseRecordResource(record)];
+  return resource ? withEditNote(origin, { resource, isEdited: hit.previous !== null }, resource) : origin;
+}
+
 /** Whether one of two records is a later import of the other. */
 export function areImportedVersions(a: OpenedRecord, b: OpenedRecord): boolean {
-  const { superseded, corrections } = findVersions(
+  const { related, corrections } = findVersions(
     [a, b].flatMap((record) => parseRecordResource(record) ?? []),
   );
-  return superseded.size + corrections.size > 0;
+  return related.size + corrections.size > 0;
 }

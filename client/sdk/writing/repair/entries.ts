@@ -31,7 +31,7 @@ import {
 import { findKeyRecords } from '../../reading/checkpoint/key-records.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import { uniqueBy } from '../../network/collections.ts';
-import { idKeywordOf } from '../../records/store/filing.ts';
+import { idKeywordOf } from '../../records/store/version-keywords.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { distinct, monthsOf } from '../../records/store/placement.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';

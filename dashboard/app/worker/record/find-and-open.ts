@@ -1,6 +1,6 @@
 import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
-import type { FoundRecords, Hit, OpenedRecord, RecordQuery } from '#client/sdk';
+import { findCurrent, type FoundRecords, type Hit, type OpenedRecord, type RecordQuery } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { chartOf, type ChartAccess } from './chart-access.ts';
 import { searchProofView, withUnavailable, type ChartWithGaps, type ProofView } from './proof.ts';
@@ -39,6 +39,19 @@ export async function openHits(chart: ChartWithGaps, hits: readonly Hit[]): Prom
   const result = await chartOf(chart).records.openAvailable(hits, options);
   for (const hit of result.unavailable) unavailable.set(toHex(hit.recordId), hit);
   return [...result.records];
+}
+
+/**
+ * Opens the other versions of these records, so that the display context shows no superseded one as current.
+ * @returns the id of each superseded record's successor, by hex id
+ */
+export async function openVersions(
+  chart: ChartWithGaps,
+  records: readonly OpenedRecord[],
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  const found = await findCurrent(chartOf(chart).records, records, chart.options, { isListing: true });
+  for (const hit of found.unavailable) chart.unavailable?.set(toHex(hit.recordId), hit);
+  return found.successors;
 }
 
 export const findHits = (chart: ChartAccess, query: RecordQuery): Promise<FoundRecords> =>

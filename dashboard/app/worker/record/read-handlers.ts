@@ -3,6 +3,7 @@ import { seriesOf } from '#client/clinical';
 import {
   findListed,
   findRecentMeasurements,
+  hadOtherVersion,
   RECORD_VIEW_NAMES,
   storedNews2,
   type Hit,
@@ -11,7 +12,7 @@ import {
 import { lookUpPerson } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { allowingGaps, findHits, openHits, recentMonths } from './find-and-open.ts';
+import { allowingGaps, findHits, openHits, openVersions, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import {
   asStaleView,
@@ -85,6 +86,8 @@ async function latestOf(chart: ChartAccess, isWhole = false): Promise<LatestView
   const { records, unopened } = await open();
   // Values are judged by the patient's age and sex, and may be somebody else's.
   if (records.length > 0) await openHits(chart, identity.hits);
+  // A later import is filed under its predecessor's months, so only one that came late needs the older log.
+  await openVersions(chart, records.filter(hadOtherVersion));
   const displayContext = await loadDisplayContext(chart, records);
   const series = seriesOf(records.map(toSeriesRecord), displayContext);
   const sets = observationSets(series);
@@ -117,6 +120,10 @@ export async function listRecordsById(
   const records = await openHits(
     allowingGaps(chart),
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
+  );
+  await openVersions(
+    chart,
+    records.filter(({ origin }) => origin),
   );
   // The access history must name every record that was read, so do not group any of them under their report.
   const entries = new Map(records.map((record) => [record, []]));

@@ -15,7 +15,14 @@ import { lookUpPeople } from '../directory.ts';
 import { writerFacts } from './authorship.ts';
 import { withheldEntries } from './withheld.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
+import {
+  allowingGaps,
+  findHits,
+  openedRecordCache,
+  openHits,
+  openVersions,
+  recentMonths,
+} from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { readListContext } from './key-information.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
@@ -145,11 +152,16 @@ export async function buildRecordList(
   }
   await openUnreadColumns(chart, records);
   if (parts.length === 1) key = await readListContext(chart);
-  if (key?.checkpoint || key?.unopened) {
-    const { checkCheckpointIfDue, openOtherVersions } = await import('./unopened-history.ts');
-    await openOtherVersions(chart, records, key.records);
+  // The sources of the key information come with all their versions.
+  const known = new Set(key?.records.map(({ hit }) => toHex(hit.recordId)));
+  await openVersions(
+    chart,
+    records.filter(({ hit }) => !known.has(toHex(hit.recordId))),
+  );
+  if (key?.checkpoint && keywords.length === 0) {
+    const { checkCheckpointIfDue } = await import('./checkpoint-check.ts');
     // A browser without storage never starts the check.
-    if (key.checkpoint && keywords.length === 0) void checkCheckpointIfDue(chart).catch(() => undefined);
+    void checkCheckpointIfDue(chart).catch(() => undefined);
   }
   return { ...frame, ...(await listOf()), coming };
 }

@@ -23,7 +23,14 @@ import {
 } from '#client/clinical';
 import { loadAlsoSent } from './also-sent.ts';
 import { currentInstitutions } from '../institutions.ts';
-import { allowingGaps, findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
+import {
+  allowingGaps,
+  findAndOpenRecords,
+  findHits,
+  openHits,
+  openVersions,
+  recordById,
+} from './find-and-open.ts';
 import { entryRights, writerFacts, type EntryRights } from './authorship.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
@@ -97,16 +104,18 @@ export async function recordView(
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(originalOf(hit).writer);
   const tolerant = allowingGaps(chart);
-  const [author, withholding, proof, { banner }, attachments, behind, counterparts] = await Promise.all([
-    lookUpPerson(chart.client, writer, chart.options),
-    withholdingView(chart, hit.recordId),
-    proofAtHeight(chart.client, hit.height, chart.options),
-    loadKeyInformation(chart, { shown: [opened] }),
-    attachmentsOf(tolerant, opened),
-    openReportParts(chart, opened),
-    openCounterpart(tolerant, hit),
-    openUnreadColumns(allowingGaps(chart), [opened]),
-  ]);
+  const [author, withholding, proof, { banner }, attachments, behind, counterparts, successors] =
+    await Promise.all([
+      lookUpPerson(chart.client, writer, chart.options),
+      withholdingView(chart, hit.recordId),
+      proofAtHeight(chart.client, hit.height, chart.options),
+      loadKeyInformation(chart, { shown: [opened] }),
+      attachmentsOf(tolerant, opened),
+      openReportParts(chart, opened),
+      openCounterpart(tolerant, hit),
+      openVersions(tolerant, opened.origin ? [opened] : []),
+      openUnreadColumns(allowingGaps(chart), [opened]),
+    ]);
   const displayContext = await loadDisplayContext(chart, [opened, ...behind, ...counterparts]);
   const { isOwn, writerName } = writerFacts(chart, author);
   const facts = recordFacts(chart.client, opened, displayContext);
@@ -122,7 +131,7 @@ export async function recordView(
     writerRole: author.role,
     rights: entryRights(chart),
     bytes: resource.length,
-    newerVersion: toHex(successorOf(hit) ?? new Uint8Array()),
+    newerVersion: toHex(successorOf(hit) ?? successors.get(toHex(hit.recordId)) ?? new Uint8Array()),
     json: json === undefined ? null : resourceSourceText(json),
     summary: patientSummaryView(opened) ?? null,
     attachments,

@@ -19,6 +19,7 @@ import {
 } from '#client/clinical';
 import {
   ClientError,
+  hadOtherVersion,
   isReplaced,
   mapPerClient,
   MEASUREMENT_CATEGORIES,
@@ -33,7 +34,7 @@ import {
 import { careIndex } from '../care-index.ts';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
-import { recentMonths } from '../record/find-and-open.ts';
+import { openVersions, recentMonths } from '../record/find-and-open.ts';
 import { latestVitals, toSeriesRecord, type VitalView } from '../record/measurements/vitals.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { openTogether } from './ward-banners.ts';
@@ -176,6 +177,7 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
   const records = cached.some(({ merges }) => merges)
     ? await chartOf(chart).records.open(available, chart.options)
     : cached;
+  await openVersions(chart, records.filter(hadOtherVersion));
   // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
   const context = await loadDisplayContext(chart, records);
   const vitals = latestVitals(seriesOf(records.map(toSeriesRecord), context));

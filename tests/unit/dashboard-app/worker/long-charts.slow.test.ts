@@ -5,7 +5,7 @@ import { toHex } from '#crypto';
 import { resourceRecord } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { chartOf } from '../../../../dashboard/app/worker/record/chart-access.ts';
-import { checkCheckpointIfDue } from '../../../../dashboard/app/worker/record/unopened-history.ts';
+import { checkCheckpointIfDue } from '../../../../dashboard/app/worker/record/checkpoint-check.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';

@@ -16,7 +16,7 @@ import {
 } from '#client/clinical';
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
-import { findAndOpenRecords, recordById } from '../find-and-open.ts';
+import { findAndOpenRecords, openVersions, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
@@ -90,6 +90,7 @@ export async function getTrend(chart: ChartAccess, input: { record: string }): P
     const found = await findAndOpenRecords(chart, query);
     for (const record of found.records) records.set(toHex(record.hit.recordId), record);
     const all = [...records.values()];
+    await openVersions(chart, all);
     const series = labResultSeries(all.map(toSeriesRecord), await loadDisplayContext(chart, all));
     const tests = [...Map.groupBy(series, ({ test }) => test).values()].filter((units) =>
       units.some(({ results }) => results.some(({ recordId }) => recordId === input.record)),
