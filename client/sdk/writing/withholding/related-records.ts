@@ -51,10 +51,10 @@ export function areVersions(a: OpenedRecord, b: OpenedRecord): boolean {
   const [first, second] = [resourceOf(a), resourceOf(b)];
   const key = versionKeyOf(first);
   if (key === undefined || key !== versionKeyOf(second)) return false;
-  const { superseded, corrections, clashing } = findVersions([first, second]);
+  const { related, corrections, clashing } = findVersions([first, second]);
   // A chart shows both if their server is unknown, but the later one must not give away the earlier.
   const isAlike = topicOf(first) === topicOf(second) || a.origin?.file === b.origin?.file;
-  return superseded.size + corrections.size > 0 || (clashing.size > 0 && isAlike);
+  return related.size + corrections.size > 0 || (clashing.size > 0 && isAlike);
 }
 
 const referencesAt = (record: OpenedRecord, ...members: string[]): string[] =>
