@@ -18,6 +18,7 @@ import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit, SearchResult } from '../../records/search/search.ts';
 import type { Sharing } from '../../records/sharing/sharing.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
 import { joinNews2, storedNews2, type ScoredResult } from './news2-keyword.ts';
 
 /** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
@@ -41,8 +42,8 @@ export interface Alert {
   /** When that value was measured. */
   readonly timeMs: number;
   /**
-   * The record that contains the worst value. If its `amendedBy` is set and it is not `upheld`, it has since
-   * been corrected or withdrawn.
+   * The record that contains the worst value. If `isReplaced` is true of it, it has since been corrected
+   * or withdrawn, here or by a later import.
    */
   readonly hit: Hit;
   /** All records of the run, oldest first; pass their ids to `acknowledge`. */
@@ -69,6 +70,7 @@ export interface AlertQuery {
 }
 
 export class AlertLister {
+  readonly superseded: SupersededHits;
   readonly #connection: Connection;
   readonly #records: Records;
   readonly #sharing: Sharing;
@@ -79,7 +81,13 @@ export class AlertLister {
   /** The `merges` of the cached records that have any. */
   readonly #merges = new Map<string, readonly string[]>();
 
-  constructor(parts: { connection: Connection; records: Records; sharing: Sharing }) {
+  constructor(parts: {
+    connection: Connection;
+    records: Records;
+    sharing: Sharing;
+    superseded: SupersededHits;
+  }) {
+    this.superseded = parts.superseded;
     this.#connection = parts.connection;
     this.#records = parts.records;
     this.#sharing = parts.sharing;
@@ -125,7 +133,13 @@ export class AlertLister {
           one.acknowledgement = earlier;
       }),
     );
+    const marked = await this.superseded.mark(
+      query,
+      listed.map(({ hit }) => hit),
+      options,
+    );
     const results = listed
+      .map((one, i) => ({ ...one, hit: marked[i] ?? one.hit }))
       .filter(isWanted)
       .flatMap((one) => resultsIn(one.hit).map((result) => ({ ...one, ...result })));
     // Group corrected values separately, so that one never represents a run of values that are still current.
@@ -194,6 +208,7 @@ export class AlertLister {
         'grant' in source
           ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
           : await this.#records.openAll(fresh, options);
+      this.superseded.remember(opened);
       for (const record of opened) this.#results.set(toHex(record.hit.recordId), resultsOf(record));
       for (const { hit, origin, merges } of opened) {
         if (origin?.copy) this.#originals.set(toHex(hit.recordId), fromHex(origin.copy.record));

@@ -26,6 +26,7 @@ import { explainByJob } from '../../keys/team-keys/jobs.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
 import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import type { DeviceSilences } from './silent-devices.ts';
@@ -48,6 +49,7 @@ interface AlertsParts {
   readonly records: Records;
   readonly sharing: Sharing;
   readonly limits: LimitsStore;
+  readonly superseded: SupersededHits;
 }
 
 /** Alerts about urgent values. No call raises one: every upload is screened against the patient's limits. */
@@ -75,8 +77,8 @@ export class Alerts {
 
   /**
    * Lists the results that no clinician has acknowledged and that are out of range, or were not checked for urgent values and
-   * are not shown to be normal. A device's vital signs are listed only if they were not checked. Nothing is opened; pass the ids to
-   * `acknowledge`.
+   * are not shown to be normal. A device's vital signs are listed only if they were not checked. Nothing is opened, unless a
+   * later import may have corrected them. Pass the ids to `acknowledge`.
    * @throws ClientError as `list` does
    */
   async toReview(

@@ -1,4 +1,4 @@
-/** Finds the results that wait for a clinician's review. It opens no records. Loaded on demand. */
+/** Finds the results that wait for a clinician's review. It opens records only to compare imported versions. Loaded on demand. */
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import {
@@ -13,6 +13,7 @@ import {
 } from '#consensus/ledger';
 import { CATEGORIES, monthAt, NEW_RESULT_KEYWORD, REVIEW_KEYWORD } from '#client/clinical';
 import { successorOf } from '../../records/store/versions.ts';
+import { VERSION_KEYWORD } from '../../records/store/version-keywords.ts';
 import type { Connection } from '../../network/connection.ts';
 import { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
@@ -68,7 +69,10 @@ export async function findResultsToReview(
     [...results.values()].map(({ recordId }) => recordId),
     options,
   );
-  const unseen = [...results.values()].filter((_, i) => seen[i] === null);
+  const open = [...results.values()].filter((_, i) => seen[i] === null);
+  const imports = { anyOf: [VERSION_KEYWORD], sinceMs, isByPeople: true };
+  const versions = open.length === 0 ? [] : (await lister.search(query, imports, options)).hits;
+  const unseen = await lister.superseded.markUnopened(query, { hits: open, versions }, options);
   const abnormal = new Set(flagged.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
   // A result gives way to its writer's next one, and to a clinician's correction. An abnormal version that is too
   // old to be listed, such as one that only adds a label, corrects nothing.

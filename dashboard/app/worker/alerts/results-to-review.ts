@@ -1,7 +1,7 @@
 import { fromHex, toHex } from '#crypto';
 import { isReplaced, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import { loadDisplayContext } from '../record/display-context.ts';
-import { allowingGaps, findHits, openHits } from '../record/find-and-open.ts';
+import { allowingGaps, findHits, openHits, openVersions } from '../record/find-and-open.ts';
 import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -51,6 +51,7 @@ export async function openResultsToReview(
     const lastMs = hits.slice(0, Math.max(0, RESULTS_SHOWN_MAX - results.length)).at(-1)?.timeMs ?? Infinity;
     const together = hits.filter(({ timeMs }) => timeMs >= lastMs).slice(0, RESULTS_OPENED_MAX);
     const opened = await openHits(allowingGaps(chart), together);
+    const successors = await openVersions(chart, opened);
     const around = await openReports(
       chart,
       opened.map(({ hit }) => hit),
@@ -74,7 +75,7 @@ export async function openResultsToReview(
           id: toHex(record.hit.recordId),
           grant,
           read: resourceDisplayView(resource, displayContext),
-          isCorrected: isReplaced(record.hit),
+          isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
           report,
         });
     }
