@@ -30,5 +30,6 @@ export { ATOMIC_RESOURCES_MAX } from './write/atomicity.ts';
 export { isReceptionistLogin } from './auth/receptionists.ts';
 export type { ChartPart, ChartView } from './account/chart-cache.ts';
 export { isMaintainedHere } from './account/resource-view.ts';
+export { editIn } from './write/clinician-edits.ts';
 export { TERMS } from './institution/terms.ts';
 export { writeTogether } from './write/write-queue.ts';

@@ -62,7 +62,7 @@ export class FhirServer extends LocalServer {
     } catch (error) {
       if (gone.signal.aborted) return;
       const refused = toFhirError(error);
-      if (refused.status >= 500) this.#init.onFailure(error);
+      if (refused.status >= 500) this.#init.onFailure(refused.cause ?? error);
       const { status, issues, headers } = refused;
       send(response, { status, headers, resource: operationOutcome(issues), isXml });
       // Do not read the rest of an oversized body.

@@ -183,7 +183,7 @@ class Batch {
         // One entry in the group failed, so run each alone to find out which.
         if (group.length > 1 && (toFhirError(error).status < 500 || this.#writer.isStored(one.prepared)))
           await this.#commit([one]);
-        else this.#refuse(one.entry, error);
+        else this.#refuse(one.entry, this.#writer.failureOf(one.prepared, error));
       }
     }
   }

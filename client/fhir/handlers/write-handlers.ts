@@ -15,6 +15,7 @@ import {
   type FhirResponse,
 } from '../request-response.ts';
 import { parseCondition, type FhirSearchQuery } from '../search/query-parser.ts';
+import { hasVersionOf } from '../write/clinician-edits.ts';
 import { conditionMatches, singleMatch, withoutEqualShared } from '../write/conditions.ts';
 import { applyJsonPatch } from '../write/json-patch.ts';
 import { markDeleted } from '../write/meta-tags.ts';
@@ -93,8 +94,12 @@ export async function write(records: RecordSet, request: FhirRequest, type: stri
   if (draft === undefined) return { status: 204 };
   const writer = new ResourceWriter(records, request);
   const prepared = await writer.prepare([draft]);
-  await writer.commit([prepared]);
-  const result = await writer.resultOf(prepared, draft);
+  const result = await writer
+    .commit([prepared])
+    .then(() => writer.resultOf(prepared, draft))
+    .catch((error: unknown) => {
+      throw writer.failureOf(prepared, error);
+    });
   if (result.status === 204)
     return result.outcome ? { status: 200, resource: result.outcome } : { status: 204 };
   const answer = resourceResponse(result.view.resource, result.status, {
@@ -166,7 +171,8 @@ async function updateDraft(
     records.caller.access.require(type, 'c');
     if (id !== undefined) await requireFreeId(records, type, id, place);
   }
-  return { method, resource, place, fullUrls, condition, replaces, id };
+  const namesVersion = hasEtag(asked) || (replaces !== undefined && hasVersionOf(asked.value, replaces));
+  return { method, resource, place, fullUrls, condition, replaces, id, namesVersion };
 }
 
 /** Checks that an id is unused on the whole server, including in records that the caller cannot see. */
@@ -212,7 +218,8 @@ async function deletionDraft(
       ? (await records.copies(key)).length === 1
       : records.isOwnAccount(patient) && !isPlaceholder(replaces);
   const resource = isRemovable ? replaces.resource : markDeleted(replaces.resource);
-  if (resource !== undefined) return { method, resource, place, fullUrls: [], replaces };
+  if (resource !== undefined)
+    return { method, resource, place, fullUrls: [], replaces, namesVersion: hasEtag(asked) };
   throw fhirError(
     403,
     'forbidden',
@@ -220,6 +227,8 @@ async function deletionDraft(
     place,
   );
 }
+
+const hasEtag = ({ ifMatch = '*' }: WriteRequest): boolean => ifMatch !== '*';
 
 /** @throws FhirError 412 unless `If-Match` and `If-None-Match` hold */
 function requireVersion({ ifMatch, ifNoneMatch, place }: WriteRequest, view: ResourceView | undefined): void {

@@ -3,12 +3,17 @@
  * auditing apply.
  */
 import { at, objectsOf, textOf, type Resource } from '#client/clinical';
+import { UNDOES_EDIT } from '../write/clinician-edits.ts';
 import { describeRefusal, PullError, readJson, type RemoteServer } from './remote-server.ts';
 
 interface Outcome {
   readonly status: number;
   readonly detail: string;
 }
+
+/** Whether a refusal says that somebody has changed the copy here. */
+export const isConflict = (detail: string): boolean =>
+  detail.startsWith('409') && detail.includes(UNDOES_EDIT);
 
 export class Destination {
   readonly #server: RemoteServer;

@@ -7,6 +7,7 @@ import { PullError } from './remote-server.ts';
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, local TEXT, subject TEXT, patient TEXT, digest TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS versions (key TEXT PRIMARY KEY, ms INTEGER, run INTEGER) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS withdrawals (local TEXT PRIMARY KEY, key TEXT, patient TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS problems (item TEXT PRIMARY KEY, reason TEXT, detail TEXT, run INTEGER) WITHOUT ROWID;`;
 
@@ -16,6 +17,7 @@ export const PULL_PROBLEMS = {
   'needs-full-pull': 'patients whose match has changed, so that their earlier records need --full',
   'no-patient': 'resources that do not refer to exactly one patient',
   unsupported: 'resources of a type that is not stored',
+  conflict: 'changes that would undo a change made here to an allergy, medicine or condition',
   refused: 'resources that our server refused',
   attachment: 'resources that were stored without an attached file',
   'not-withdrawn': 'copies that should be withdrawn, but are still here',
@@ -82,7 +84,21 @@ export class PullState {
     this.#database.run('REPLACE INTO copies VALUES (?, ?, ?, ?, ?)', key, local, subject, patient, digest);
   }
 
+  /**
+   * Notes a version's time at the source, unless a newer version has arrived.
+   * @param isIncremental a full export is compared only with itself, because the source may have been restored
+   * @returns false if the version is outdated
+   */
+  noteVersion(key: string, ms: number, isIncremental: boolean): boolean {
+    const run = Number(this.get('run'));
+    const last = this.#database.get('SELECT ms, run FROM versions WHERE key = ?', key);
+    if (last && Number(last['ms']) > ms && (isIncremental || Number(last['run']) === run)) return false;
+    this.#database.run('REPLACE INTO versions VALUES (?, ?, ?)', key, ms, run);
+    return true;
+  }
+
   forget(key: string): void {
+    this.#database.run('DELETE FROM versions WHERE key = ?', key);
     this.#database.run('DELETE FROM copies WHERE key = ?', key);
   }
 

@@ -4,13 +4,14 @@
  * source, the source id and the patient.
  */
 import { hash } from 'node:crypto';
-import { isObject, parseReference, textOf, type Resource } from '#client/clinical';
+import { at, isObject, parseReference, textOf, type Resource } from '#client/clinical';
 import { isShared, isSharedType, subjectReferences } from '../account/subjects.ts';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { isSupportedType } from '../search/parameters.ts';
+import { PULLED_ID_PREFIX } from '../write/clinician-edits.ts';
 import { withoutServerMetadata } from '../write/resource-draft.ts';
 import { inlineAttachments } from './attachments.ts';
-import type { Destination } from './destination.ts';
+import { isConflict, type Destination } from './destination.ts';
 import { RESOURCE_BYTES_MAX } from './export-client.ts';
 import type { Copy, PullState } from './pull-state.ts';
 import { PullError, type RemoteServer } from './remote-server.ts';
@@ -48,11 +49,14 @@ export class ResourceCopier {
   }
 
   async copy(key: string, resource: Resource): Promise<void> {
-    const { state } = this.#init;
+    const { state, isIncremental } = this.#init;
     const type = resource.resourceType;
     if (type === 'Patient') return await this.#matchPatient(key, resource);
     if (type === 'Binary') return this.#checkBinary(key, resource);
     if (!isSupportedType(type)) return state.report(key, 'unsupported');
+    const updatedMs = Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
+    if (!Number.isNaN(updatedMs) && !state.noteVersion(key, updatedMs, isIncremental))
+      return void (this.counts.unchanged += 1);
     if (this.#pending.has(key)) await this.flush();
     const subject = isShared(resource) ? '' : this.#subjectOf(resource);
     if (subject === undefined) return state.report(key, 'no-patient');
@@ -109,6 +113,9 @@ export class ResourceCopier {
         state.remember(missingFile === undefined ? copy : { ...copy, digest: STALE });
         if (missingFile === undefined) state.resolve(copy.key);
         else state.report(copy.key, 'attachment', missingFile);
+      } else if (isConflict(detail)) {
+        state.remember({ ...copy, digest: STALE });
+        state.report(copy.key, 'conflict', `the source has changed it, and ${copy.local} was changed here`);
       } else {
         const isGone = status === 412 && earlier !== undefined;
         state.report(
@@ -131,6 +138,13 @@ export class ResourceCopier {
       if (failure === undefined) {
         this.counts.withdrawn += 1;
         state.endWithdrawal(next.local);
+      } else if (isConflict(failure)) {
+        state.endWithdrawal(next.local);
+        state.report(
+          next.local,
+          'conflict',
+          `the source has deleted or moved ${next.key}, but its copy was changed here`,
+        );
       } else state.report(next.local, 'not-withdrawn', `the copy of ${next.key}: ${failure}`);
     }
   }
@@ -210,7 +224,7 @@ export class ResourceCopier {
   #localKey(key: string, patient: string): string {
     const { type = '' } = parseReference(key);
     const name = JSON.stringify([this.#init.source.base, key, isSharedType(type) ? '' : patient]);
-    return `${type}/pull-${hash('sha256', name).slice(0, 40)}`;
+    return `${type}/${PULLED_ID_PREFIX}${hash('sha256', name).slice(0, 40)}`;
   }
 
   /** A reference to a resource that is not copied becomes an absolute URL at the source. */

@@ -21,6 +21,8 @@ export interface ResourceDraft {
   readonly condition?: FhirSearchQuery | undefined;
   /** The resource that this is a new version of. */
   readonly replaces?: ResourceView | undefined;
+  /** Whether the caller named the current version of `replaces`, and so has seen it. */
+  readonly namesVersion?: boolean;
   /** An existing resource that matches, in which case nothing is written. */
   readonly existing?: ResourceView | undefined;
   /** Its position in the request, for error messages. */

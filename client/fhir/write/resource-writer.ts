@@ -26,6 +26,7 @@ import { locate, storedKey, WritePlanner, type PlannedWrite } from './write-plan
 import { EVERYTHING } from './write-queue.ts';
 
 const ATTEMPTS_MAX = 4;
+const MAY_BE_STORED = 'The write may have been stored, and repeating it stores nothing twice';
 
 /** A transaction that has passed every check. */
 export interface PreparedWrite {
@@ -58,6 +59,7 @@ export class ResourceWriter {
   readonly #progress = new Map<PlannedWrite, 'unsent' | 'sent' | 'stored'>();
   /** Maps the bytes of each upload to its write. */
   readonly #writeOf = new Map<Uint8Array, PlannedWrite>();
+  /** The erasures that were begun, with the outcome of those that left a copy. */
   readonly #erasureOutcomes = new Map<ResourceView, Resource | undefined>();
 
   constructor(records: RecordSet, request: FhirRequest, { isAtomic = false } = {}) {
@@ -155,8 +157,10 @@ export class ResourceWriter {
         else if (patient === NO_PATIENT) await shared?.put(resource);
         this.#progress.set(write, 'stored');
       }
-      for (const view of erasures)
+      for (const view of erasures) {
+        this.#erasureOutcomes.set(view, undefined);
         this.#erasureOutcomes.set(view, await eraseResource(account.clientFor(view.patient), view));
+      }
       account.registration?.finish(prepared.flatMap(({ applicants }) => applicants));
     } finally {
       for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
@@ -172,12 +176,22 @@ export class ResourceWriter {
     return writes.length > 0 && writes.every((write) => this.#progress.get(write) === 'stored');
   }
 
+  /** The error for one failed write. A server error says so if the write may be stored all the same. */
+  failureOf({ writes, erasures }: PreparedWrite, error: unknown): unknown {
+    const wasSent =
+      writes.some((write) => (this.#progress.get(write) ?? 'unsent') !== 'unsent') ||
+      erasures.some((view) => this.#erasureOutcomes.has(view));
+    return wasSent ? mayBeStored(error) : error;
+  }
+
   /**
    * The error for a failed Bundle. If part of the Bundle was stored, the error lists that part and avoids a
    * 4xx status, which would imply that nothing was stored.
    */
   failure(error: unknown): unknown {
-    if (this.storedCount === 0) return error;
+    const isUnknown = [...this.#progress.values()].includes('sent') || this.#erasureOutcomes.size > 0;
+    const cause = isUnknown ? mayBeStored(error) : error;
+    if (this.storedCount === 0) return cause;
     const entries = [...Map.groupBy(this.#progress, ([{ place }]) => place)].flatMap(
       ([place, writes]): OutcomeIssue[] => {
         const states = new Set(writes.map(([, state]) => state));
@@ -187,7 +201,7 @@ export class ResourceWriter {
           : [{ severity: 'warning', code: 'incomplete', diagnostics: 'possibly stored', expression: place }];
       },
     );
-    const { status, issues, headers } = toFhirError(error);
+    const { status, issues, headers } = toFhirError(cause);
     const diagnostics =
       'only the entries listed here were written: send the same Bundle again to complete it';
     return new FhirError(
@@ -240,9 +254,9 @@ export class ResourceWriter {
 
   /** A response that contains more than the caller sent is a disclosure, and must be audited. */
   async #discloseStored(results: ReadonlyMap<ResourceDraft, PlannedWrite>): Promise<void> {
-    const sent = [...results].flatMap(([{ existing, replaces, resource }, { current }]) => {
+    const sent = [...results].flatMap(([{ existing, replaces, resource }, { current, isRepeat }]) => {
       const isRevised = replaces === undefined && current !== undefined && current.kept.versions.length > 1;
-      return (existing !== undefined || isRevised) &&
+      return (existing !== undefined || isRevised || isRepeat) &&
         shouldReturnResource(this.#request, resource.resourceType)
         ? (current ?? [])
         : [];
@@ -336,6 +350,17 @@ export class ResourceWriter {
       await this.#upload(patient, await this.#unanchored(patient, left), attempt + 1);
     }
   }
+}
+
+/** A transaction that got no answer can still be committed later. */
+function mayBeStored(error: unknown): unknown {
+  const { status, issues, headers } = toFhirError(error);
+  const [first, ...rest] = issues;
+  if (status < 500 || first === undefined || first.diagnostics.endsWith(MAY_BE_STORED)) return error;
+  const diagnostics = `${first.diagnostics}. ${MAY_BE_STORED}`;
+  return Object.assign(new FhirError(status, [{ ...first, diagnostics }, ...rest], headers), {
+    cause: error,
+  });
 }
 
 const standsBeside = ({ key }: ResourceView): Resource =>

@@ -15,6 +15,7 @@ import { isShared, mapSubjects } from '../account/subjects.ts';
 import { fhirError } from '../fhir-error.ts';
 import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
+import { keepingEdits } from './clinician-edits.ts';
 import { ContentIds } from './content-id.ts';
 import {
   aliasesOf,
@@ -42,6 +43,8 @@ export interface PlannedWrite {
   readonly current: ResourceView | undefined;
   /** False if the record already contains this version. */
   readonly isNeeded: boolean;
+  /** Set if it repeats a version that somebody has changed since, so that the response differs from it. */
+  readonly isRepeat?: true;
 }
 
 export interface WritePlan {
@@ -95,10 +98,8 @@ export class WritePlanner {
     const planned = new Map<WriteNode, PlannedWrite[]>();
     for (const [node, homes] of this.#homes) {
       const charts = await this.#records.charts([...homes]);
-      planned.set(
-        node,
-        [...homes].map((patient) => this.#planOne(node, patient, charts.get(patient))),
-      );
+      const writes = [...homes].map((patient) => this.#planOne(node, patient, charts.get(patient)));
+      planned.set(node, await Promise.all(writes.map((one) => keepingEdits(this.#records, node.draft, one))));
     }
     const results = new Map<ResourceDraft, PlannedWrite>();
     for (const [draft, node] of nodes) {
