@@ -5,6 +5,7 @@
 import { objectsOf, referencesIn, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { ChartDraft, type PatientMessage } from '#client/clinical/hl7';
 import {
+  editIn,
   isMaintainedHere,
   RecordSet,
   TERMS,
@@ -55,13 +56,18 @@ export async function planOnChart<T>(
     types: isKnown ? ['DiagnosticReport'] : [],
   };
   for (;;) {
-    const chart = await new RecordSet(repository, { ...caller, part }).chart(patient);
+    const records = new RecordSet(repository, { ...caller, part });
+    const chart = await records.chart(patient);
     // Without the earlier versions, a late result could replace its own correction.
     if (!chart?.isComplete && !chart?.lacksOnlyReadings) throw new Hold('record-incomplete');
     const stored = new Map([...chart.byKey].map(([key, { resource }]) => [key, resource]));
     const drafts: WatchedDraft[] = [];
     const draftOn: DraftOn = (resources) => {
       const draft = new WatchedDraft(`Patient/${patient}`, resources, duplicates);
+      draft.editOf = (key) => {
+        const view = chart.byKey.get(key);
+        return view && editIn(records, view);
+      };
       drafts.push(draft);
       return draft;
     };

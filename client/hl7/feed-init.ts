@@ -38,6 +38,7 @@ export const teamOfWard = (wards: Wards | undefined, ward: string): string | und
 
 /** An error's text could quote a message, so only its code is logged. */
 export function codeOf(error: unknown): string {
+  if (error instanceof FhirError && error.cause !== undefined) return codeOf(error.cause);
   if (error instanceof FhirError)
     return [error.status, error.issues[0]?.code, error.issues[0]?.expression].join(' ').trim();
   if (error instanceof ClientError) return error.api?.code ?? error.code;

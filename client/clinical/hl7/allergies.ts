@@ -3,7 +3,8 @@
  * not say that an allergy has ended. Only IAM can say so, and only about an allergy that the same facility sent.
  */
 import { at, lookupOwn, objectsOf, type JsonObject, type Resource } from '../resource.ts';
-import { isEqual, type ChartDraft } from './chart-draft.ts';
+import { judgeArrival } from '../identity/source-version.ts';
+import { isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
 import {
   commentOf,
   compact,
@@ -126,8 +127,8 @@ function reactionOf(al1: Segment): JsonObject {
 }
 
 /**
- * Applies one allergy. Every ADT message repeats the whole list, so a clinician's edit or refutation is
- * overridden only by a new reaction.
+ * Applies one allergy. Every ADT message repeats the whole list, so only a new reaction or a removal is news. If that
+ * would undo a clinician's change, it becomes a second entry, which the sender's later messages update.
  */
 export function applyAllergy(
   draft: ChartDraft,
@@ -137,29 +138,49 @@ export function applyAllergy(
 ): void {
   const id = draft.idOf('AllergyIntolerance', key);
   const isRemoval = elements['clinicalStatus'] !== undefined;
-  const stored =
+  const first =
     draft.get(`AllergyIntolerance/${id}`) ?? (isRemoval ? findByNumber(draft, elements) : undefined);
+  const stored = first && sendersEntry(draft, first);
+  const edit = stored && draft.editOf(keyOf(stored));
   const sent = { url: SENT_URL, valueString: isRemoval ? ENDED : derivedId(elements) };
-  const extensions = objectsOf(stored?.['extension']);
-  const before = extensions.find(({ url }) => url === SENT_URL)?.['valueString'];
+  // A clinician's program may have dropped the extension.
+  const before = [...(edit?.earlier ?? []), stored]
+    .flatMap((version) => objectsOf(version?.['extension']))
+    .findLast(({ url }) => url === SENT_URL)?.['valueString'];
   const isNews = isRemoval || before === ENDED || elements['reaction'] !== undefined;
-  const note = withNotes(stored?.['note'], comments);
   if (stored !== undefined && (before === sent.valueString || !isNews)) {
+    const note = withNotes(stored['note'], comments);
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
     return;
   }
-  draft.put({
+  const versionOf = (base: JsonObject | undefined): Resource => ({
     resourceType: 'AllergyIntolerance',
     id,
     patient: { reference: draft.subject },
     recordedDate: recorded,
-    ...stored,
+    ...base,
     clinicalStatus: statusConcept('clinical', 'active'),
     verificationStatus: undefined,
     ...elements,
-    note,
-    extension: [...extensions.filter(({ url }) => url !== SENT_URL), sent],
+    note: withNotes(base?.['note'], comments),
+    extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],
   });
+  const next = versionOf(stored);
+  // The sender's new digest and comments take nothing from the clinician's version.
+  const judged = compact({ ...next, extension: stored?.['extension'], note: stored?.['note'] });
+  const undoes = edit !== undefined && judgeArrival(judged, edit) !== 'replaces';
+  draft.put(undoes ? versionOf({ id: secondId(next), meta: labelsOf(next) }) : next);
+}
+
+const secondId = ({ id }: Resource): string => derivedId(id, 'beside');
+
+/** A second entry is as restricted as the first. */
+const labelsOf = (resource: Resource): JsonObject => ({ security: at(resource, 'meta', 'security') });
+
+/** The entry that the sender updates: the last one that was put beside a clinician's version. */
+function sendersEntry(draft: ChartDraft, entry: Resource): Resource {
+  const second = draft.get(`AllergyIntolerance/${secondId(entry)}`);
+  return second ? sendersEntry(draft, second) : entry;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { CodedError } from '#base';
+import type { ClinicianEdit } from '../identity/source-version.ts';
 import { isObject, type Resource } from '../resource.ts';
 import { compact, derivedId } from './datatypes.ts';
 
@@ -40,6 +41,8 @@ export class ChartDraft {
   /** The key of the Patient. */
   readonly subject: string;
   readonly changes = new Map<string, Resource>();
+  /** Finds a clinician's change to a stored entry. A file import needs none, because its versions replace nothing. */
+  editOf: (key: string) => ClinicianEdit | undefined = () => undefined;
   readonly #stored: ReadonlyMap<string, Resource>;
   readonly #duplicates: readonly string[];
 
