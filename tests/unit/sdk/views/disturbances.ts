@@ -23,10 +23,15 @@ type Disturbance = (
   step: number,
 ) => Promise<Outcome>;
 
-function submit(clinic: Clinic, { kind, by }: Event, before: StoredEntry | undefined): Submission {
-  const next = before ? { ...before, by, word: newWord() } : newEntry(kind, by);
+function submit(
+  clinic: Clinic,
+  { kind, by, editor = by }: Event,
+  before: StoredEntry | undefined,
+): Submission {
+  const date = new Date(clinic.world.now).toISOString();
+  const next = { ...(before ? { ...before, by: editor, word: newWord() } : newEntry(kind, editor)), date };
   clinic.written.set(next.word, next);
-  return { before, next, date: new Date(clinic.world.now).toISOString(), key: next.word };
+  return { before, next, date, key: next.word };
 }
 
 function apply(entries: readonly Entry[], { effect }: Event, submission: Submission): Entry[] {

@@ -15,6 +15,8 @@ export interface Entry {
   readonly word: string;
   /** Who wrote this version, as the events call her. */
   readonly by: string;
+  /** When it was submitted, unless it belongs to the scene. */
+  readonly date?: string;
   readonly isEnded: boolean;
   readonly isWithheld: boolean;
 }

@@ -20,11 +20,6 @@ interface SilentCase {
 
 /** Where readers are known to be wrong without saying so. A case that no longer occurs fails the test. */
 const SILENT_CASES: readonly SilentCase[] = [
-  // An imported version does not name the one that it replaces, and alerts do not compare them.
-  {
-    rows: /^an import corrects result/,
-    readers: ["colleague's worklist", "ward's worklist", "doctor's worklist"],
-  },
   // A treating colleague cannot write extracts, or the notice that stands for them.
   {
     rows: /^the colleague (?:adds|corrects) structured letter/,
@@ -40,11 +35,12 @@ const CHOSEN = byTier(
     /^the colleague adds structured letter, undisturbed, long/,
     /^an import adds CDA letter, repeated after a reload, short/,
     /^the patient ends another share, cut off, short/,
+    /^an import corrects result, undisturbed, short/,
   ],
   [
     /undisturbed, short/,
     /^(?:the doctor corrects medicine|the colleague stops medicine|FHIR stops condition), in the next month, short/,
-    /^an import (?:corrects|stops) medicine, in the next month, short/,
+    /^an import (?:corrects result|corrects medicine|stops medicine), in the next month, short/,
     /^the colleague (?:adds allergy|adds structured letter|stops medicine), undisturbed, long/,
     /^the patient erases allergy, undisturbed, long/,
     /^the doctor (?:corrects medicine|adds plain letter), cut off, short/,

@@ -2,9 +2,10 @@
 import { toHex } from '#crypto';
 import type { Resource } from '#client/clinical';
 import { DAY_MS, type World } from '../../../sim/lifetimes/world.ts';
+import { hl7Time, openHospital } from '../support/hospital.ts';
 import { cdaFileOf, LISTS, RESOURCE_KINDS, resourceOf, type Entry, type Kind } from './entries.ts';
 import type { StoredEntry } from './reference.ts';
-import type { Tab } from './tab.ts';
+import { Tab } from './tab.ts';
 
 /** What an act is given. It is the same when the act is repeated. */
 export interface Submission {
@@ -14,6 +15,8 @@ export interface Submission {
   readonly next: Entry;
   readonly date: string;
   readonly key: string;
+  /** For a source: the date of the entry, if that is not when it is sent. */
+  readonly eventDate?: string;
 }
 
 export interface Actor {
@@ -27,6 +30,8 @@ export interface Event extends Actor {
   readonly by: string;
   readonly does: string;
   readonly kind: Kind;
+  /** Who counts as the writer of the new version, so that only the right events continue with it. Default: `by`. */
+  readonly editor?: string;
   /** Whether to ask the readers of other kinds of entry too, whom it must not cost a gap. */
   readonly concernsAll?: true;
   /** The event that first adds the entry. */
@@ -38,9 +43,15 @@ export interface Event extends Actor {
   readonly effect: (now: Entry | undefined, submission: Submission) => Entry | undefined;
 }
 
+type Sent = readonly [Entry, Submission];
+
 interface Writer extends Actor {
   /** Stores a first or a later version. */
   readonly write: (tab: Tab, entry: Entry, submission: Submission) => Promise<unknown>;
+  /** Default: all kinds that are resources. */
+  readonly kinds?: readonly Kind[];
+  /** Sends versions over one connection or in one export. Default: one `write` after the other. */
+  readonly writeBoth?: (tab: Tab, newer: Sent, older: Sent) => Promise<unknown>;
 }
 
 /** Uses the pages' forms for the lists, and otherwise the calls behind them. */
@@ -89,22 +100,60 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   'an import': {
     who: 'nurse',
     isProgram: true,
-    write: ({ chart, world }, entry, { date }) =>
+    write: ({ chart, world }, entry, { date, eventDate = date }) =>
       chart.import(
         entry.kind === 'CDA letter'
           ? cdaFileOf(entry, date)
-          : exportOf(resourceOf(entry, world.patient, date), date),
+          : exportOf(resourceOf(entry, world.patient, eventDate), date),
       ),
   },
   FHIR: {
     who: 'alice',
     isProgram: true,
-    async write({ fhir, world }, entry, { date }) {
-      const { status, text } = await fhir.put(resourceOf(entry, world.patient, date));
+    async write({ fhir, world }, entry, { date, eventDate = date }) {
+      const { status, text } = await fhir.put(resourceOf(entry, world.patient, eventDate));
       if (status >= 300) throw new Error(`${status} ${text}`);
     },
+    // The server numbers the versions itself, so a late one is known by the version that its sender had read.
+    async writeBoth({ fhir, world }, ...versions) {
+      const [newer, older] = versions.map(([entry, { date }]) => resourceOf(entry, world.patient, date));
+      const address = `${newer!.resourceType}/${newer!['id'] as string}`;
+      const headers = { 'if-match': (await fhir.get(address)).headers['etag']! };
+      confirm((await fhir.call('PUT', address, { body: newer, headers })).status === 200);
+      confirm((await fhir.call('PUT', address, { body: older, headers })).status === 412);
+    },
+  },
+  HL7: {
+    who: 'nurse',
+    isProgram: true,
+    kinds: ['allergy', 'result'],
+    async write({ client, world }, { kind, name, word }, { before, date, eventDate = date }) {
+      await using hospital = await openHospital(client, world.patient);
+      if (kind === 'allergy') return await hospital.send('ADT^A08', date, `AL1|1|DA|${name}||${word}`);
+      const status = before ? 'C' : 'F';
+      const order = `OBR|1||${name}|${name}^${name}|||${hl7Time(eventDate)}${'|'.repeat(15)}${hl7Time(date)}|||${status}`;
+      await hospital.send('ORU^R01', date, order, `OBX|1|ST|${name}^${name}||${word}|||AA|||${status}`);
+    },
+  },
+  'a pull': {
+    who: 'nurse',
+    isProgram: true,
+    kinds: ['medicine', 'result'],
+    write: (tab, ...version) => pull(tab, version),
+    writeBoth: pull,
   },
 };
+
+async function pull({ client, world }: Tab, ...versions: Sent[]): Promise<void> {
+  await using hospital = await openHospital(client, world.patient);
+  const { problems } = await hospital.pull(
+    versions.map(([entry, { date, eventDate = date }]) => ({
+      ...resourceOf(entry, world.patient, eventDate),
+      meta: { lastUpdated: date },
+    })),
+  );
+  confirm(problems.length === 0);
+}
 
 const stopped = ({ before }: Submission): Entry => ({ ...before!, isEnded: true });
 
@@ -130,7 +179,60 @@ function writes(by: string, kind: Kind): Event[] {
     act: (tab, submission) => write(tab, stopped(submission), submission),
     effect: (now, submission) => now && { ...stopped(submission), isWithheld: now.isWithheld },
   };
-  return LISTS.includes(kind) ? [add, correct, stop] : [add, correct];
+  // An AL1 segment cannot end an allergy.
+  return LISTS.includes(kind) && by !== 'HL7' ? [add, correct, stop] : [add, correct];
+}
+
+const earlier = (date: string, ms: number): string => new Date(Date.parse(date) - ms).toISOString();
+
+/** What a source does besides correcting an entry: it resends one, redates one, and sends versions out of order. */
+function sourceEvents(by: string): Event[] {
+  const { write, writeBoth } = WRITERS[by]!;
+  const [result, listed] = (['result', by === 'HL7' ? 'allergy' : 'medicine'] as const).map(
+    (kind) => writes(by, kind)[1]!,
+  );
+  const resend: Event['act'] = (tab, { before, ...rest }) =>
+    write(tab, before!, { ...rest, before: undefined, date: before!.date! });
+  /** The entry that it changes has only the version that the source sent first. */
+  const first = (event: Event): Event => ({
+    ...event,
+    follows: { ...event.follows!, by: `${by}, at first` },
+  });
+  // An HL7 correction may move a specimen's time by a few days.
+  const misdatedMs = (by === 'HL7' ? 1 : 40) * DAY_MS;
+  return [
+    { ...first(result!), does: 'resends result', act: resend, effect: (now) => now },
+    {
+      ...first(listed!),
+      does: `resends ${listed!.kind} that the doctor has corrected`,
+      editor: 'the doctor',
+      async act(tab, submission) {
+        await using doctor = new Tab(tab.world, 'alice');
+        await writeOnPages(doctor, submission.next, submission);
+        await resend(tab, submission);
+      },
+    },
+    {
+      ...result!,
+      does: 'redates result',
+      follows: {
+        ...result!.follows!,
+        by: `${by}, misdated`,
+        act: (tab, one) => write(tab, one.next, { ...one, eventDate: earlier(one.date, misdatedMs) }),
+      },
+    },
+    ...[result!, listed!].map((correct) => ({
+      ...correct,
+      does: `sends ${correct.kind} out of order`,
+      async act(tab: Tab, submission: Submission) {
+        const newer: Sent = [submission.next, submission];
+        const older: Sent = [submission.before!, { ...submission, date: earlier(submission.date, 2_000) }];
+        if (writeBoth) return await writeBoth(tab, newer, older);
+        await write(tab, ...newer);
+        return await write(tab, ...older);
+      },
+    })),
+  ];
 }
 
 const withholds = (by: string, follows: Event): Event => ({
@@ -177,7 +279,10 @@ const endsShare: Event = {
 const importsCda = writes('an import', 'CDA letter')[0]!;
 
 export const EVENTS: readonly Event[] = [
-  ...Object.keys(WRITERS).flatMap((by) => RESOURCE_KINDS.flatMap((kind) => writes(by, kind))),
+  ...Object.entries(WRITERS).flatMap(([by, { kinds = RESOURCE_KINDS }]) =>
+    kinds.flatMap((kind) => writes(by, kind)),
+  ),
+  ...['an import', 'FHIR', 'HL7', 'a pull'].flatMap(sourceEvents),
   ...RESOURCE_KINDS.map((kind) => erases(writes('the doctor', kind)[0]!)),
   ...RESOURCE_KINDS.map((kind) => withholds('the patient', writes('the doctor', kind)[0]!)),
   withholds('the doctor', writes('an import', 'medicine')[0]!),

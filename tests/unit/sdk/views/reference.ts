@@ -25,16 +25,14 @@ export async function readWholeChart(
     .map(({ hit, origin, resource }) => ({ hit, origin, resource: parseResource(resource) }))
     // The emergency summary is a copy.
     .filter(({ resource }) => resource.resourceType !== 'Bundle');
-  // An imported version does not name the one that it replaces. The test imports them in order.
-  const isImportedAgain = ({ resource }: (typeof opened)[number], i: number): boolean =>
-    opened
-      .slice(i + 1)
-      .some(
-        ({ origin, resource: later }) =>
-          origin && later['id'] === resource['id'] && versionOf(later) > versionOf(resource),
-      );
+  // An imported version does not name the one that it replaces. The test numbers them.
+  const isImportedAgain = ({ resource }: (typeof opened)[number]): boolean =>
+    opened.some(
+      ({ origin, resource: other }) =>
+        origin && other['id'] === resource['id'] && versionOf(other) > versionOf(resource),
+    );
   return opened
-    .filter((record, i) => record.hit.amendedBy === null && !isImportedAgain(record, i))
+    .filter((record) => record.hit.amendedBy === null && !isImportedAgain(record))
     .flatMap(({ hit, resource }) =>
       versionsIn(resource).map((version) => ({
         ...written.get(version.word)!,
