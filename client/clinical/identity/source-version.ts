@@ -24,8 +24,8 @@ export interface ClinicianEdit {
  */
 type Arrival = 'replaces' | 'repeats' | 'conflicts';
 
-/** Elements that servers and readers set themselves. */
-const DERIVED = ['id', 'meta', 'text', 'reportedBoolean'];
+/** Elements that say nothing clinical, or that servers and readers set themselves. */
+const DERIVED = ['id', 'meta', 'text', 'language', 'reportedBoolean'];
 const TAKEN = /^(?:active|intended|draft|unknown|on-hold)$/;
 const STOPPED = /^(?:stopped|completed|cancelled|not-taken|on-hold)$/;
 const WITHDRAWN = /^(?:entered-in-error|refuted|resolved|inactive|remission)$/;
@@ -35,7 +35,9 @@ export function judgeArrival(arriving: Resource, edit: ClinicianEdit, mayHaveRea
   const { current, elements, sent, earlier } = edit;
   const isChanged = (name: string): boolean => elements?.includes(name) ?? true;
   const undoes = (name: string): boolean =>
-    !mayHaveRead || earlier.some((before) => putsBack(arriving[name], before[name], current[name]));
+    !mayHaveRead ||
+    earlier.length === 0 ||
+    earlier.some((before) => putsBack(arriving[name], before[name], current[name]));
   const withdraws = !mayHaveRead && isWithdrawn(arriving) && !isWithdrawn(current);
   if (!withdraws && !differingElements(arriving, current).filter(isChanged).some(undoes)) return 'replaces';
   if (sent.includes(contentDigest(arriving))) return 'repeats';

@@ -117,7 +117,8 @@ interface Arrival {
 /** Undefined unless `version` comes from a source, and `current` has a change that the source must not undo. */
 function arrivalOf(version: Resource, current: Resource): Arrival | undefined {
   const isSent = authorshipOf(version)?.isImported === true || editNoteOf(version)?.elements.length === 0;
-  if (!isSent || !authorshipOf(version) || yieldsTo(current, version)) return undefined;
+  if (!isSent || !authorshipOf(version) || isForeignTo(version, current)) return undefined;
+  if (yieldsTo(current, version) || yieldsTo(version, current)) return undefined;
   // An export of another chart carries that chart's edits, and its next export may replace them.
   if (!isLocalEdit(current) && !(hasChange(current) && !hasChange(version))) return undefined;
   const note = editNoteOf(current);
@@ -160,8 +161,11 @@ const settles = (struck: Resource, other: Resource): boolean =>
 export function followsEdited(version: Resource, edited: Resource): boolean {
   const note = editNoteOf(edited);
   if (note === undefined) return versionOf(edited) > 0 && versionOf(version) > versionOf(edited);
-  const arrivedMs = (authorshipOf(version)?.timeMs ?? Infinity) - (authorshipOf(edited)?.timeMs ?? 0);
-  return (writtenMs(version) - note.timeMs || versionOf(version) - note.version || arrivedMs) >= 0;
+  const [timeMs, number] = [writtenMs(version), versionOf(version)];
+  if (timeMs + number + note.timeMs + note.version > 0)
+    return (timeMs - note.timeMs || number - note.version) > 0;
+  // The source neither dates nor numbers its versions.
+  return (authorshipOf(version)?.timeMs ?? Infinity) >= (authorshipOf(edited)?.timeMs ?? 0);
 }
 
 /** Parses `Origin.edit`. */

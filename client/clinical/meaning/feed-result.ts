@@ -23,9 +23,7 @@ export const isDeviceReading = (resource: JsonObject): boolean =>
 
 /** Whether a value came in an HL7 message, through the FHIR server, or by any route with a local code. */
 export const isFromFeed = (resource: JsonObject, part = resource): boolean =>
-  (isFromMessage(resource) ||
-    localCodesOf(part).length > 0 ||
-    objectsOf(at(resource, 'meta', 'tag')).some(({ system }) => system === SERVER_TAG_SYSTEM)) &&
+  (isFromMessage(resource) || localCodesOf(part).length > 0 || hasServerTag(resource)) &&
   !isDeviceReading(resource);
 
 /** Identifies a test as its sender does. The name counts too, because senders reuse codes. */
@@ -64,7 +62,13 @@ function indexMappings(resources: RecordContext['resources']): Map<string, Set<s
   return mappings;
 }
 
-/** Whether a FHIR server stored this version of a list entry. An edit copies the server's tags, but adds its own time. */
+const hasServerTag = (resource: JsonObject): boolean =>
+  objectsOf(at(resource, 'meta', 'tag')).some(({ system }) => system === SERVER_TAG_SYSTEM);
+
+/** Whether a list entry is an edit of one that a FHIR server stored. It has the server's tags, and a time of its own. */
+export const isEditOfServerWrite = (resource: JsonObject): boolean =>
+  hasServerTag(resource) && at(resource, 'meta', 'lastUpdated') !== undefined;
+
+/** Whether a FHIR server stored this version of a list entry. */
 export const isServerWrite = (resource: JsonObject): boolean =>
-  objectsOf(at(resource, 'meta', 'tag')).some(({ system }) => system === SERVER_TAG_SYSTEM) &&
-  at(resource, 'meta', 'lastUpdated') === undefined;
+  hasServerTag(resource) && !isEditOfServerWrite(resource);

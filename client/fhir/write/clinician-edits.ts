@@ -5,6 +5,7 @@ import {
   differingElements,
   findEdit,
   isByClinician,
+  isEditOfServerWrite,
   isListEntry,
   isServerWrite,
   judgeArrival,
@@ -39,7 +40,12 @@ export function editIn({ repository }: RecordSet, view: ResourceView): Clinician
     isSent: hit !== undefined && equalBytes(hit.writer, id) && isServerWrite(resource),
   }));
   // The source may restore what it has deleted itself.
-  return view.isDeleted && versions.at(-1)?.isSent ? undefined : findEdit(versions);
+  if (view.isDeleted && versions.at(-1)?.isSent) return undefined;
+  // The copy of an edited entry, such as one from a merged duplicate, comes without the versions before it.
+  const [first] = versions;
+  return first && isEditOfServerWrite(first.resource) && !versions.some(({ isSent }) => isSent)
+    ? { current: view.link(newestResource(view.kept)), elements: undefined, sent: [], earlier: [] }
+    : findEdit(versions);
 }
 
 /**

@@ -19,7 +19,6 @@ import {
 } from '#client/clinical';
 import {
   ClientError,
-  hadOtherVersion,
   isReplaced,
   mapPerClient,
   MEASUREMENT_CATEGORIES,
@@ -177,7 +176,7 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
   const records = cached.some(({ merges }) => merges)
     ? await chartOf(chart).records.open(available, chart.options)
     : cached;
-  await openVersions(chart, records.filter(hadOtherVersion));
+  await openVersions(chart, records);
   // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
   const context = await loadDisplayContext(chart, records);
   const vitals = latestVitals(seriesOf(records.map(toSeriesRecord), context));

@@ -205,7 +205,7 @@ async function writeCases() {
 
 /**
  * Imports a drug as active, imports it again as stopped, and then corrects it locally. The first imported
- * version must not reappear, and a third import replaces the correction.
+ * version must not reappear, and a third import replaces the correction unless a doctor made it.
  */
 async function correctImports() {
   for (const [writer, write] of Object.entries(CORRECTORS))
@@ -219,8 +219,9 @@ async function correctImports() {
       expected.ended.push(drug(last).name);
       // These two front ends write as the guardian and the patient, whose corrections appear alongside the
       // doctor's import.
-      if (last === 'corrected' && ['chart', 'upload'].includes(writer))
-        expected.ended.push(drug('corrected2').name);
+      const isByFamily = ['chart', 'upload'].includes(writer);
+      if (last === 'corrected' && isByFamily) expected.ended.push(drug('corrected2').name);
+      if (last === 'reimported' && !isByFamily) expected.ended.push(drug('corrected').name);
     }
 }
 

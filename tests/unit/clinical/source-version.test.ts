@@ -1,0 +1,133 @@
+import { expect, it } from 'vitest';
+import {
+  findEdit,
+  findVersions,
+  judgeArrival,
+  withAuthorship,
+  withEditNote,
+  withOrigin,
+  type AuthorKind,
+  type Resource,
+} from '#client/clinical';
+import { fc } from '../../seeded.ts';
+
+const allergy = (...reactions: string[]): Resource => ({
+  resourceType: 'AllergyIntolerance',
+  id: 'a',
+  code: { text: 'Cefalexin' },
+  reaction: reactions.map((text) => ({ manifestation: [{ text }] })),
+});
+const medicine = (status: string, value: unknown = 5): Resource => ({
+  resourceType: 'MedicationStatement',
+  status,
+  dosage: [{ doseAndRate: [{ doseQuantity: { value } }] }],
+});
+
+it.each([
+  [
+    'a reaction that the clinician added is dropped',
+    allergy('Rash'),
+    allergy('Rash', 'Shock'),
+    allergy('Rash', 'Itch'),
+    'conflicts',
+    'conflicts',
+  ],
+  [
+    'a reaction that she removed comes back',
+    allergy('Rash', 'Shock'),
+    allergy('Rash'),
+    allergy('Shock', 'Itch'),
+    'conflicts',
+    'conflicts',
+  ],
+  [
+    'her reaction is kept beside a new one',
+    allergy('Rash'),
+    allergy('Shock'),
+    allergy('Shock', 'Itch'),
+    'replaces',
+    'conflicts',
+  ],
+  [
+    'her allergy is resolved',
+    allergy('Rash'),
+    allergy('Shock'),
+    { ...allergy('Shock'), clinicalStatus: { coding: [{ code: 'resolved' }] } },
+    'replaces',
+    'conflicts',
+  ],
+  [
+    'a decimal is written with a trailing zero',
+    medicine('active'),
+    medicine('active', 2),
+    medicine('active', '5.0'),
+    'repeats',
+    'repeats',
+  ],
+  [
+    'a medicine that she paused is stopped',
+    medicine('active'),
+    medicine('on-hold'),
+    medicine('stopped', 4),
+    'replaces',
+    'replaces',
+  ],
+  [
+    'a medicine that she restarted is stopped again',
+    medicine('stopped'),
+    medicine('active'),
+    medicine('stopped', 4),
+    'conflicts',
+    'conflicts',
+  ],
+])('judges a version in which %s', (_, sent, edited, arriving, afterReading, unread) => {
+  const edit = findEdit([
+    { resource: sent, isSent: true },
+    { resource: edited, isSent: false },
+  ])!;
+  expect([judgeArrival(arriving, edit, true), judgeArrival(arriving, edit)]).toEqual([afterReading, unread]);
+});
+
+it("keeps a clinician's reaction current, whatever is imported and by whom", () => {
+  const origin = { server: 'https://east.example/fhir' };
+  const at = (minute: number): string => new Date(minute * 60_000).toISOString();
+  const first = { ...allergy('Rash'), meta: { versionId: '3', lastUpdated: at(3) } };
+  const imported = fc.record({
+    reaction: fc.constantFrom('Rash', 'Shock', 'Itch'),
+    version: fc.integer({ min: 1, max: 9 }),
+    kind: fc.constantFrom<AuthorKind>('doctor', 'staff', 'patient'),
+  });
+  fc.assert(
+    fc.property(fc.array(imported, { maxLength: 5 }), (imports) => {
+      const edited = { ...allergy('Shock'), meta: { versionId: '3', lastUpdated: at(6) } };
+      const all = [
+        withAuthorship(
+          withOrigin(edited, withEditNote(origin, { resource: first, isEdited: false }, edited)),
+          {
+            kind: 'doctor',
+            writer: 'w',
+            isImported: false,
+            record: 'edit',
+            timeMs: 1,
+            previous: 'first',
+          },
+        ),
+        ...imports.map(({ reaction, version, kind }, i) =>
+          withAuthorship(
+            withOrigin(
+              { ...allergy(reaction), meta: { versionId: String(version), lastUpdated: at(version) } },
+              origin,
+            ),
+            { kind, writer: kind, isImported: true, record: String(i), timeMs: 2 + i },
+          ),
+        ),
+      ];
+      const { superseded, corrections } = findVersions(all);
+      const current = all.filter((one) => !superseded.has(one) && !corrections.has(one));
+      const byClinicians = current.filter(
+        (one) => one === all[0] || imports[all.indexOf(one) - 1]?.kind !== 'patient',
+      );
+      expect(JSON.stringify(byClinicians)).toContain('Shock');
+    }),
+  );
+});
