@@ -187,7 +187,7 @@ describe('a later import of a result', () => {
     async (by) => {
       const k = potassium();
       await (by === 'old' ? old.alice : alice).import(k.file(4.44, 1));
-      const grant = await shareRecentMonths();
+      const [grant, record] = [await shareRecentMonths(), toHex((await k.entries(alice))[0]!.id)];
       const moved = by === 'old' ? {} : { code: loinc('2951-2', 'Sodium') };
       await alice.import(k.file(4.1, 2, { effectiveDateTime: ago(700), ...moved }));
       const bob = (await releasedClient('0.5.0', world, 'bob')).chart({ grant });
@@ -195,10 +195,9 @@ describe('a later import of a result', () => {
       expect(await k.values(alice, { text: 'potassium' })).not.toContain(4.44);
       await using tab = new Tab(world, 'carl');
       const { rows } = await tab.call('record.buildRecordList', { keywords: ['potassium'], count: 200 });
-      const stale = rows.filter(({ read }) => JSON.stringify(read?.value).includes('4.44'));
-      expect([stale.length > 0, stale.filter(({ read }) => !read?.struck)]).toEqual([true, []]);
-      expect(await tab.call('record.recordView', { record: stale[0]!.id })).not.toMatchObject({
-        newerVersion: '',
+      expect(rows.find(({ id }) => id === record)?.read?.struck).toBeTruthy();
+      expect(await tab.call('record.recordView', { record })).toMatchObject({
+        newerVersion: toHex((await k.entries(alice))[0]!.id),
       });
       expect(JSON.stringify((await tab.call('record.getLatestMeasurements')).results)).not.toContain('4.44');
     },

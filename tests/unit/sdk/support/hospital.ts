@@ -53,18 +53,16 @@ export async function openHospital(client: PhrClient, patient: Uint8Array) {
     onEvent() {},
   });
   const state = new PullState(':memory:', 'test');
-  const destination = new LocalServer(
-    'http://fhir.test/fhir',
-    async (address, { method = 'GET', body } = {}) => {
-      try {
-        const answer = await createRouterCaller(router)(method, address, { body: await body?.() });
-        return new Response(answer.body ? JSON.stringify(answer.body) : null, { status: answer.status });
-      } catch (error) {
-        if (!(error instanceof FhirError)) throw error;
-        return Response.json(operationOutcome(error.issues), { status: error.status });
-      }
-    },
-  );
+  const destination = new LocalServer('http://fhir.test/fhir', async (address, request) => {
+    const { method = 'GET', body } = { ...request };
+    try {
+      const answer = await createRouterCaller(router)(method, address, { body: await body?.() });
+      return new Response(answer.body ? JSON.stringify(answer.body) : null, { status: answer.status });
+    } catch (error) {
+      if (!(error instanceof FhirError)) throw error;
+      return Response.json(operationOutcome(error.issues), { status: error.status });
+    }
+  });
   return {
     ...fhir,
     router,
