@@ -3,7 +3,16 @@
  * its predecessor. Filing finds those with an id keyword itself, but a first import need not pay for that search.
  */
 import { toHex } from '#crypto';
-import { at, isListEntry, warningListOf, textOf, toR4, versionKeyOf, type Resource } from '#client/clinical';
+import {
+  at,
+  isListEntry,
+  LIST_CATEGORIES,
+  textOf,
+  toR4,
+  versionKeyOf,
+  warningListOf,
+  type Resource,
+} from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
@@ -30,8 +39,9 @@ export class EarlierVersions {
   readonly #options: CallOptions;
   /** The results of searches. An import adds no untagged record that could be a version, so they stay valid. */
   readonly #found = new Map<string, readonly Hit[]>();
-  /** The `versionKeyOf` each opened record, by hex id. */
-  readonly #keys = new Map<string, string | undefined>();
+  /** The hex ids of the untagged records that were opened, and those records by `versionKeyOf`. */
+  readonly #opened = new Set<string>();
+  readonly #byKey = new Map<string, Hit[]>();
   /** The id keywords of this import's resources so far. */
   readonly #seen = new Set<string>();
   #isFirstImport: boolean | undefined;
@@ -49,7 +59,9 @@ export class EarlierVersions {
       return resource && isFollowedImport(resource) && !isListEntry(resource) ? { record, resource } : [];
     });
     if (events.length === 0) return undefined;
-    this.#isFirstImport ??= (await this.#search({ anyOf: [TAGGED_KEYWORD] })).length === 0;
+    this.#isFirstImport ??= (await this.#search({ anyOf: [TAGGED_KEYWORD] })).every(({ compartment }) =>
+      LIST_CATEGORIES.includes(compartment.category),
+    );
     // Earlier releases gave the id keyword to directives and alerts, whose end may have little more than its id.
     const ids = (this.#isFirstImport ? events : []).flatMap(({ record, resource }) =>
       record.category === 'other' || warningListOf(resource) ? [] : (idKeywordOf(resource) ?? []),
@@ -66,10 +78,12 @@ export class EarlierVersions {
       .filter(({ limit }) => limit > 0);
     const versions: Hit[] = [];
     for (const { record, resource, limit } of later.toSorted((a, b) => b.limit - a.limit)) {
-      const [key, candidates] = [versionKeyOf(resource), await this.#candidates(record, resource)];
-      const fresh = candidates.filter(({ recordId }) => !this.#keys.has(toHex(recordId)));
-      await this.#open(fresh.slice(0, Math.max(0, limit - this.#keys.size)));
-      versions.push(...candidates.filter(({ recordId }) => key && this.#keys.get(toHex(recordId)) === key));
+      const room = limit - this.#opened.size;
+      const candidates = room > 0 ? await this.#candidates(record, resource) : [];
+      await this.#open(
+        candidates.filter(({ recordId }) => !this.#opened.has(toHex(recordId))).slice(0, room),
+      );
+      versions.push(...(this.#byKey.get(versionKeyOf(resource) ?? '') ?? []));
     }
     return versions;
   }
@@ -107,11 +121,12 @@ export class EarlierVersions {
   /** Bypasses the chart's cache, whose records all have an audit line. */
   async #open(hits: readonly Hit[]): Promise<void> {
     if (hits.length === 0) return;
-    for (const { recordId } of hits) this.#keys.set(toHex(recordId), undefined);
+    for (const { recordId } of hits) this.#opened.add(toHex(recordId));
     try {
       for (const record of (await this.#chart.source.open(hits, this.#options, true)).records) {
         const resource = parseRecordResource(record);
-        this.#keys.set(toHex(record.hit.recordId), resource && versionKeyOf(resource));
+        const key = resource && versionKeyOf(resource);
+        if (key) this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), record.hit]);
       }
     } catch (error) {
       // Somebody else's malformed record must not stop an import.
