@@ -237,6 +237,12 @@ const SCALE_2_TARGET = {
   detailString: '88–92 %',
 };
 
+/**
+ * The start of the code of a target that lets a measure's brief episodes settle. A second target with the measure's own LOINC
+ * code would make earlier releases drop both of its limits.
+ */
+const SETTLING_CODE = 'settle-brief-episodes/';
+
 /** The category and month under which a patient's own limits are filed, and the keyword that finds them. */
 export const LIMITS_RECORD = {
   category: 'vital-signs',
@@ -260,7 +266,12 @@ export function areValidLimits(limits: PatientLimits): boolean {
 /** A patient's own limits as a FHIR Goal with one target for each measure. */
 export function limitsResource(
   limits: PatientLimits,
-  init: { subject: string; timeMs: number; saturationScale?: 1 | 2 | undefined },
+  init: {
+    subject: string;
+    timeMs: number;
+    saturationScale?: 1 | 2 | undefined;
+    settling?: readonly string[] | undefined;
+  },
 ): Resource {
   const target: object[] = URGENT_MEASURES.flatMap(({ code, display, ucum }) => {
     const range = lookupOwn(limits, code);
@@ -275,6 +286,11 @@ export function limitsResource(
     return [{ measure: { coding: [{ system: LOINC, code, display }] }, ...detail }];
   });
   if (init.saturationScale === 2) target.push(SCALE_2_TARGET);
+  for (const { code, display } of URGENT_MEASURES.filter((one) => init.settling?.includes(one.code)))
+    target.push({
+      measure: { coding: [{ system: LIMITS_CODING.system, code: SETTLING_CODE + code }], text: display },
+      detailString: 'Brief episodes that have ended go to Results to review',
+    });
   const written = new Date(init.timeMs).toISOString();
   return {
     resourceType: 'Goal',
@@ -309,6 +325,13 @@ export const saturationScaleIn = (limits: unknown): 2 | undefined =>
   objectsOf(at(limits, 'target')).some(({ measure }) => codingsOf(measure)[0]?.code === SCALE_2_CODE)
     ? 2
     : undefined;
+
+/** The codes of the measures whose brief episodes a limits resource lets settle. */
+export const settlingIn = (limits: unknown): string[] =>
+  objectsOf(at(limits, 'target')).flatMap(({ measure }) => {
+    const code = codingsOf(measure)[0]?.code ?? '';
+    return code.startsWith(SETTLING_CODE) ? code.slice(SETTLING_CODE.length) : [];
+  });
 
 export const isLimitsResource = (resource: unknown): boolean =>
   at(resource, 'resourceType') === 'Goal' &&
