@@ -67,10 +67,21 @@ export async function applyDecisions(
     // Without the keys, the limits would read as the defaults.
     if ((await client.care.standing(duplicate, options)).scope !== 'full')
       throw errorFor('compartment-locked');
-    const { limits, silenceHours, saturationScale } = await client.alerts.limits(duplicate, options);
+    const {
+      limits,
+      silenceHours,
+      isSilenceChosen,
+      saturationScale,
+      settling = [],
+    } = await client.alerts.limits(duplicate, options);
     await client.alerts.setLimits(
       current,
-      { limits, silenceHours, ...(saturationScale && { saturationScale }) },
+      {
+        limits,
+        settling,
+        silenceHours: isSilenceChosen ? silenceHours : null,
+        ...(saturationScale && { saturationScale }),
+      },
       options,
     );
   }

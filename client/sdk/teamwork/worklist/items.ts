@@ -1,6 +1,7 @@
 /** The worklist as applications see it. */
 import type { Phrase, Resource } from '#client/clinical';
 import type { PatientName } from '../teams/patient-name.ts';
+import type { AlertEpisode } from '../../writing/alerts/alert-list.ts';
 import type { TaskItem } from './tasks/items.ts';
 
 /** A patient, and the reason why she is on this clinician's worklist. */
@@ -29,10 +30,10 @@ interface Acknowledgeable extends WorkItemBase {
   readonly mayAcknowledge: boolean;
 }
 
-/** A run of urgent values of one kind. */
+/** The urgent values of one measure on one side of its limits. */
 interface UrgentValue extends Acknowledgeable {
   readonly kind: 'urgent-value';
-  /** The worst value, as an Observation, and its record. */
+  /** The worst value as an Observation, and the worst of the `records`. With `episodes`, both are those of the newest. */
   readonly resource: Resource;
   readonly record: Uint8Array;
   /** When the first and the last of the `records` were written. */
@@ -40,6 +41,8 @@ interface UrgentValue extends Acknowledgeable {
   readonly lastMs: number;
   /** The value has been corrected or withdrawn since. */
   readonly isCorrected: boolean;
+  /** A vital sign's episodes, newest first. Acknowledging closes them all, and `text` names them all. */
+  readonly episodes: readonly AlertEpisode[];
 }
 
 /** An urgent value that was announced to the nodes, and that this clinician cannot open. */
@@ -48,20 +51,26 @@ interface HiddenValue extends WorkItemBase {
   readonly reason: 'no-keys' | 'not-shared' | 'unread';
 }
 
-/** One patient's results that are out of range or were not checked. They have not been opened. */
+/** One patient's results that are out of range or were not checked. Only the `episodes` have been opened. */
 interface Results extends Acknowledgeable {
   readonly kind: 'results';
   readonly categories: readonly string[];
+  /** The brief episodes among them, which have ended; see `alerts.setLimits`. */
+  readonly episodes: readonly AlertEpisode[];
   /** The shares that hold them, if they are read through shares. */
   readonly grants: readonly Uint8Array[];
   /** When the newest was written. */
   readonly lastMs: number;
 }
 
-/** A device that has never sent has no `records` to acknowledge. It is listed until it sends or is disconnected. */
+/**
+ * `timeMs` is that of the device's last reading. There are no `records` to acknowledge while that reading waits for review, or if
+ * the device has never sent. The latter is listed until it sends or is disconnected.
+ */
 interface DeviceSilence extends Acknowledgeable {
   readonly kind: 'silent-device';
   readonly device: Uint8Array;
+  readonly hasSent: boolean;
 }
 
 /** An appointment from yesterday on, in the current month or one that begins within two days. */

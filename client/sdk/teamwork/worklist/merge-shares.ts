@@ -31,6 +31,12 @@ function absorb(first: ListedScan, later: ListedScan): void {
     const same = first.alerts.find(({ id, json }) => id === alert.id && json === alert.json);
     if (same === undefined) return true;
     same.records = union(same.records, alert.records);
+    // The row must show every episode that its records close.
+    const added = alert.episodes.filter(
+      ({ worstMs }) => !same.episodes.some((one) => one.worstMs === worstMs),
+    );
+    same.episodes = [...same.episodes, ...added];
+    same.isSettled &&= alert.isSettled;
     same.firstMs = Math.min(same.firstMs, alert.firstMs);
     same.lastMs = Math.max(same.lastMs, alert.lastMs);
     return false;

@@ -9,6 +9,8 @@ import {
   withOrigin,
   type Resource,
 } from '#client/clinical';
+import type { AlertEpisode } from '../../writing/alerts/alert-list.ts';
+import { episodeDetails, episodeText } from './episode-text.ts';
 import type { HiddenAlert } from './hidden-alerts.ts';
 import type { WorkItem } from './items.ts';
 import type { ListedScan } from './merge-shares.ts';
@@ -33,22 +35,30 @@ export function scannedWork(
 
 const toIds = (ids: readonly string[]): Uint8Array[] => ids.map((id) => fromHex(id));
 
+const episodesIn = ({ episodes }: ListedScan['alerts'][number]): AlertEpisode[] =>
+  episodes.map(({ json }) => JSON.parse(json) as AlertEpisode);
+
 const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
-  scan.alerts.map(({ id, json, origin, records, ...alert }) => {
+  scan.alerts.flatMap((stored): WorkItem | [] => {
+    const { id, json, origin, records, isSettled, ...alert } = stored;
+    if (isSettled) return [];
+    const episodes = episodesIn(stored);
     const resource = withOrigin(JSON.parse(json) as Resource, origin);
     const display = displayResource(resource, createRecordContext([resource], { nowMs }));
     const line =
       resource['code'] === undefined
         ? 'An urgent value that could not be read'
         : renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES);
-    // One record can hold several urgent values.
-    const digest = toHex(sha256(utf8(json)).subarray(0, 8));
+    // One record can hold several urgent values. A further reading of the same value is nothing new, but a further episode is.
+    const content = episodes.length === 0 ? json : JSON.stringify({ ...resource, effectiveDateTime: null });
+    const digest = toHex(sha256(utf8(`${content}/${episodes.length}`)).subarray(0, 8));
     return {
       ...subjectOf(scan),
       ...alert,
       kind: 'urgent-value',
       id: `urgent-value/${id}/${digest}`,
-      text: alert.isCorrected ? `${line} (corrected since)` : line,
+      text: [alert.isCorrected ? `${line} (corrected since)` : line, ...episodeDetails(episodes)].join('; '),
+      episodes,
       isUrgent: true,
       resource,
       record: fromHex(id),
@@ -68,32 +78,50 @@ const hiddenValue = ({ timeMs, reason, ...chart }: HiddenAlert): WorkItem => ({
 });
 
 function results({ review, ...chart }: ListedScan): WorkItem | [] {
-  if (review === null) return [];
-  const { records, categories, oldestMs, newestMs } = review;
+  const settled = chart.alerts.filter(({ isSettled }) => isSettled);
+  const parts = [
+    ...(review === null ? [] : [review]),
+    ...settled.map(({ records, firstMs, lastMs }) => ({
+      records,
+      categories: ['vital-signs'],
+      oldestMs: firstMs,
+      newestMs: lastMs,
+    })),
+  ];
+  if (parts.length === 0) return [];
+  const records = [...new Set(parts.flatMap((part) => part.records))];
+  const newestMs = Math.max(...parts.map((part) => part.newestMs));
+  const episodes = settled.flatMap(episodesIn);
+  const count = (review?.records.length ?? 0) + episodes.length;
   return {
     ...subjectOf(chart),
     kind: 'results',
     id: `results/${chart.patient}/${newestMs}`,
-    text: `${records.length} ${records.length === 1 ? 'result' : 'results'} to review`,
-    timeMs: oldestMs,
+    text: [
+      `${count} ${count === 1 ? 'result' : 'results'} to review`,
+      ...episodes.map((one) => `brief episode: ${episodeText(one)}`),
+    ].join('; '),
+    timeMs: Math.min(...parts.map(({ oldestMs }) => oldestMs)),
     lastMs: newestMs,
     isUrgent: false,
     records: toIds(records),
-    categories,
+    categories: [...new Set(parts.flatMap(({ categories }) => categories))],
+    episodes,
     grants: toIds(chart.reviewGrants),
     mayAcknowledge: chart.mayAcknowledge,
   };
 }
 
 const silentDevices = (scan: ListedScan): WorkItem[] =>
-  scan.silent.map(({ device, record, lastMs }) => ({
+  scan.silent.map(({ device, hasSent, record, lastMs }) => ({
     ...subjectOf(scan),
     kind: 'silent-device',
     id: `silent-device/${device}/${lastMs}`,
-    text: record ? 'A device has stopped sending' : 'A device has sent nothing since it was connected',
+    text: hasSent ? 'A device has stopped sending' : 'A device has sent nothing since it was connected',
     timeMs: lastMs,
     isUrgent: false,
     device: fromHex(device),
+    hasSent,
     records: toIds(record ? [record] : []),
     mayAcknowledge: scan.mayAcknowledge && record !== undefined,
   }));

@@ -6,6 +6,9 @@ import {
   CATEGORIES,
   mayBeOtherPatient,
   urgentResults,
+  vitalSignOf,
+  type EpisodeState,
+  type MeasureFinding,
   type Resource,
   type UrgentResult,
 } from '#client/clinical';
@@ -19,6 +22,8 @@ import type { Hit, SearchResult } from '../../records/search/search.ts';
 import type { Sharing } from '../../records/sharing/sharing.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { SupersededHits } from '../../reading/entries/superseded-hits.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
+import type { AlertReaderParts } from './alert-reader.ts';
 import { joinNews2, storedNews2, type ScoredResult } from './news2-keyword.ts';
 
 /** Maximum number of records whose results are cached, so that refreshing a list opens only new records. */
@@ -27,6 +32,7 @@ const RESULTS_KEPT_MAX = 10_000;
 const RESULT_CATEGORIES = ['laboratory', 'vital-signs', 'imaging', 'survey', 'document', 'other'];
 const UNREADABLE: UrgentResult = {
   run: '',
+  findings: [],
   resource: { resourceType: 'Observation' },
   severity: 0,
   timeMs: undefined,
@@ -35,22 +41,60 @@ const UNREADABLE: UrgentResult = {
 /** The source of alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
 export type AlertSource = { readonly patient: Uint8Array } | { readonly grant: Uint8Array };
 
-/** One alert: a series of urgent values of the same kind. */
+/** A stretch in which one source's readings of a vital sign were beyond a limit. */
+export interface AlertEpisode {
+  readonly state: EpisodeState;
+  /** When the first and the last reading beyond the limit were measured. */
+  readonly startMs: number;
+  readonly endMs: number;
+  /** The worst reading as an Observation, and when it was measured. */
+  readonly worst: {
+    readonly resource: Resource;
+    readonly timeMs: number;
+    /** The hex id of the record that holds it. @internal */
+    readonly record: string;
+  };
+  /** The episode's last reading, which may be within the limit. */
+  readonly latest: AlertEpisode['worst'];
+  /** The longest time until a gateway alerts again, if the episode continues. */
+  readonly repeatMs?: number;
+}
+
+/** One alert: the urgent values of one measure on one side of its limits. */
 export interface Alert {
-  /** The worst value of the run, as an Observation. It has no code if the record could not be read. */
+  /**
+   * The worst value, as an Observation. If there are `episodes`, it is that of the newest one. It has no code if the record
+   * could not be read.
+   */
   readonly resource: Resource;
   /** When that value was measured. */
   readonly timeMs: number;
   /**
-   * The record that contains the worst value. If `isReplaced` is true of it, it has since been corrected
-   * or withdrawn, here or by a later import.
+   * The worst of the `hits`, or of those in the newest episode. If `isReplaced` is true of it, it has since been
+   * corrected or withdrawn, here or by a later import.
    */
   readonly hit: Hit;
-  /** All records of the run, oldest first; pass their ids to `acknowledge`. */
+  /** All the records that raised the alert, oldest first; pass their ids to `acknowledge`. */
   readonly hits: readonly Hit[];
   /** Who acknowledged it and when, by block time; null while it is open. */
   readonly acknowledgement: Acknowledgement | null;
+  /** The measures that are beyond a limit, as far as they are known. */
+  readonly findings: readonly MeasureFinding[];
+  /**
+   * The episodes of an open alert about a vital sign, newest first. Acknowledging `hits` closes them all, so show them all.
+   * Empty for other alerts, and for a single value that a person entered.
+   */
+  readonly episodes: readonly AlertEpisode[];
+  /** Whether its episodes were brief and have ended, and a doctor chose to have those listed for review; see `setLimits`. */
+  readonly isSettled: boolean;
 }
+
+/** One urgent result with its record. `stored` is set for a gateway's Observation, and for any series of samples. */
+interface StoredResult extends ScoredResult {
+  readonly stored?: { readonly resource: Resource; readonly keywords: readonly string[] } | undefined;
+}
+
+export type AlertedValue = StoredResult & Pick<Alert, 'hit' | 'acknowledgement'>;
 
 /** A list of alerts, newest first. An empty one means "none" only if it is `complete`. */
 export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
@@ -59,6 +103,8 @@ export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
   readonly unavailable?: readonly Hit[];
   /** Set if an alert came from a duplicate, so that undoing the merge changes it. @internal */
   readonly hasCopies?: true;
+  /** When the episodes can next change without a write. @internal */
+  readonly nextMs?: number;
 }
 
 /** Filters for `alerts.list`. */
@@ -71,23 +117,20 @@ export interface AlertQuery {
 
 export class AlertLister {
   readonly superseded: SupersededHits;
+  readonly #parts: AlertReaderParts;
   readonly #connection: Connection;
   readonly #records: Records;
   readonly #sharing: Sharing;
   /** Cached results, by hex record id. */
-  readonly #results = new Map<string, readonly ScoredResult[]>();
+  readonly #results = new Map<string, readonly StoredResult[]>();
   /** The originals of the cached records that were copied from a merged duplicate. */
   readonly #originals = new Map<string, Uint8Array>();
   /** The `merges` of the cached records that have any. */
   readonly #merges = new Map<string, readonly string[]>();
 
-  constructor(parts: {
-    connection: Connection;
-    records: Records;
-    sharing: Sharing;
-    superseded: SupersededHits;
-  }) {
+  constructor(parts: AlertReaderParts & { readonly superseded: SupersededHits }) {
     this.superseded = parts.superseded;
+    this.#parts = parts;
     this.#connection = parts.connection;
     this.#records = parts.records;
     this.#sharing = parts.sharing;
@@ -122,7 +165,7 @@ export class AlertLister {
         ),
       skippingUnavailable(options, unavailable),
     );
-    const resultsIn = (hit: Hit): readonly ScoredResult[] =>
+    const resultsIn = (hit: Hit): readonly StoredResult[] =>
       this.#results.get(toHex(hit.recordId)) ??
       (unavailable.includes(hit) ? [{ ...UNREADABLE, run: toHex(hit.recordId) }] : []);
     await Promise.all(
@@ -147,13 +190,7 @@ export class AlertLister {
       joinNews2(results),
       ({ run, hit, acknowledgement }) => `${run}/${isReplaced(hit)}/${acknowledgement?.timeMs}`,
     );
-    const alerts = [...runs.values()].map((run): Alert => {
-      const { resource, timeMs, hit, acknowledgement } = run.reduce((a, b) =>
-        b.severity >= a.severity ? b : a,
-      );
-      const hits = [...new Set(run.map((one) => one.hit))];
-      return { resource, timeMs: timeMs ?? hit.timeMs, hit, hits, acknowledgement };
-    });
+    const { alerts, nextMs } = await this.#alertsOf(query, [...runs.values()], options);
     const { complete, gap } = found;
     return {
       alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs),
@@ -161,7 +198,25 @@ export class AlertLister {
       ...(gap && { gap }),
       ...(unavailable.length > 0 && { unavailable }),
       ...(ids.some((id) => this.#merges.has(id)) && { hasCopies: true }),
+      ...(nextMs < Infinity && { nextMs }),
     };
+  }
+
+  async #alertsOf(
+    source: AlertSource,
+    rows: readonly (readonly AlertedValue[])[],
+    options: CallOptions,
+  ): Promise<{ alerts: Alert[]; nextMs: number }> {
+    const { traced = [], plain = [] } = Object.groupBy(rows, (row) =>
+      hasEpisodes(row) ? 'traced' : 'plain',
+    );
+    if (traced.length === 0) return { alerts: plain.map(byWorstValue), nextMs: Infinity };
+    const found = await import('./alert-episodes.ts')
+      .then(({ traceAlerts }) => traceAlerts(this.#parts, source, traced, options))
+      .catch(tolerateFailure(options));
+    // No failure may hide an alert, so without its episodes it is listed by its worst value.
+    const { alerts = traced.map(byWorstValue), nextMs = Infinity } = found ?? {};
+    return { alerts: [...plain.map(byWorstValue), ...alerts], nextMs };
   }
 
   async search(
@@ -224,11 +279,42 @@ export class AlertLister {
   }
 }
 
-function resultsOf(record: OpenedRecord): ScoredResult[] {
+/** Scores, laboratory results, corrected values and those that may be another patient's have no episodes. */
+const hasEpisodes = (row: readonly AlertedValue[]): boolean =>
+  row.every(
+    ({ run, hit, acknowledgement, stored }) =>
+      vitalSignOf(run.split('/')[0] ?? '') !== undefined &&
+      acknowledgement === null &&
+      !isReplaced(hit) &&
+      (row.length > 1 || stored !== undefined),
+  );
+
+function byWorstValue(row: readonly AlertedValue[]): Alert {
+  const { resource, timeMs, hit, acknowledgement, findings } = row.reduce((a, b) =>
+    b.severity >= a.severity ? b : a,
+  );
+  const hits = [...new Set(row.map((one) => one.hit))];
+  return {
+    resource,
+    timeMs: timeMs ?? hit.timeMs,
+    hit,
+    hits,
+    acknowledgement,
+    findings,
+    episodes: [],
+    isSettled: false,
+  };
+}
+
+function resultsOf(record: OpenedRecord): StoredResult[] {
   const resource = tryParseResource(record);
   const keywords = record.keywords.map(({ keyword }) => keyword);
   if (resource === undefined) return [UNREADABLE];
   const results = urgentResults(resource, keywords);
+  const isSeries =
+    resource.resourceType === 'Observation' &&
+    ('valueSampledData' in resource || keywords.some((one) => one.startsWith('day:')));
+  const stored = isSeries ? { resource, keywords } : undefined;
   // Another patient's value keeps its tag, and never represents a run of her own values.
   return mayBeOtherPatient(resource)
     ? results.map((one) => ({
@@ -236,5 +322,5 @@ function resultsOf(record: OpenedRecord): ScoredResult[] {
         run: `copy/${one.run}`,
         resource: { ...one.resource, meta: resource['meta'] },
       }))
-    : results.map((one) => ({ ...one, news2: storedNews2(record) }));
+    : results.map((one) => ({ ...one, stored, news2: storedNews2(record) }));
 }

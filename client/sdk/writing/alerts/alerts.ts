@@ -63,8 +63,8 @@ export class Alerts {
   }
 
   /**
-   * Lists the urgent values that no doctor has acknowledged, however old. A run of values of one kind is one alert. The records
-   * are opened, which is entered in the patient's audit log.
+   * Lists the urgent values that no doctor has acknowledged, however old. The values of one measure and side are one alert.
+   * Their records, and those around a device's episodes, are opened, which is entered in the patient's audit log.
    *
    * @example
    * const { alerts } = await doctor.alerts.list({ patient });
@@ -137,7 +137,8 @@ export class Alerts {
 
   /**
    * Lists the devices that sent vital signs and have stopped, and those that have sent nothing since their enrolment. A share
-   * does not show the latter. `nextMs` is when the lists can next change without a write.
+   * does not show the latter. Silence counts from the last reading, so a device's newest records may be opened. The lists do not
+   * change before `nextMs` without a write.
    */
   async silentDevices(source: AlertSource, options: CallOptions = {}): Promise<DeviceSilences> {
     const { findSilences } = await import('./silent-devices.ts').catch(throwUnreachable);
@@ -193,6 +194,10 @@ export class Alerts {
    * devices. A measure that is left out has the default for her age, and NEWS2 uses its first saturation scale
    * unless `saturationScale` is 2.
    *
+   * `silenceHours` and `settling` keep their values if they are left out. A `silenceHours` of null restores the defaults.
+   * `settling` takes the codes of an adult's pulse (`8867-4`) and glucose (`15074-8`): their brief episodes then go to the results
+   * to review once they have ended. No clinician has reviewed the bounds of a brief episode.
+   *
    * @example
    * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });
    * @throws ClientError `input-invalid`, `no-access`
@@ -201,7 +206,8 @@ export class Alerts {
     patient: Uint8Array,
     init: {
       readonly limits: PatientLimits;
-      readonly silenceHours?: number;
+      readonly silenceHours?: number | null;
+      readonly settling?: readonly string[];
       readonly saturationScale?: 1 | 2;
     },
     options: CallOptions = {},
