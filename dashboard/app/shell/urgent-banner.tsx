@@ -19,10 +19,12 @@ const VALUES_NAMED_MAX = 2;
 export function UrgentBanner() {
   const [all, path] = [urgentAlerts.value, currentPath.value];
   if (all.length === 0 || path === WORKLIST_PATH) return null;
-  // Offer the button only for single alerts. A group is acknowledged on the worklist, which shows all of its
-  // values.
+  // Offer the button only for single alerts. A group, or several episodes, are acknowledged on the worklist,
+  // which shows all of their values.
   const single = alertGroups.value.filter(({ length }) => length === 1).flat();
-  const here = single.find(({ alert }) => path.endsWith(`/records/${alert.id}`));
+  const here = single.find(
+    ({ alert }) => alert.episodes.length <= 1 && path.endsWith(`/records/${alert.id}`),
+  );
   const named =
     here === undefined
       ? all.filter(({ chart }) => path.startsWith(chartPath(chart))).slice(0, VALUES_NAMED_MAX)

@@ -2,6 +2,8 @@ import './alerts.css';
 import { useRef } from 'preact/hooks';
 import { SILENCE_HOURS_MAX } from '#consensus/ledger';
 import {
+  EPISODE_BOUNDS,
+  hasEpisodeBounds,
   unitText,
   URGENT_MEASURES,
   vitalSignOf,
@@ -11,6 +13,7 @@ import {
 } from '#client/clinical';
 import {
   Button,
+  CheckboxesField,
   CommitStatus,
   fieldErrorIf,
   Notice,
@@ -91,13 +94,17 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   const { defaults, own } = view;
   const form = useDraft<Typed>(`limits:${patient}`, {
     ...typedOf({ ...defaults, ...own }),
-    [SILENCE]: String(view.silenceHours),
+    [SILENCE]: String(view.silenceHours ?? ''),
+    settling: view.settling.join(' '),
     scale: String(view.saturationScale),
   });
   const { values: typed, bind } = form;
   const { limits, problems } = parseLimits(typed, defaults);
-  const silenceHours = parseTypedNumber(typed[SILENCE] ?? '');
-  const isSilenceWrong = !Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX;
+  const silenceHours = typed[SILENCE]?.trim() ? parseTypedNumber(typed[SILENCE]) : null;
+  const isSilenceWrong =
+    silenceHours !== null && (!Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX);
+  const isAdult = hasEpisodeBounds(view.birthDate, Date.now());
+  const settling = isAdult ? (typed['settling'] ?? '').split(' ').filter(Boolean) : [];
   // Expand the section if it has custom limits, whether saved or from a restored draft.
   const hasOwnLabLimits = LAB_TESTS.some(
     ({ code }) => Object.hasOwn(own, code) || Object.hasOwn(limits, code),
@@ -143,6 +150,7 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
         patient,
         limits,
         silenceHours,
+        settling,
         saturationScale: typed['scale'] === '2' ? (2 as const) : (1 as const),
       })}
       onSent={({ height }) =>
@@ -156,16 +164,22 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
       action={t('urgent.limits.save')}
       working={t('design.commit.waiting')}
       more={
-        <Button kind="secondary" onClick={() => form.set({ ...typedOf(defaults), scale: '1' })}>
+        <Button
+          kind="secondary"
+          onClick={() => form.set({ ...typedOf(defaults), scale: '1', settling: '', [SILENCE]: '' })}
+        >
           {t('urgent.limits.reset')}
         </Button>
       }
     >
       <p class="hint">{t('urgent.limits.lead')}</p>
-      {view.isAgeKnown ? null : <Notice text={t('urgent.limits.no-age')} />}
+      {view.birthDate ? null : <Notice text={t('urgent.limits.no-age')} />}
       {view.unreached > 0 ? <Notice tone="halt" text={t('urgent.limits.unreached')} /> : null}
       {SIGNS.map(row)}
       <SaturationScale value={typed['scale']} onChange={(scale) => form.set({ scale })} />
+      {isAdult ? (
+        <Settling values={settling} onChange={(codes) => form.set({ settling: codes.join(' ') })} />
+      ) : null}
       <details open={wasLabShown.current}>
         <summary>{t('urgent.limits.laboratory')}</summary>
         <div class="stack">{LAB_TESTS.map(row)}</div>
@@ -190,6 +204,27 @@ const SaturationScale = (props: { value: string | undefined; onChange: (scale: s
       { value: '1', label: t('news2.scale.1') },
       { value: '2', label: t('news2.scale.2'), hint: t('news2.scale.2.hint') },
     ]}
+  />
+);
+
+const Settling = (props: { values: string[]; onChange: (codes: string[]) => void }) => (
+  <CheckboxesField
+    {...props}
+    name="settling"
+    label={t('urgent.limits.settling')}
+    hint={`${t('urgent.limits.settling.hint')} ${t('urgent.unreviewed')}`}
+    choices={SIGNS.flatMap(({ code, ucum }) => {
+      const { low, high } = EPISODE_BOUNDS[code] ?? {};
+      if (low === undefined || high === undefined) return [];
+      const hint = t('urgent.limits.settling.bounds', {
+        lowMinutes: low.briefMinutes,
+        low: low.severe,
+        highMinutes: high.briefMinutes,
+        high: high.severe,
+        unit: currentLocale().unit(unitText(ucum)),
+      });
+      return { value: code, label: nameOf(code), hint };
+    })}
   />
 );
 

@@ -8,6 +8,7 @@ import { isLockedOut } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { AlertEmailsSwitch } from './alert-emails.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
+import { EpisodeLines } from './episode-lines.tsx';
 import { textFor } from '../patient/ward-text.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 
@@ -43,7 +44,8 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
   if (state.kind === 'failed') return state.error.code === 'no-access' ? null : <LoadFailure of={state} />;
   const view = state.value;
   const alerts = view.alerts.filter((alert) => records?.some((id) => alert.records.includes(id)) ?? true);
-  const open = alerts.filter(({ seenBy }) => seenBy === null);
+  const open = alerts.filter(({ seenBy, isSettled }) => seenBy === null && !isSettled);
+  const settled = alerts.filter(({ isSettled }) => isSettled);
   const seen = alerts.filter(({ seenBy }) => seenBy !== null);
   const titled = (title: string): string => (name === undefined ? title : t('ward.titled', { name, title }));
   const isInvited = view.hasDoctor && !view.isChosen && (records === undefined || open.length > 0);
@@ -53,18 +55,32 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
         <div class="urgent-box" role="alert" ref={records === undefined ? null : reveal}>
           <Panel title={titled(t('urgent.patient.title'))} icon="urgent">
             <AlertRows alerts={open} />
+            <SugarAdvice patient={patient} alerts={open} />
             <p>
               <strong>{textFor(patient, 'urgent.patient.unwell')}</strong>
             </p>
-            <p>{textFor(patient, 'urgent.patient.otherwise')}</p>
+            <p>
+              {textFor(patient, 'urgent.patient.otherwise')}
+              {/* Resting for 5 minutes would contradict the advice for low glucose. */}
+              {open.some(({ isLowGlucose }) => isLowGlucose)
+                ? null
+                : ` ${textFor(patient, 'urgent.patient.rest')}`}
+            </p>
             <Told patient={patient} view={view} />
             <p class="soft">{t('urgent.patient.not-emergency')}</p>
           </Panel>
         </div>
       )}
+      {settled.length === 0 || only === 'open' ? null : (
+        <Panel title={titled(t('urgent.patient.settled'))} icon="view">
+          <AlertRows alerts={settled} />
+          <p class="soft">{textFor(patient, 'urgent.patient.unwell')}</p>
+        </Panel>
+      )}
       {seen.length === 0 || only === 'open' ? null : (
         <Panel title={titled(t('urgent.patient.seen.title'))} icon="view">
           <AlertRows alerts={seen} />
+          <SugarAdvice patient={patient} alerts={seen} />
           <p class="soft">{textFor(patient, 'urgent.patient.seen.advice')}</p>
         </Panel>
       )}
@@ -83,6 +99,13 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
 /** After a form is submitted, the advice may be scrolled out of view. */
 const reveal = (box: HTMLElement | null): void => box?.scrollIntoView({ block: 'center' });
 
+const SugarAdvice = ({ patient, alerts }: { patient: string; alerts: View['alerts'] }) =>
+  alerts.some(({ isLowGlucose }) => isLowGlucose) ? (
+    <p>
+      <strong>{textFor(patient, 'urgent.patient.sugar')}</strong>
+    </p>
+  ) : null;
+
 const factsOf = ({ id, name, timeMs }: DoctorAt) => ({
   name: personNameText(name, id),
   time: recentTimeText(timeMs),
@@ -97,12 +120,15 @@ function AlertRows({ alerts }: { alerts: View['alerts'] }) {
           title={<Literal>{alertValueText(alert)}</Literal>}
           time={<Ago atMs={alert.timeMs} />}
           detail={
-            alert.seenBy === null
-              ? t('urgent.patient.unseen')
-              : t('urgent.patient.seen', factsOf(alert.seenBy))
+            <>
+              <EpisodeLines episodes={alert.episodes} />
+              {alert.seenBy === null
+                ? t('urgent.patient.unseen')
+                : t('urgent.patient.seen', factsOf(alert.seenBy))}
+            </>
           }
         >
-          <LevelTag level="urgent" />
+          {alert.isSettled ? undefined : <LevelTag level="urgent" />}
         </ListRow>
       ))}
     </List>

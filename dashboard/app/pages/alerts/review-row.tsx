@@ -11,7 +11,8 @@ import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ResourceTags, ResourceTitle, ResourceValue } from '../record/resource-row.tsx';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
-import { Ago } from './alert-value.tsx';
+import { Ago, alertValueText } from './alert-value.tsx';
+import { EpisodeLines } from './episode-lines.tsx';
 
 type Review = NonNullable<ChartWork['review']>;
 
@@ -63,20 +64,33 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
   const state = useCall('doctor.openResultsToReview', { patient, records, grants, sinceMs });
   return (
     <CallResult state={state}>
-      {({ results, left }) => (
+      {({ results, settled, left }) => (
         <>
           <List>
             {[...Map.groupBy(results, ({ id, report }) => report?.id ?? id)].map(([id, same]) => (
               <ReportRow key={id} patient={patient} results={same} />
             ))}
+            {settled.map((alert) => (
+              <ListRow
+                key={alert.id + alertValueText(alert)}
+                title={<Literal>{alertValueText(alert)}</Literal>}
+                to={`${chartPath({ patient, grant: alert.grant })}/records/${alert.id}`}
+                detail={<EpisodeLines episodes={alert.episodes} />}
+              >
+                <Tag>{t('urgent.review.brief')}</Tag>
+              </ListRow>
+            ))}
           </List>
+          {settled.length === 0 ? null : <p class="soft small">{t('urgent.unreviewed')}</p>}
           {left === 0 ? null : <p class="soft">{t('urgent.review.left', { left })}</p>}
-          {results.length + left === 0 ? <p class="soft">{t('urgent.review.gone')}</p> : null}
-          {results.length === 0 ? null : (
+          {results.length + settled.length + left === 0 ? (
+            <p class="soft">{t('urgent.review.gone')}</p>
+          ) : null}
+          {results.length + settled.length === 0 ? null : (
             <AcknowledgeButton
               kind="primary"
               chart={chart}
-              records={results.map(({ id }) => id)}
+              records={[...results.map(({ id }) => id), ...settled.flatMap((alert) => alert.records)]}
               text={t('urgent.review.done')}
               about={name}
               onDone={onDone}

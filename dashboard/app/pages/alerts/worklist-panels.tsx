@@ -13,6 +13,7 @@ import { PatientDoctors } from '../doctor/phone-list.tsx';
 import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
+import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { ReviewRow } from './review-row.tsx';
 
 const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
@@ -120,7 +121,7 @@ function UrgentRows({ group }: { group: AlertGroup }) {
 }
 
 function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentChildren }) {
-  const { id, records, timeMs, firstMs, lastMs, isCorrected } = alert;
+  const { id, records, timeMs, firstMs, lastMs, isCorrected, episodes } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts. The chart shows them together.
   const isScore = value.includes('NEWS2');
@@ -138,7 +139,16 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
       }
       to={isScore ? chartPath(chart) : `${chartPath(chart)}/records/${id}`}
       time={<Ago atMs={timeMs} />}
-      detail={isRun ? run : undefined}
+      detail={
+        episodes.length > 0 ? (
+          <>
+            <EpisodeLines episodes={episodes} />
+            <RepeatNote alert={alert} />
+          </>
+        ) : isRun ? (
+          run
+        ) : undefined
+      }
       action={action}
     >
       <a href={chartPath(chart)}>
@@ -151,13 +161,23 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
   );
 }
 
+/** Says when an episode that has not ended will alert again, because acknowledging it leaves the list empty until then. */
+function RepeatNote({ alert: { episodes } }: Pick<ChartAlert, 'alert'>) {
+  const repeats = episodes.flatMap(({ state, repeatMs }) => (state === 'continuing' ? (repeatMs ?? []) : []));
+  return repeats.length === 0 ? null : (
+    <span class="episode">
+      {t('urgent.repeat', { duration: durationText(Math.max(...repeats)) })} {t('urgent.unreviewed')}
+    </span>
+  );
+}
+
 export function SilentDevicesPanel() {
   const rows = charts().flatMap((chart) => chart.silent.map((device) => ({ chart, ...device })));
   return rows.length === 0 ? null : (
     <div class="worklist">
       <Panel title={t('urgent.silent.title')} icon="device">
         <List>
-          {rows.map(({ chart, device, records, lastMs }) => (
+          {rows.map(({ chart, device, hasSent, records, lastMs }) => (
             <ListRow
               key={device}
               title={<Literal>{nameOf(chart)}</Literal>}
@@ -175,7 +195,7 @@ export function SilentDevicesPanel() {
                 )
               }
             >
-              {t(records.length === 0 ? 'urgent.silent.never' : 'urgent.silent.since', {
+              {t(hasSent ? 'urgent.silent.since' : 'urgent.silent.never', {
                 time: recentTimeText(lastMs),
               })}
             </ListRow>

@@ -1,5 +1,11 @@
 import { toHex } from '#crypto';
-import { ALERT_AGE_MS_MAX, defaultLimits, type PatientLimits } from '#client/clinical';
+import {
+  ALERT_AGE_MS_MAX,
+  defaultLimits,
+  GLUCOSE,
+  urgentMeasureOf,
+  type PatientLimits,
+} from '#client/clinical';
 import { isReplaced } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
@@ -27,7 +33,7 @@ export interface AlertEmails {
 
 /** A patient's recent alerts and their outcomes. */
 export interface PatientAlerts extends AlertEmails {
-  alerts: (AlertView & { seenBy: DoctorAt | null })[];
+  alerts: (AlertView & { seenBy: DoctorAt | null; isSettled: boolean; isLowGlucose: boolean })[];
   /** Whether the nodes were notified of at least one open alert. */
   isRaised: boolean;
   mailed: DoctorAt[];
@@ -69,6 +75,10 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
       .map((alert) => ({
         ...alertView(alert),
         seenBy: alert.acknowledgement && named(alert.acknowledgement),
+        isSettled: alert.isSettled,
+        isLowGlucose: alert.findings.some(
+          ({ code, side }) => side === 'low' && urgentMeasureOf(code)?.code === GLUCOSE.code,
+        ),
       })),
     isOn: notices.isOn,
     isChosen: notices.isChosen,
@@ -82,9 +92,11 @@ export interface LimitsView {
   /** The default limits for the patient's age. */
   defaults: PatientLimits;
   own: PatientLimits;
-  silenceHours: number;
+  /** Null while the defaults apply. */
+  silenceHours: number | null;
+  settling: readonly string[];
+  birthDate: string | undefined;
   saturationScale: 1 | 2;
-  isAgeKnown: boolean;
   /** The number of devices that have not received the limits. */
   unreached: number;
 }
@@ -98,6 +110,8 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
     birthDate,
     local,
     silenceHours,
+    isSilenceChosen,
+    settling = [],
     saturationScale = 1,
     unreached,
   } = await client.alerts.limits(patient, once);
@@ -105,9 +119,10 @@ async function getLimits(context: WorkerContext, input: { patient: string }): Pr
   return {
     defaults,
     own: limits,
-    silenceHours,
+    silenceHours: isSilenceChosen ? silenceHours : null,
+    settling,
     saturationScale,
-    isAgeKnown: birthDate !== undefined,
+    birthDate,
     unreached: unreached.length,
   };
 }
@@ -142,7 +157,13 @@ export const alertCalls = {
     (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,
   'alerts.setLimits': async (
     context: WorkerContext,
-    input: { patient: string; limits: PatientLimits; silenceHours: number; saturationScale?: 1 | 2 },
+    input: {
+      patient: string;
+      limits: PatientLimits;
+      silenceHours: number | null;
+      saturationScale?: 1 | 2;
+      settling?: string[];
+    },
   ) => {
     const { client, patient, options } = await requireInCharge(context, input.patient);
     const { height } = await client.alerts.setLimits(patient, input, options);

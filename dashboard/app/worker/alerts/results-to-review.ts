@@ -7,6 +7,7 @@ import { resourceDisplayView, type ResourceDisplayView } from '../record/resourc
 import type { ChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parentsOf } from '#client/clinical';
+import { alertView, type AlertView } from './alert-view.ts';
 
 /** The maximum number of results shown at once, since they are all marked together. Only the rest of their reports is added. */
 export const RESULTS_SHOWN_MAX = 20;
@@ -23,6 +24,8 @@ export interface ResultsToReview {
     /** The report in whose row the result is shown. */
     report?: { id: string; read: ResourceDisplayView } | undefined;
   }[];
+  /** The brief episodes that have ended, by measure and side. */
+  settled: (AlertView & { grant: string | null })[];
   /** The number of further results, including any that could not be opened. */
   left: number;
 }
@@ -42,12 +45,20 @@ export async function openResultsToReview(
 ): Promise<ResultsToReview> {
   const wanted = new Set(records);
   const results: ResultsToReview['results'] = [];
+  const settled: ResultsToReview['settled'] = [];
   for (const grant of grants.length === 0 ? [null] : grants) {
     const chart = await requireReadAccess(context, { patient, ...(grant !== null && { grant }) });
     const source = grant === null ? { patient: chart.patient } : { grant: fromHex(grant) };
     const hits = (await chart.client.alerts.toReview({ ...source, sinceMs, startMs: 0 }, chart.options)).hits
       .filter(({ recordId }) => wanted.delete(toHex(recordId)))
       .toSorted((a, b) => b.timeMs - a.timeMs);
+    // Only the records that were asked for are marked, although an episode may have gained more since.
+    const { alerts = [] } =
+      wanted.size === 0 ? {} : await chart.client.alerts.list({ ...source, sinceMs }, chart.options);
+    for (const alert of alerts.filter(({ isSettled }) => isSettled).map(alertView)) {
+      const asked = alert.records.filter((id) => records.includes(id));
+      if (asked.length > 0) settled.push({ ...alert, records: asked, grant });
+    }
     const lastMs = hits.slice(0, Math.max(0, RESULTS_SHOWN_MAX - results.length)).at(-1)?.timeMs ?? Infinity;
     const together = hits.filter(({ timeMs }) => timeMs >= lastMs).slice(0, RESULTS_OPENED_MAX);
     const opened = await openHits(allowingGaps(chart), together);
@@ -80,7 +91,7 @@ export async function openResultsToReview(
         });
     }
   }
-  return { results, left: new Set(records).size - wanted.size - results.length };
+  return { results, settled, left: new Set(records).size - wanted.size - results.length };
 }
 
 /** Opens the reports and specimens that were written together with these results. */

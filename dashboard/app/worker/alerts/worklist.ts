@@ -3,7 +3,7 @@ import { toHex } from '#crypto';
 import type { Phrase } from '#client/clinical';
 import type { PatientName, WorkItem, Worklist, WorkSubject } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { valueView, type AlertView } from './alert-view.ts';
+import { episodeView, valueView, type AlertView } from './alert-view.ts';
 
 export interface ListedChart {
   patient: string;
@@ -14,8 +14,8 @@ export interface ListedChart {
 
 export interface ChartWork extends ListedChart {
   alerts: AlertView[];
-  /** `records` is empty for a device that has never sent. */
-  silent: { device: string; records: string[]; lastMs: number }[];
+  /** `records` is empty if the silence cannot be acknowledged. */
+  silent: { device: string; hasSent: boolean; records: string[]; lastMs: number }[];
   review: {
     records: string[];
     grants: string[];
@@ -93,6 +93,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
     if (item.kind === 'silent-device')
       chartOf(item).silent.push({
         device: toHex(item.device),
+        hasSent: item.hasSent,
         records: hexIds(item.records),
         lastMs: item.timeMs,
       });
@@ -121,5 +122,6 @@ export function urgentView(item: ItemOf<'urgent-value'>): AlertView {
     firstMs,
     lastMs,
     isCorrected,
+    episodes: item.episodes.map(episodeView),
   };
 }

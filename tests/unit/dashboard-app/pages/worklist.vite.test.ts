@@ -38,7 +38,7 @@ function pulseAlert(value, ...records) {
     { value },
     { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' },
   );
-  return alertView({ resource, timeMs: 0, hit: hits[0], hits });
+  return alertView({ resource, timeMs: 0, hit: hits[0], hits, episodes: [] });
 }
 
 it.each([
