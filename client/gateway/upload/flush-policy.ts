@@ -1,10 +1,17 @@
-import { HOUR_MS } from '#base';
+import { HOUR_MS, MINUTE_MS } from '#base';
+import { EPISODE_GAP_MS } from '#client/clinical';
 import { abnormalValues, type FlaggedReading } from '../intake/device-reading.ts';
+import type { Screening } from './urgent-screen.ts';
 
 /** The maximum number of readings in a segment, which keeps its text below FHIR's size limit. */
 const READINGS_MAX = 80_000;
 /** After this long an abnormal value is reported again, even if it has not worsened. */
 const ALERT_REPEAT_MS = HOUR_MS;
+/**
+ * The longest wait for a reading of an open episode. Readers take 30 minutes without a reading for silence, and some sensors
+ * report only every 15.
+ */
+const EPISODE_WAIT_MS = 10 * MINUTE_MS;
 /** The delay before a retry when segments could not be written to disk. */
 const RETRY_MS = 15_000;
 
@@ -19,7 +26,7 @@ export interface FlushPolicyInit {
  * Decides when waiting readings are sealed into a segment. Every segment has the same permanent cost on the
  * ledger regardless of its size, so readings normally wait a long time. The wait is shorter while somebody is
  * viewing the patient, or while the gateway cannot tell. An abnormal value is sent at once, and again if it
- * worsens. All times are monotonic.
+ * worsens. So are an episode's alerts and its recovery. All times are monotonic.
  */
 export class FlushPolicy {
   /** Whether somebody is viewing the patient. Assumed to be true until the node has responded. */
@@ -33,6 +40,9 @@ export class FlushPolicy {
   #alertMs = Number.NEGATIVE_INFINITY;
   #isAlert = false;
   #isUrgent = false;
+  /** Since when a reading of an open episode has been waiting. */
+  #episodeMs: number | undefined;
+  #assumedUntilMs = Number.NEGATIVE_INFINITY;
   /** The most extreme value reported so far, keyed by vital sign and direction (high or low). */
   readonly #told = new Map<string, { readonly value: number; readonly atMs: number }>();
 
@@ -54,6 +64,17 @@ export class FlushPolicy {
     }
   }
 
+  /** Notes what the readings that were just added did to the patient's episodes. */
+  addEvents(events: Screening['events'], nowMs: number): void {
+    if (events.has('inside') || nowMs < this.#assumedUntilMs) this.#episodeMs ??= nowMs;
+    if ([...events].some((event) => event !== 'inside')) this.hurry();
+  }
+
+  /** After a restart or new limits, an episode may be open that the gateway does not know. Its recovery must not wait. */
+  assumeEpisode(nowMs: number): void {
+    this.#assumedUntilMs = nowMs + EPISODE_GAP_MS;
+  }
+
   /** Seals the waiting readings at the next tick, even if a segment was just sent. */
   hurry(): void {
     this.#isUrgent = this.#readings > 0;
@@ -65,6 +86,7 @@ export class FlushPolicy {
     if (this.#readings === 0) return false;
     return (
       this.#isUrgent ||
+      nowMs - (this.#episodeMs ?? nowMs) >= EPISODE_WAIT_MS ||
       (this.#isAlert && nowMs - this.#alertMs >= segmentMs) ||
       (this.isWatched && nowMs - this.#cutMs >= segmentMs) ||
       nowMs - this.#firstMs >= quietMs ||
@@ -81,6 +103,7 @@ export class FlushPolicy {
     if (this.#isAlert) this.#alertMs = nowMs;
     this.#isAlert = false;
     this.#isUrgent = false;
+    this.#episodeMs = undefined;
     this.#readings = 0;
   }
 }

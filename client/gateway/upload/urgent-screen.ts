@@ -1,6 +1,17 @@
-/** Decides which readings of a gateway raise an alert. */
-import { MINUTE_MS } from '#base';
-import { ALERT_AGE_MS_MAX, sideOfValue, type UrgentSide, type WriterLimits } from '#client/clinical';
+/** Decides which readings of a gateway raise an alert, by following each source's episodes. */
+import { isDeepStrictEqual } from 'node:util';
+import { DAY_MS } from '#base';
+import {
+  ALERT_AGE_MS_MAX,
+  episodeRule,
+  EpisodeTracker,
+  inEpisodeOrder,
+  type EpisodeEvent,
+  type EpisodeReading,
+  type EpisodeRule,
+  type MeasureFinding,
+  type WriterLimits,
+} from '#client/clinical';
 import {
   isCrossed,
   isWithinSensorLimits,
@@ -8,69 +19,97 @@ import {
   type FlaggedReading,
 } from '../intake/device-reading.ts';
 
-/** A run of urgent readings raises another alert after this interval. */
-const REPEAT_MS = 15 * MINUTE_MS;
-/** A run also raises another alert if it worsens by this fraction of the last alerted value. */
-const WORSE_SHARE = 0.05;
+const SIDES = ['low', 'high'] as const;
 
-/** The most extreme value of one measure on one side of its limits. */
-export interface UrgentPeak {
-  readonly code: string;
-  readonly side: UrgentSide;
-  readonly value: number;
-  /** When it was measured. */
-  readonly timeMs: number;
+/** Readings of one source that arrived together, or that go into one record. */
+export interface ScreenedPart {
+  readonly source: string;
+  readonly readings: readonly Pick<FlaggedReading, 'code' | 'values' | 'timeMs'>[];
 }
 
-type Reading = Pick<FlaggedReading, 'code' | 'values' | 'timeMs'>;
+export interface Screening {
+  /** The alerts that each part raises. */
+  readonly findings: readonly (readonly MeasureFinding[])[];
+  /** Everything that happened to an episode. */
+  readonly events: ReadonlySet<EpisodeEvent>;
+  /** Remembers the readings. Without this call their episodes are forgotten, so the next urgent reading alerts. */
+  readonly commit: () => void;
+}
 
-const keyOf = ({ code, side }: UrgentPeak): string => `${code}/${side}`;
-const worseBy = ({ side, value }: UrgentPeak, than: number): number =>
-  side === 'high' ? value - than : than - value;
+type PartReading = EpisodeReading & { readonly part: number };
 
-/** The peaks among these readings. A value that is implausible or over a week old is not urgent. */
-export function urgentPeaks(
-  readings: readonly Reading[],
-  limits: WriterLimits,
-  wallMs: number,
-): UrgentPeak[] {
-  const peaks = new Map<string, UrgentPeak>();
-  for (const { code: sent, values, timeMs } of readings) {
-    if (isCrossed(values) || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
-    for (const [i, sign] of (vitalSignsForCode(sent) ?? []).entries()) {
-      const [code, value] = [sign.code, values[i]];
-      // An implausible systolic or diastolic value must not hide an urgent value in the other.
-      if (value === undefined || !isWithinSensorLimits(value, sign)) continue;
-      const side = sideOfValue({ code, value, timeMs }, limits);
-      if (side === undefined) continue;
-      const peak = { code, side, value, timeMs };
-      const known = peaks.get(keyOf(peak));
-      if (known === undefined || worseBy(peak, known.value) > 0) peaks.set(keyOf(peak), peak);
+/** The episodes are kept only in memory. After a restart, the next urgent reading therefore alerts again. */
+export class UrgentScreen {
+  readonly #trackers = new Map<string, EpisodeTracker>();
+
+  screen(parts: readonly ScreenedPart[], limits: WriterLimits, wallMs: number): Screening {
+    const findings = parts.map(() => new Set<MeasureFinding>());
+    const events = new Set<EpisodeEvent>();
+    const advanced = new Map<string, EpisodeTracker>();
+    for (const [name, { code, readings }] of seriesIn(parts, wallMs))
+      for (const side of SIDES) {
+        const [key, finding] = [`${name}/${side}`, { code, side }];
+        const ruleAt = (timeMs: number): EpisodeRule | undefined => episodeRule(finding, limits, timeMs);
+        const note = (event: EpisodeEvent, { part }: PartReading): void => {
+          events.add(event);
+          if (raisesAlert(event)) findings[part]?.add(finding);
+        };
+        const known = this.#trackers.get(key);
+        this.#trackers.delete(key);
+        // Late readings are judged by themselves, because they may belong to an episode that nobody has heard of.
+        const { late = [], fresh = [] } = Object.groupBy(inEpisodeOrder(readings, side), ({ timeMs }) =>
+          timeMs <= (known?.lastMs ?? Number.NEGATIVE_INFINITY) ? 'late' : 'fresh',
+        );
+        follow(undefined, late, ruleAt, note);
+        const tracker = follow(known, fresh, ruleAt, note);
+        if (tracker) advanced.set(key, tracker);
+      }
+    const commit = (): void => {
+      for (const [key, tracker] of advanced) this.#trackers.set(key, tracker);
+    };
+    return { findings: findings.map((found) => [...found]), events, commit };
+  }
+}
+
+const raisesAlert = (event: EpisodeEvent): boolean => event !== 'inside' && event !== 'recovered';
+
+/** Adds readings to a tracker. The rule can change with new limits, or on a birthday. */
+function follow(
+  known: EpisodeTracker | undefined,
+  readings: readonly PartReading[],
+  ruleAt: (timeMs: number) => EpisodeRule | undefined,
+  note: (event: EpisodeEvent, reading: PartReading) => void,
+): EpisodeTracker | undefined {
+  let tracker = known;
+  for (const [day, ofDay] of Map.groupBy(readings, ({ timeMs }) => Math.floor(timeMs / DAY_MS))) {
+    const rule = ruleAt(day * DAY_MS);
+    tracker = rule && (tracker ?? new EpisodeTracker(rule));
+    if (rule && !isDeepStrictEqual(rule, tracker?.rule)) tracker?.changeRule(rule);
+    for (const reading of ofDay) {
+      const event = tracker?.add(reading);
+      if (event) note(event, reading);
     }
   }
-  return [...peaks.values()];
+  return tracker;
 }
 
-/**
- * Throttles alerts for a run of urgent readings: once at the start, then again if it persists or worsens.
- * A reading from another time is not part of the run, even if it arrives with it. `nowMs` is monotonic.
- */
-export class RunThrottle {
-  readonly #last = new Map<string, UrgentPeak & { readonly atMs: number }>();
-
-  due(peaks: readonly UrgentPeak[], nowMs: number): UrgentPeak[] {
-    return peaks.filter((peak) => {
-      const last = this.#last.get(keyOf(peak));
-      return (
-        last === undefined ||
-        nowMs - last.atMs >= REPEAT_MS ||
-        Math.abs(peak.timeMs - last.timeMs) >= REPEAT_MS ||
-        worseBy(peak, last.value) >= last.value * WORSE_SHARE
-      );
-    });
-  }
-
-  note(peaks: readonly UrgentPeak[], nowMs: number): void {
-    for (const peak of peaks) this.#last.set(keyOf(peak), { ...peak, atMs: nowMs });
-  }
+/** The values of each source and measure. A value that is implausible or over a week old is left out. */
+function seriesIn(
+  parts: readonly ScreenedPart[],
+  wallMs: number,
+): Map<string, { code: string; readings: PartReading[] }> {
+  const series = new Map<string, { code: string; readings: PartReading[] }>();
+  for (const [part, { source, readings }] of parts.entries())
+    for (const { code, values, timeMs } of readings) {
+      if (isCrossed(values) || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
+      for (const [i, sign] of (vitalSignsForCode(code) ?? []).entries()) {
+        const [name, value] = [`${source}/${sign.code}`, values[i]];
+        // An implausible systolic or diastolic value must not hide an urgent value in the other.
+        if (value === undefined || !isWithinSensorLimits(value, sign)) continue;
+        const known = series.get(name) ?? { code: sign.code, readings: [] };
+        known.readings.push({ timeMs, value, part });
+        series.set(name, known);
+      }
+    }
+  return series;
 }

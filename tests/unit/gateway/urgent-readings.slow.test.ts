@@ -53,7 +53,7 @@ it('sends an urgent reading immediately, and repeats it only when the value wors
   expect((await fixture.maria.alerts.notices(patient)).open).toHaveLength(1);
   await send(141, 139);
   await flush();
-  expect(await alerts()).toEqual([[140, 1]]);
+  expect(await alerts()).toEqual([[141, 1]]);
   await send(192);
   await sent();
   fixture.pass(16 * MINUTE_MS);
