@@ -16,7 +16,7 @@ import { requeueLost } from './upload/restart-repair.ts';
 import { Segmenter } from './upload/segmenter.ts';
 import { unmerge } from './upload/unmerge.ts';
 import { QueueUploader } from './upload/uploader.ts';
-import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
+import { UrgentScreen } from './upload/urgent-screen.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
 import { SourceIndex } from './intake/source-index.ts';
 import { SourceSecrets } from './intake/source-secrets.ts';
@@ -71,8 +71,8 @@ export class GatewayLane {
   readonly #sender: QueueUploader;
   readonly #clock: GatewayClock;
   readonly #onRestart: GatewayLaneInit['onRestart'];
-  /** Throttles the segments that urgent readings trigger. */
-  readonly #hurried = new RunThrottle();
+  /** Follows the episodes as readings arrive, to tell when a segment is due. */
+  readonly #screen = new UrgentScreen();
   #limits: WriterLimits = { limits: {} };
   #remindedMs = Number.NEGATIVE_INFINITY;
   #isUnmerged = false;
@@ -105,6 +105,7 @@ export class GatewayLane {
     this.sources = new SourceIndex(enrolment.directory, enrolment.keys.root, this.secrets, enrolment.app);
     this.history = new AppHistory(file, this.queue.lane, cipher);
     const { queue } = this;
+    if (queue.anchoredObjects > 0) this.#flushPolicy.assumeEpisode(init.monotonic());
     // Jitter, so that gateways do not all compact in the same minute.
     const graceMs = Math.round(init.graceMs * (1 + (enrolment.keys.id[0] ?? 0) / 256));
     this.#segmenter = new Segmenter({ queue, random: (length) => backend.random(length), graceMs });
@@ -116,7 +117,6 @@ export class GatewayLane {
       writer: enrolment.keys.id,
       isRepairDue: () => this.#isRepairDue,
       limits: (signal) => this.#fetchLimits(signal),
-      monotonic: init.monotonic,
       segmenter: this.#segmenter,
       ...(onAnchored === undefined ? {} : { onAnchored }),
     });
@@ -164,12 +164,12 @@ export class GatewayLane {
     return this.#flushPolicy.isDue(this.#monotonic());
   }
 
-  readonly onTaken = (readings: readonly FlaggedReading[]): void => {
+  readonly onTaken = (readings: readonly FlaggedReading[], source: string): void => {
     const nowMs = this.#monotonic();
     this.#flushPolicy.addReadings(readings, nowMs);
-    const peaks = this.#hurried.due(urgentPeaks(readings, this.#limits, this.#clock.now()), nowMs);
-    this.#hurried.note(peaks, nowMs);
-    if (peaks.length > 0) this.#flushPolicy.hurry();
+    const { events, commit } = this.#screen.screen([{ source, readings }], this.#limits, this.#clock.now());
+    commit();
+    this.#flushPolicy.addEvents(events, nowMs);
   };
 
   /**
@@ -179,7 +179,10 @@ export class GatewayLane {
   async #fetchLimits(signal: AbortSignal): Promise<WriterLimits> {
     const limits = await this.#client.alerts.writerLimits(fromHex(this.patient), { signal });
     const textOf = (one: WriterLimits): string => JSON.stringify([one.limits, one.birthDate]);
-    if (textOf(limits) !== textOf(this.#limits)) this.#flushPolicy.hurry();
+    if (textOf(limits) !== textOf(this.#limits)) {
+      this.#flushPolicy.hurry();
+      this.#flushPolicy.assumeEpisode(this.#monotonic());
+    }
     this.#limits = limits;
     return limits;
   }

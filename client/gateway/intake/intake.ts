@@ -37,7 +37,7 @@ export interface IntakeLane {
   readonly patient: string;
   readonly queue: Pick<EnrolmentQueue, 'lane' | 'accept' | 'countersOf' | 'waitingOf'>;
   /** Called once readings are on disk. */
-  readonly onTaken?: (readings: readonly FlaggedReading[]) => void;
+  readonly onTaken?: (readings: readonly FlaggedReading[], source: string) => void;
 }
 
 interface Pending {
@@ -136,7 +136,7 @@ export class Intake {
       if (count > 0) history.note({ thinned: { count, timeMs: this.#now() } });
       return { readings: missing, answer: { accepted: batch.readings.length - overflow, skipped } };
     });
-    if (readings.length > 0) lane.onTaken?.(readings);
+    if (readings.length > 0) lane.onTaken?.(readings, source);
     return answer;
   }
 
@@ -167,7 +167,7 @@ export class Intake {
       return;
     }
     for (const { lane, entry, resolve, answer } of pending) {
-      lane.onTaken?.(entry.readings);
+      lane.onTaken?.(entry.readings, entry.source);
       resolve(answer);
     }
   }

@@ -13,7 +13,7 @@ import type { EnrolmentQueue, ProvisionalSize, QueuedObject } from '../queue/que
 import { RefusedObjects } from './refused-objects.ts';
 import { OBJECTS_MAX, type Segmenter } from './segmenter.ts';
 import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
-import { RunThrottle, urgentPeaks, type UrgentPeak } from './urgent-screen.ts';
+import { UrgentScreen, type Screening } from './urgent-screen.ts';
 
 /** The maximum number of readings in an upload, which bounds memory after an outage. */
 const SAMPLES_MAX = 400_000;
@@ -36,7 +36,6 @@ export interface QueueUploaderInit {
   readonly limits: (signal: AbortSignal) => Promise<WriterLimits>;
   /** Whether the network has restarted since the queue was last compared with the ledger. */
   readonly isRepairDue: () => boolean;
-  readonly monotonic: () => number;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
 }
 
@@ -55,8 +54,8 @@ export class QueueUploader {
   /** Whether the last turn sent everything but some refused objects, or some months without a kit. */
   isHolding = false;
   readonly #init: QueueUploaderInit;
-  /** Throttles alerts, based on those that have reached the ledger. */
-  readonly #raised = new RunThrottle();
+  /** Follows the episodes in the readings that have reached the ledger. */
+  readonly #screen = new UrgentScreen();
   readonly #refused = new RefusedObjects();
   /**
    * The waiting objects whose first upload this process began. The record of any other may have more readings than a
@@ -111,10 +110,10 @@ export class QueueUploader {
     if (this.#init.isRepairDue()) return true;
     // Read the queue again, because unsent segments may have grown during the requests above.
     const unsent = this.#nextBatch(month);
-    const peaks = unsent.map((one) => this.#peaksOf(one, limits));
+    const screening = this.#screenAll(unsent, limits);
     // An urgent record is not provisional: it must stay on the ledger until it is acknowledged. Nor does it
     // wait for a merge.
-    const isUrgent = peaks.some(({ length }) => length > 0);
+    const isUrgent = screening.findings.some(({ length }) => length > 0);
     const standing = queue.provisionalSize;
     const isProvisional = canJoin && !isUrgent && unsent.every(isNewSegment) && hasRoom(standing, unsent);
     const isWorthMerging = canJoin && standing.objects > standing.streams.size;
@@ -124,12 +123,13 @@ export class QueueUploader {
       return true;
     }
     queue.transaction(() => queue.markSending(unsent));
+    screening.suspend();
     for (const { seq, state } of unsent) if (state === 'ready') this.#begun.add(seq);
     // A restart of the network can undo a day's record, and bring back the segments that it replaced.
     const isReplacing = !isUrgent && (await this.#canReplace(unsent, 'some', signal));
     const mode = isProvisional ? 'provisional' : isReplacing ? 'replacing' : 'permanent';
     try {
-      await this.#upload(unsent, { mode, peaks }, signal);
+      await this.#upload(unsent, { mode, screening }, signal);
     } catch (error) {
       if (!mayConcernOneObject(error)) throw error;
       this.#setAside(unsent, error);
@@ -155,7 +155,7 @@ export class QueueUploader {
       const canReplace = await this.#canReplace(merged, 'all', signal);
       if (this.#init.isRepairDue()) return true;
       if (canReplace) {
-        await this.#upload(merged, { mode: 'replacing', peaks: [] }, signal);
+        await this.#upload(merged, { mode: 'replacing' }, signal);
         return true;
       }
     } catch (error) {
@@ -168,13 +168,13 @@ export class QueueUploader {
 
   async #upload(
     objects: readonly QueuedObject[],
-    { mode, peaks }: { mode: AnchorMode; peaks: readonly UrgentPeak[][] },
+    { mode, screening }: { mode: AnchorMode; screening?: Screening },
     signal: AbortSignal,
   ): Promise<void> {
     const { queue, client, patient, writer } = this.#init;
     const records = objects.map(({ object, nonce }, i) => ({
       ...streamUploadRecord(object, nonce, { patient, writer }),
-      urgent: peaks[i] ?? [],
+      urgent: screening?.findings[i] ?? [],
     }));
     const [isProvisional, isReplacing] = [mode === 'provisional', mode === 'replacing'];
     const uploaded = await client.records
@@ -191,7 +191,7 @@ export class QueueUploader {
       }
       if (!isProvisional) queue.keepProvisional();
     });
-    this.#raised.note(peaks.flat(), this.#init.monotonic());
+    screening?.commit();
     this.#onStored(objects, uploaded.at(-1)?.height ?? 0);
   }
 
@@ -199,13 +199,17 @@ export class QueueUploader {
    * Readings are screened here rather than at intake, so that readings delayed by an outage are checked
    * against the newest limits.
    */
-  #peaksOf({ object }: QueuedObject, limits: WriterLimits): UrgentPeak[] {
-    const { clock, monotonic } = this.#init;
-    const { code, flags } = object.stream;
-    // The readings of a merged object were screened in their segments.
-    const samples = object.covers.length > 0 ? [] : object.samples;
-    const readings = samples.map(({ timeMs, values }) => ({ code, flags, timeMs, values }));
-    return this.#raised.due(urgentPeaks(readings, limits, clock.now()), monotonic());
+  #screenAll(objects: readonly QueuedObject[], limits: WriterLimits): Screening {
+    const parts = objects.map(({ object: { stream, samples, covers } }) => ({
+      source: stream.source,
+      // The readings of a merged object were screened in their segments.
+      readings: (covers.length > 0 ? [] : samples).map(({ timeMs, values }) => ({
+        code: stream.code,
+        timeMs,
+        values,
+      })),
+    }));
+    return this.#screen.screen(parts, limits, this.#init.clock.now());
   }
 
   /** Whether more provisional records could be replaced together with those that the ledger has. */

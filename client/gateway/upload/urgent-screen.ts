@@ -32,7 +32,9 @@ export interface Screening {
   readonly findings: readonly (readonly MeasureFinding[])[];
   /** Everything that happened to an episode. */
   readonly events: ReadonlySet<EpisodeEvent>;
-  /** Remembers the readings. Without this call their episodes are forgotten, so the next urgent reading alerts. */
+  /** Forgets these measures' episodes until `commit`. If an upload's fate stays unknown, the next urgent reading alerts. */
+  readonly suspend: () => void;
+  /** Remembers the readings. */
   readonly commit: () => void;
 }
 
@@ -42,10 +44,11 @@ type PartReading = EpisodeReading & { readonly part: number };
 export class UrgentScreen {
   readonly #trackers = new Map<string, EpisodeTracker>();
 
+  /** Changes nothing by itself, so the same readings can be screened again. */
   screen(parts: readonly ScreenedPart[], limits: WriterLimits, wallMs: number): Screening {
     const findings = parts.map(() => new Set<MeasureFinding>());
     const events = new Set<EpisodeEvent>();
-    const advanced = new Map<string, EpisodeTracker>();
+    const advanced = new Map<string, EpisodeTracker | undefined>();
     for (const [name, { code, readings }] of seriesIn(parts, wallMs))
       for (const side of SIDES) {
         const [key, finding] = [`${name}/${side}`, { code, side }];
@@ -55,19 +58,21 @@ export class UrgentScreen {
           if (raisesAlert(event)) findings[part]?.add(finding);
         };
         const known = this.#trackers.get(key);
-        this.#trackers.delete(key);
         // Late readings are judged by themselves, because they may belong to an episode that nobody has heard of.
         const { late = [], fresh = [] } = Object.groupBy(inEpisodeOrder(readings, side), ({ timeMs }) =>
           timeMs <= (known?.lastMs ?? Number.NEGATIVE_INFINITY) ? 'late' : 'fresh',
         );
         follow(undefined, late, ruleAt, note);
-        const tracker = follow(known, fresh, ruleAt, note);
-        if (tracker) advanced.set(key, tracker);
+        advanced.set(key, follow(known?.copy(), fresh, ruleAt, note));
       }
-    const commit = (): void => {
-      for (const [key, tracker] of advanced) this.#trackers.set(key, tracker);
+    const suspend = (): void => {
+      for (const key of advanced.keys()) this.#trackers.delete(key);
     };
-    return { findings: findings.map((found) => [...found]), events, commit };
+    const commit = (): void => {
+      suspend();
+      for (const [key, tracker] of advanced) if (tracker) this.#trackers.set(key, tracker);
+    };
+    return { findings: findings.map((found) => [...found]), events, suspend, commit };
   }
 }
 
