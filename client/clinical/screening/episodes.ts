@@ -137,6 +137,12 @@ class Cadence {
   /** The recent times, thinned to one a minute. */
   #timesMs: number[] = [];
 
+  copy(): Cadence {
+    const copy = new Cadence();
+    copy.#timesMs = [...this.#timesMs];
+    return copy;
+  }
+
   /** @returns whether each of the two spans before this reading has one. Three cuff readings in a row do not qualify. */
   add(timeMs: number): boolean {
     const times = this.#timesMs;
@@ -156,7 +162,7 @@ export class EpisodeTracker<R extends EpisodeReading = EpisodeReading> {
   /** The episode that the last reading left open. */
   open: Episode<R> | undefined;
   lastMs = Number.NEGATIVE_INFINITY;
-  readonly #cadence = new Cadence();
+  #cadence = new Cadence();
   /** Since when the open episode's readings have been within the limit. */
   #backMs: number | undefined;
   /** The time of the last alert, and the episode's worst value then. */
@@ -164,6 +170,13 @@ export class EpisodeTracker<R extends EpisodeReading = EpisodeReading> {
 
   constructor(rule: EpisodeRule) {
     this.rule = rule;
+  }
+
+  copy(): EpisodeTracker<R> {
+    const copy = new EpisodeTracker<R>(this.rule);
+    [copy.open, copy.lastMs] = [this.open && { ...this.open }, this.lastMs];
+    [copy.#cadence, copy.#backMs, copy.#alerted] = [this.#cadence.copy(), this.#backMs, { ...this.#alerted }];
+    return copy;
   }
 
   /** Applies new limits. An open episode goes on, and its next reading beyond them alerts. */

@@ -88,10 +88,11 @@ describe('the alerts of an episode', () => {
 
   it('come again for another source, a late reading, new limits and an upload whose fate is unknown', () => {
     const [first, second, third] = trace(1, [3, 150]).map((reading) => [reading]);
-    const alertsFor = (part: ReturnType<typeof partOf>, limits = ADULT, isCommitted = true): boolean => {
+    const alertsFor = (part: ReturnType<typeof partOf>, limits = ADULT, isLost = false): boolean => {
       const screen = new UrgentScreen();
       screen.screen([partOf(HEART_RATE.code, second)], ADULT, START_MS).commit();
-      if (!isCommitted) screen.screen([partOf(HEART_RATE.code, second)], ADULT, START_MS);
+      const dropped = screen.screen([partOf(HEART_RATE.code, third)], ADULT, START_MS);
+      if (isLost) dropped.suspend();
       return screen.screen([part], limits, START_MS).findings.flat().length > 0;
     };
     const next = partOf(HEART_RATE.code, third);
@@ -99,7 +100,7 @@ describe('the alerts of an episode', () => {
     expect(alertsFor(partOf(HEART_RATE.code, third, 'cuff'))).toBe(true);
     expect(alertsFor(partOf(HEART_RATE.code, first))).toBe(true);
     expect(alertsFor(next, { limits: { [HEART_RATE.code]: { low: 40, high: 120 } } })).toBe(true);
-    expect(alertsFor(next, ADULT, false)).toBe(true);
+    expect(alertsFor(next, ADULT, true)).toBe(true);
   });
 
   it('include the first reading of every episode that a reader finds, however the uploads are cut', () => {
