@@ -16,6 +16,7 @@ import type { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk, type InstalledRelease } from '../../../support/released-programs.ts';
 import { openEverything, textOf } from './open-everything.ts';
 import { Words, wordsIn } from './words.ts';
+import { LATE_WRITERS } from './late-writers.ts';
 import { WRITERS } from './writers.ts';
 import { fc } from '../../../seeded.ts';
 
@@ -65,13 +66,21 @@ export class PlantedChart {
     }
   }
 
+  /** Has the patient store one part of a history that arrives in two parts. */
+  async writeHistory(part: keyof typeof LATE_WRITERS, release?: InstalledRelease): Promise<void> {
+    const world = this.#world;
+    const client = await (release ? releasedClient(release, world, 'pat') : world.as('pat'));
+    await LATE_WRITERS[part](client.chart(), this.#words, world.now);
+  }
+
   preset(name: PresetName, changes: Partial<ShareValues> = {}): ShareValues {
     return { delegate: '', message: '', ...presetScope(name, this.#world.now), ...changes };
   }
 
   /** The narrowest share that lets a colleague treat. */
   treating(): ShareValues {
-    return this.preset('opinion', withTreatment(this.preset('opinion', { categories: [] }), this.#world.now));
+    const cleared = this.preset('everything', { categories: [] });
+    return this.preset('opinion', withTreatment(cleared, this.#world.now));
   }
 
   /** One month of medicines from long ago, with the current ones. */
@@ -106,7 +115,7 @@ export class PlantedChart {
   }
 
   /** Shares as the page does, as the patient. */
-  async share(form: ShareValues, release?: '0.4.0'): Promise<Uint8Array> {
+  async share(form: ShareValues, release?: '0.4.0' | '0.5.0'): Promise<Uint8Array> {
     const world = this.#world;
     const { message: _, ...input } = toShareInput(form, undefined, world.now);
     const issuer = await (release ? releasedClient(release, world, 'pat') : world.as('pat'));
@@ -135,7 +144,8 @@ export class PlantedChart {
   }
 }
 
-const delegateOf = ({ purpose }: ShareValues): string => (purpose === 'TREAT' ? 'bob' : 'rosa');
+const delegateOf = ({ purpose, mayTreat }: ShareValues): string =>
+  mayTreat ? 'erik' : purpose === 'TREAT' ? 'bob' : 'rosa';
 
 async function readChart(chart): Promise<string> {
   const { entries } = await chart.search();
