@@ -31,6 +31,7 @@ import {
 } from '../command.ts';
 import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { gapWarning, MONTH_OPTIONS, monthRangeOption, PATIENT_OPTION } from '../filter-options.ts';
+import { formatLateEntries, lateEntriesJson } from './late-entries.ts';
 
 const OPTIONS = { ...PATIENT_OPTION, ...JSON_OPTION, ...PERSON_OPTIONS };
 const ENTRY = { '<entry>': 'an id from "phr share entries"' };
@@ -60,6 +61,22 @@ prints what such a share would open, including current entries from other months
         ...OPTIONS,
       },
       run: viewShare,
+    },
+    {
+      name: 'late',
+      summary: 'list older entries that arrived after a share of the whole history began, and lie outside it',
+      options: OPTIONS,
+      run: listLate,
+    },
+    {
+      name: 'add-late',
+      summary: "share those entries' months with the same doctor",
+      description: `
+Adds the months to your own share. If somebody else gave the share, you give a separate, read-only one that ends at the same
+time, and that must be stopped by itself. Entries that are kept out stay out.`,
+      arguments: { '<grant>': 'an id from "phr share late"' },
+      options: OPTIONS,
+      run: addLate,
     },
     {
       name: 'entries',
@@ -143,6 +160,28 @@ async function viewShare(args: CommandArgs): Promise<ExitCode> {
   ]);
   const gaps = warnAboutGaps(args, found);
   return printResult(args, { sections, entries, gaps }, `${summary.join('')}\n${rowsText(entries)}`);
+}
+
+async function listLate(args: CommandArgs): Promise<ExitCode> {
+  const session = await openChart(args);
+  const found = await session.chart.lateEntries({ ...session.call, limit: Number.POSITIVE_INFINITY });
+  const [shares, texts]: [object[], string[]] = [[], []];
+  for (const late of found.shares) {
+    const entries = await entryRows(session, late.entries);
+    shares.push({ ...lateEntriesJson(late), entries });
+    texts.push(formatLateEntries(late, args.options.text('patient')) + rowsText(entries));
+  }
+  const text = texts.join('\n') || 'No late entries found.\n';
+  return printResult(args, { shares, gaps: warnAboutGaps(args, found) }, text);
+}
+
+async function addLate(args: CommandArgs): Promise<ExitCode> {
+  const named = idArgument(args);
+  const { chart, call } = await openChart(args);
+  const shared = await chart.shareLateEntries({ grant: named }, call);
+  const grant = shared === undefined ? null : toHex(shared);
+  const where = grant === toHex(named) ? 'Added to the share' : 'Shared separately as';
+  return printResult(args, { grant }, grant === null ? 'Nothing is left to share.\n' : `${where} ${grant}\n`);
 }
 
 function shareArgument(args: CommandArgs): Uint8Array | ShareInit {

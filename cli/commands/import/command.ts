@@ -2,12 +2,14 @@ import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
 import {
+  ClientError,
   findPeopleInFiles,
   hasReason,
   knownPatients,
   readLastImport,
   type Chart,
   type ImportReport,
+  type LateEntries,
   type PhrClient,
 } from '#client/sdk';
 import {
@@ -44,6 +46,7 @@ import {
 } from './preview.ts';
 import { readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { formatImportProgress, formatImportReport, formatUndoneImport, reportJson } from './report.ts';
+import { formatLateEntries, lateEntriesJson } from '../late-entries.ts';
 import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { LOCAL_CODES_OPTION, localCodesOption } from '../../local-codes.ts';
@@ -273,6 +276,19 @@ async function resolveFileOptions(
   return { checkpointFile, checkpoint, taken, init };
 }
 
+/** The records are stored whatever happens here, so a failure only gets a warning. */
+async function findLateEntries({ io }: CommandArgs, chart: Chart): Promise<readonly LateEntries[]> {
+  try {
+    return (await chart.lateEntries({ limit: 0, signal: io.signal })).shares;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    io.err(
+      'Warning: running shares were not checked for older entries that they lack. Run "phr share late".\n',
+    );
+    return [];
+  }
+}
+
 async function importOne(
   args: CommandArgs,
   chart: Chart,
@@ -308,11 +324,14 @@ async function importOne(
     display.end();
     if (report !== undefined) {
       const [json, ms] = [reportJson(report), Math.round(performance.now() - begun)];
+      const late = report.isDone ? await findLateEntries(args, chart) : [];
+      const outside = late.length > 0 && { lateEntries: late.map(lateEntriesJson) };
+      const notes = late.map((share) => formatLateEntries(share, options.text('patient')));
       const heading = file.rest ? `${file.name}: documents and other files\n` : '';
       io.out(
         isJson
-          ? jsonLine({ file: file.name, ...json, ms, resumed: checkpoint !== undefined })
-          : heading + formatImportReport(json, checkpoint, io.columns),
+          ? jsonLine({ file: file.name, ...json, ...outside, ms, resumed: checkpoint !== undefined })
+          : heading + formatImportReport(json, checkpoint, io.columns) + notes.join(''),
       );
       for (const line of readabilityLines(report.readability)) io.err(`${file.name}: ${line}\n`);
       if ((!report.isDone || report.failure) && !isJson && taken.length === people.length)

@@ -14,7 +14,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import { unvouchedLists } from './complete-lists.ts';
 import { openPatientCopy, type PatientCopy } from './patient-copy.ts';
-import { expandScope, scopeOf } from './scope.ts';
+import { expandScope, scopeOf, WHOLE_HISTORY } from './scope.ts';
 import { NOTES_CATEGORY, readTreatingGrants, withoutNotes } from './treating-scope.ts';
 
 /**
@@ -48,6 +48,11 @@ export interface GivenShare extends Pick<
   readonly state: ShareState;
   /** Whether its delegate may write now; see `ShareInit.mayTreat`. */
   readonly mayTreat: boolean;
+  /**
+   * Whether its issuer chose the whole history. `terms` has only the months that it can open; see `Chart.lateEntries`.
+   * Releases up to 0.5.0 did not record this choice, so it is known only while their shares permit treatment.
+   */
+  readonly isWholeHistory: boolean;
   /** Whether it covers the months until it ends, and follows the patient's keys. */
   readonly includesNew: boolean;
   /** The shared lists that may have a current entry in other months. For a share of 0.4.0 or earlier, all of them. */
@@ -151,6 +156,7 @@ export class GivenShares {
         running.some((one) => equalBytes(one, id)) && (!terms || reaches(terms.scope, expiresAtMs));
       const notes = parts.flatMap((part) => this.#terms.get(toHex(part.id))?.lists ?? []);
       const incompleteLists = unvouchedLists(expandScope(terms?.scope ?? []), notes, clock.now());
+      const mayTreat = state === 'running' && treating.has(toHex(id));
       return {
         grant: id,
         parts,
@@ -160,7 +166,8 @@ export class GivenShares {
         expiresAtMs,
         request,
         state,
-        mayTreat: state === 'running' && treating.has(toHex(id)),
+        mayTreat,
+        isWholeHistory: mayTreat || this.#terms.get(toHex(id))?.history === WHOLE_HISTORY,
         includesNew,
         incompleteLists,
         terms,

@@ -46,7 +46,7 @@ import {
   type GrantCompartments,
 } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
-import { expandScope, splitScope } from './scope.ts';
+import { expandScope, splitScope, WHOLE_HISTORY } from './scope.ts';
 import { ActGrants, type Place } from './act-grants.ts';
 import type { GivenShares } from './given-shares.ts';
 import { attemptAct } from '../../network/submission-key.ts';
@@ -73,6 +73,8 @@ export type CheckedInit = GrantInit & {
   readonly withheld?: readonly Uint8Array[];
   /** @internal The note of an accepted invitation, whose consent has been checked. */
   readonly enrolment?: string;
+  /** Records that the issuer chose all months. @internal */
+  readonly isWholeHistory?: boolean;
 };
 
 /** Throws unless the caller may give this share to a study. */
@@ -198,7 +200,8 @@ export class GrantIssuer {
     if (last === undefined || (head === undefined && conditions.length === 0))
       return await this.#issue(init, { ...whole, listed: { ...found, serial: wanted.serial } }, options);
     const { request: _, ...later } = init;
-    const next = (): CheckedInit => (head ? { ...later, letter: { partOf: toHex(head) } } : init);
+    const next = (): CheckedInit =>
+      head ? { ...later, letter: { partOf: init.letter?.partOf || toHex(head) } } : init;
     for (const condition of conditions) {
       // Only the last part marks lists as complete, so an interrupted share never does.
       const part = await this.#issue(
@@ -234,7 +237,8 @@ export class GrantIssuer {
     const enrolment = letter.partOf ? '' : init.enrolment;
     if (enrolment === undefined && (delegate.role === 'researcher' || purposeOf(purpose)?.study))
       await this.#checkConsent(init, options);
-    keywords.push(...encodeField('enrolment', enrolment));
+    const history = init.isWholeHistory && !letter.partOf ? WHOLE_HISTORY : '';
+    keywords.push(...encodeField('enrolment', enrolment), ...encodeField('history', history));
     const serial = this.#keyrings.kitSerial(patient);
     const found =
       listed?.serial === serial
@@ -255,8 +259,7 @@ export class GrantIssuer {
       });
     // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
     keywords.push(encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight));
-    // Skip the round size if the keyword list is full. That only happens with the longest letter, in a later
-    // part of a share.
+    // Skip the round size if the keyword list is full. That only happens with the longest letter.
     if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
     const nonce = grants.nonce(place);
     const grant = grantIdOf(keys.id, patient, nonce);
@@ -276,6 +279,7 @@ export class GrantIssuer {
       partOf: letter.partOf ?? '',
       lists: lists.join(),
       enrolment,
+      history,
     };
     const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
     const [sealed, link] = await Promise.all([

@@ -9,7 +9,7 @@ import { newestSeed } from '../../keys/keyring/seeds.ts';
 
 /** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
 const CONDITION_CATEGORY = 'administrative';
-const NOTES = ['purpose', 'partOf', 'lists', 'enrolment'] as const;
+const NOTES = ['purpose', 'partOf', 'lists', 'enrolment', 'history'] as const;
 /** With its prefix, a piece fits the 64 UTF-16 units of a category's name. */
 const PIECE = /.{1,28}/gsu;
 
@@ -23,6 +23,8 @@ export interface PatientCopy {
   readonly lists?: string;
   /** The note of an accepted invitation; see `../studies/enrolment.ts`. */
   readonly enrolment?: string | undefined;
+  /** `WHOLE_HISTORY` if the issuer chose all months. Releases up to 0.5.0 did not record that. */
+  readonly history?: string;
 }
 
 export const conditionSeed = ({ seeds }: VaultKeyring): Uint8Array | undefined =>
@@ -54,7 +56,7 @@ export function openPatientCopy(
     .find((opened) => opened !== undefined);
   if (selections === undefined) return undefined;
   const notes = selections.flatMap(({ categories, months }) => (months.length === 0 ? categories : []));
-  const [purpose = '', partOf = '', lists = '', enrolment = ''] = NOTES.map((name) =>
+  const [purpose = '', partOf = '', lists = '', enrolment = '', history = ''] = NOTES.map((name) =>
     notes.flatMap((note) => (note.startsWith(`${name}:`) ? note.slice(name.length + 1) : [])).join(''),
   );
   return {
@@ -63,5 +65,6 @@ export function openPatientCopy(
     partOf,
     ...(lists && { lists }),
     ...(enrolment && { enrolment }),
+    ...(history && { history }),
   };
 }

@@ -4,6 +4,9 @@ import type { CompartmentName, GrantCondition } from '#crypto';
 /** One category in one month, whatever the generation of its keys. */
 export type CategoryMonth = Pick<CompartmentName, 'category' | 'period'>;
 
+/** The value of the field `history` in the terms of a share whose issuer chose all months. */
+export const WHOLE_HISTORY = 'whole';
+
 export const expandScope = (scope: GrantCondition): CategoryMonth[] =>
   scope.flatMap(({ categories, months }) =>
     categories.flatMap((category) => months.map((period) => ({ category, period }))),

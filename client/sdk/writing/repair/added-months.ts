@@ -9,13 +9,18 @@ import { correctionChains } from '../../records/store/versions.ts';
 import { idOf, resourcesOf } from '../../reading/checkpoint/key-sources.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
 import type { Hit } from '../../records/search/search.ts';
+import type { Ending } from './endings.ts';
 import { categoriesOf, type RepairedShare, type RepairRun } from './repair-run.ts';
 
 /**
  * A share's terms do not say why it has a month. One counts as added if only some of the shared lists have it, and it
  * holds a current entry, while other months before the chosen ones were left out.
  */
-export async function trimAddedMonths(run: RepairRun, share: RepairedShare): Promise<void> {
+export async function trimAddedMonths(
+  run: RepairRun,
+  share: RepairedShare,
+  endings: readonly Ending[],
+): Promise<void> {
   if (!run.hasMarks) return;
   const { scope, withheld } = share;
   const parts = new Set((await run.find({ anyOf: ['type:Binary', 'type:Medication'] })).map(idOf));
@@ -48,7 +53,13 @@ export async function trimAddedMonths(run: RepairRun, share: RepairedShare): Pro
   const places = new Set(needed.map(placeOf));
   const neighbours = added.filter((hit) => places.has(placeOf(hit)));
   const surplus = new Set(withoutVersionsOf([...within.values(), ...needed], neighbours, current.opened));
-  await run.mark(share, [...surplus].map(idOf), true);
+  const visible = await run.visible(share);
+  const owed = new Set(
+    endings.flatMap(({ record, ended }) =>
+      ended.some((id) => visible.has(id)) ? entryIdOf(record.hit) : [],
+    ),
+  );
+  await run.mark(share, [...surplus].filter((hit) => !owed.has(entryIdOf(hit))).map(idOf), true);
   // An old stop matters again once its drug is prescribed.
   if (!share.isFrozen) await run.mark(share, neighbours.filter((hit) => !surplus.has(hit)).map(idOf), false);
 }

@@ -28,7 +28,6 @@ import {
   isReplaced,
   parseRecordResource,
 } from '../../records/store/versions.ts';
-import { findKeyRecords } from '../../reading/checkpoint/key-records.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import { uniqueBy } from '../../network/collections.ts';
 import { idKeywordOf } from '../../records/store/version-keywords.ts';
@@ -87,9 +86,7 @@ export async function bringInEntries(run: RepairRun, shares: readonly RepairedSh
       ),
   );
   // The key records are opened for every share, so that the downloads do not show which lists it has.
-  const { hits: key } = await findKeyRecords(run.context.records, { part: 'key' }, run.options);
-  // The extracts need all of these, and one batch costs less than two.
-  await run.open(key.filter((hit) => !isReplaced(hit)));
+  const key = (await run.keyRecords()).map(({ hit }) => hit);
   const warnings = new Set((await run.find({ anyOf: WARNING_KEYWORDS })).map(idOf));
   const candidates = [
     ...unshared,
@@ -184,7 +181,7 @@ function misfilingOf(record: OpenedRecord, context: RecordContext): Misfiled | u
   return { ...refilingOf(record, placement), category, isCurrent, isMisdated: month !== period };
 }
 
-function refilingOf(record: OpenedRecord, placement: Refiling['placement']): Refiling {
+export function refilingOf(record: OpenedRecord, placement: Refiling['placement']): Refiling {
   const idKeyword = idKeywordOf(parseRecordResource(record));
   return { record, placement, keywords: idKeyword === undefined ? [] : [idKeyword] };
 }

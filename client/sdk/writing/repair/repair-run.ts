@@ -5,12 +5,14 @@ import { isLedgerRefusal } from '#node/api';
 import type { ChartContext } from '../../reading/entries/context.ts';
 import { CopyFinder } from '../../reading/entries/copy-finder.ts';
 import type { RecordQuery } from '../../reading/entries/source.ts';
+import { findKeyRecords } from '../../reading/checkpoint/key-records.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { placed, type Placement } from '../../records/store/placement.ts';
 import { entryIdOf, originalOf, readRefiled } from '../../records/store/refiled.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
 import { isLabel, type QueuedRecord } from '../../records/store/seal-and-upload.ts';
+import { isReplaced } from '../../records/store/versions.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { withFreshState, type CallOptions } from '../../network/transport/call-options.ts';
 import { isWithheld, setMarks, type Marks } from '../../records/marks/marks.ts';
@@ -32,7 +34,7 @@ export interface RepairedShare {
   readonly treatedBy?: Uint8Array | undefined;
   /** A running study, which gains nothing from a repair. */
   readonly isFrozen: boolean;
-  /** Whether its issuer left months out, and whether she added current entries. The terms of a given share say neither. */
+  /** Whether its issuer left months out, and whether she added current entries. A given share says only if it left none out. */
   readonly isLimited?: boolean;
   readonly includeCurrent?: boolean;
   /** Whether it leaves out undated records, although its scope names no months. */
@@ -46,6 +48,8 @@ export interface Refiling {
   readonly record: OpenedRecord;
   readonly placement: Omit<Placement, 'labels'>;
   readonly keywords: readonly string[];
+  /** The hex ids of the entries that it ends, if the version is only for the shares that open one of them. */
+  readonly ended?: readonly string[];
 }
 
 /** Whether a share has one of these compartments. */
@@ -71,6 +75,7 @@ export class RepairRun {
   readonly #searches = new Map<string, readonly Hit[]>();
   #marks: Marks = { isInForce: false, all: new Map(), ofShare: new Map(), delegated: [] };
   #canMark: boolean | undefined;
+  #keyRecords: readonly OpenedRecord[] | undefined;
 
   private constructor(context: RepairContext, patient: Uint8Array, options: CallOptions) {
     this.context = context;
@@ -95,7 +100,7 @@ export class RepairRun {
       shares.map(({ delegate }) => ({ writer: delegate })),
       options,
     );
-    for (const { parts, delegate, terms, timeMs, mayTreat } of shares) {
+    for (const { parts, delegate, terms, timeMs, mayTreat, isWholeHistory } of shares) {
       const grants = parts.map(({ id }) => id);
       this.live.push({
         // Terms that 0.3.0 recorded do not say whether undated records are shared.
@@ -104,6 +109,7 @@ export class RepairRun {
         grants,
         timeMs,
         height: parts[0]?.height ?? 0,
+        ...(isWholeHistory && { isLimited: false }),
         treatedBy: mayTreat ? delegate : undefined,
         isFrozen:
           roles.get(toHex(delegate)) === 'researcher' || purposeOf(terms?.purpose ?? '')?.code === 'HRESCH',
@@ -153,6 +159,15 @@ export class RepairRun {
     return args[0].length === 0 ? [] : await this.#finder.open(...args);
   }
 
+  /** Opens the sources of the key information that have no correction. The extracts need them all too. */
+  async keyRecords(): Promise<readonly OpenedRecord[]> {
+    if (this.#keyRecords === undefined) {
+      const { hits } = await findKeyRecords(this.context.records, { part: 'key' }, this.options);
+      this.#keyRecords = await this.open(hits.filter((hit) => !isReplaced(hit)));
+    }
+    return this.#keyRecords;
+  }
+
   /** The records in a share's compartments by hex id, whatever their marks. Each hit names a shared compartment. */
   async inside({ scope }: Pick<RepairedShare, 'scope'>): Promise<Map<string, Hit>> {
     const found = new Map<string, Hit>();
@@ -174,7 +189,7 @@ export class RepairRun {
     return isWithheld(this.#marks, recordId);
   }
 
-  /** Whether a share leaves months out. One of all months has every earlier record, and no empty month but the last two. */
+  /** Whether a share leaves months out. An earlier release's share of all months has every earlier record, and no empty month but the last two. */
   async isLimited(share: RepairedShare): Promise<boolean> {
     if (share.isLimited !== undefined) return share.isLimited;
     const [categories, inside] = [categoriesOf(share), await this.inside(share)];
@@ -201,7 +216,8 @@ export class RepairRun {
   }
 
   /**
-   * Writes a refiled version of each record, withheld beforehand from every running study but `owedTo`.
+   * Writes a refiled version of each record, withheld beforehand from every running study but `owedTo`. The version of
+   * an end is withheld instead from every share that lacks its entries.
    * @returns those that got none
    */
   async refile(wanted: readonly Refiling[], owedTo?: RepairedShare): Promise<Refiling[]> {
@@ -230,18 +246,23 @@ export class RepairRun {
             (category) => isLabel(category) || !isClinicalCompartment({ ...hit.compartment, category }),
           ),
       );
-    for (const study of this.live.filter((share) => share.isFrozen && share !== owedTo)) {
-      const visible = await this.visible(study);
-      const mayReachAny = study.scope.length === 0 || categoriesOf(study).some(isLabel);
+    const hasEnds = wanted.some(({ ended }) => ended !== undefined);
+    for (const share of this.live.filter((one) => hasEnds || (one.isFrozen && one !== owedTo))) {
+      const visible = await this.visible(share);
+      const mayReachAny = share.scope.length === 0 || categoriesOf(share).some(isLabel);
+      const isOwed = ({ ended }: Refiling): boolean =>
+        ended?.some((id) => visible.has(id)) ?? (!share.isFrozen || share === owedTo);
       const gained = new Set(
         versions.filter(
           ({ hit, refiling }) =>
-            !visible.has(entryIdOf(hit)) && (mayReachAny || reaches(study, refiling.placement)),
+            !visible.has(entryIdOf(hit)) &&
+            !isOwed(refiling) &&
+            (mayReachAny || reaches(share, refiling.placement)),
         ),
       );
       if (gained.size > 0 && !(await this.canMark())) versions = versions.filter((one) => !gained.has(one));
       await this.mark(
-        study,
+        share,
         [...gained].map(({ amends }) => toHex(recordIdOf(patient, client.keys.id, amends.recordId))),
         true,
       );

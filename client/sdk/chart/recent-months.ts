@@ -1,0 +1,40 @@
+/**
+ * The recent months that a running share of the whole history has even while they are empty. A result is filed under
+ * its sample's date, and a device's reading under its own, so both can arrive long after their month has ended.
+ */
+import { monthAt } from '#client/clinical';
+import { expandScope, type CategoryMonth } from '../records/sharing/scope.ts';
+
+/** With the present month, these are the six months of a second opinion. */
+const EARLIER_MONTHS = 5;
+/** The categories that least need an empty month, because their current entries are undated or filed on arrival. */
+const SELDOM_LATE = ['allergy', 'demographics', 'condition', 'medication'];
+
+export function monthBefore(nowMs: number, count: number): string {
+  const now = new Date(nowMs);
+  return monthAt(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count));
+}
+
+/**
+ * Release 0.5.0 takes a share for a limited one, and withholds its loose files, if the first category that has no
+ * records in the month before last has that month. So one category goes without it, and is named first.
+ * @param filled the compartments that have records
+ */
+export function withRecentMonths(
+  chosen: readonly string[],
+  filled: readonly CategoryMonth[],
+  nowMs: number,
+): { categories: string[]; recent: CategoryMonth[] } {
+  const probed = monthBefore(nowMs, 2);
+  const empty = chosen.filter(
+    (name) => !filled.some((one) => one.category === name && one.period === probed),
+  );
+  const first = SELDOM_LATE.find((name) => empty.includes(name)) ?? empty.at(-1);
+  const months = Array.from({ length: EARLIER_MONTHS }, (_, back) => monthBefore(nowMs, 1 + back));
+  return {
+    categories: [...new Set([first ?? [], chosen].flat())],
+    recent: expandScope([{ categories: chosen, months }]).filter(
+      ({ category, period }) => category !== first || period !== probed,
+    ),
+  };
+}
