@@ -294,8 +294,8 @@ describe('a doctor in charge', () => {
       .getByLabel(uiText('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
     await alice.getByText(uiText('sharing.new.details')).click();
-    for (const category of ['allergy', 'medication', 'condition', 'vital-signs', 'imaging', 'document'])
-      await alice.locator(`[name=categories][value=${category}]`).uncheck();
+    for (const box of await alice.locator('[name=categories]:not([value=laboratory])').all())
+      await box.uncheck();
     await alice.getByLabel(uiText('sharing.new.message')).fill('Please watch the potassium.');
     await alice.getByRole('button', { name: uiText('sharing.new.submit') }).click();
     await alice.getByText(uiText('doctor.delegate.done')).waitFor();

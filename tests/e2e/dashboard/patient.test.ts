@@ -207,16 +207,7 @@ describe('sharing', () => {
     expect(await page.getByLabel(uiText('sharing.new.who.label')).count()).toBe(0);
     expect(await page.locator('.share-form').innerText()).toMatch(/Bob Whitfield.*north/);
     await page.getByText(uiText('sharing.new.details')).press('Enter');
-    for (const category of [
-      'allergy',
-      'medication',
-      'condition',
-      'vital-signs',
-      'laboratory',
-      'imaging',
-      'document',
-    ])
-      await page.locator(`[name=categories][value=${category}]`).uncheck();
+    for (const box of await page.locator('[name=categories]').all()) await box.uncheck();
     await press(page, uiText('sharing.new.submit'));
     await page.locator('.error-summary:focus').getByText(uiText('sharing.new.what.wrong')).waitFor();
     await page.locator('[name=categories][value=vital-signs]').press('Space');

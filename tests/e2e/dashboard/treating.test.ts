@@ -1,6 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { ago, bundleOf, result, statement } from '../../unit/sdk/sharing/late-scene.ts';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
@@ -8,6 +9,7 @@ import { openPatientFixture, type PatientFixture } from './support/patient-fixtu
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
+let his: Page;
 
 beforeAll(async () => {
   all = await openPatientFixture(await DashboardFixture.shared('treating'));
@@ -32,8 +34,7 @@ it('a colleague confirms that an allergy is withheld before he changes a dose, a
   await navigateAndWait(page, `/patient/sharing/new?to=${toHex(bob.keys.id)}`);
   await page.locator('input[name=access][value=treat]').check();
   await page.getByText(uiText('sharing.new.details')).click();
-  for (const category of ['condition', 'laboratory', 'imaging', 'document'])
-    await page.locator(`input[name=categories][value=${category}]`).uncheck();
+  for (const box of await page.locator('input[name=categories]:enabled').all()) await box.uncheck();
   await click(page, 'sharing.new.submit');
   await page.getByText(uiText('patient.share.done')).waitFor();
   const [share] = await chart.shares();
@@ -43,7 +44,7 @@ it('a colleague confirms that an allergy is withheld before he changes a dose, a
   });
 
   await bob.account.addPassphrase({ name: 'bob-treating', passphrase: JOURNEY_PASSPHRASE });
-  const his = await openWindow(fixture, 'north');
+  his = await openWindow(fixture, 'north');
   await signInToHome(his, 'bob-treating', 'doctor');
   const base = `/doctor/shared/${toHex(share!.grant)}`;
   await navigateAndWait(his, base);
@@ -67,4 +68,50 @@ it('a colleague confirms that an allergy is withheld before he changes a dose, a
   await his.getByText('Take half a tablet.').first().waitFor();
   await navigateAndWait(page, '/patient');
   await page.getByText('Your dose').first().waitFor();
+});
+
+it('the patient shares older entries that arrive later, and the colleague is told what his share lacks', async () => {
+  const { page, maria } = all;
+  const bundle = bundleOf(statement('Amiodarone', 'completed', '2012-03-01', '2012-09-01'));
+  await navigateAndWait(page, '/patient/records?form=import');
+  const buffer = Buffer.from(JSON.stringify(bundle));
+  await page
+    .locator('input[name=import]')
+    .setInputFiles({ name: 'old.json', mimeType: 'application/json', buffer });
+  await page.locator('form button[type=submit]').click();
+  const notice = page.locator('.notice', { hasText: 'can’t see 1 older entry' });
+  await notice.getByRole('link', { name: /Amiodarone/ }).waitFor();
+  await navigateAndWait(page, '/patient/records');
+  await notice.waitFor();
+  expect.soft(await axeViolations(page)).toEqual([]);
+  await notice.getByRole('button').click();
+  await notice.waitFor({ state: 'detached' });
+  const [share] = await maria.chart().shares();
+  await navigateAndWait(page, '/patient/sharing');
+  await page.getByText(uiText('sharing.months.whole')).waitFor();
+
+  await navigateAndWait(his, `/doctor/shared/${toHex(share!.grant)}?tab=timeline`);
+  await his.getByText('Amiodarone').first().waitFor();
+  await his.locator('.share-terms summary').click();
+  await his.locator('.share-terms details').getByText(uiText('sharing.late.limit')).waitFor();
+  await his.getByText(/^Not included in this share: .*Pregnancy/).waitFor();
+});
+
+it('the form names the key information that it leaves out, and includes it in one step', async () => {
+  const { page, maria, bob } = all;
+  await maria.chart().create(result('Pregnant', ago(3), 'social-history', '82810-3'));
+  await maria.chart().create(result('Blood group', ago(900), 'laboratory', '882-1'));
+  await navigateAndWait(page, `/patient/sharing/new?to=${toHex(bob.keys.id)}`);
+  const pregnancy = page.locator('.left-out', { hasText: 'Pregnant' });
+  const bloodGroup = page.locator('.left-out', { hasText: 'Blood group' });
+  await bloodGroup.getByRole('button', { name: /^Share from/ }).waitFor();
+  expect.soft(await axeViolations(page)).toEqual([]);
+  await pregnancy.getByRole('button').click();
+  await page.locator('input[value=social-history]:checked').waitFor({ state: 'attached' });
+  await bloodGroup.waitFor();
+  expect(await pregnancy.count()).toBe(0);
+  await page.locator('input[name=access][value=treat]').check();
+  await page.getByText(/^Added for treatment: Personal details/).waitFor();
+  await page.locator('.left-out', { hasText: 'Abacavir' }).waitFor();
+  expect(await bloodGroup.count()).toBe(0);
 });

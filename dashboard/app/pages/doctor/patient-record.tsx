@@ -9,6 +9,7 @@ import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation, formPath } from '../record/chart-location.ts';
 import { isStaff } from '../../state/session.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { LateEntriesNotice } from '../sharing/late-entries.tsx';
 import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
 
 /** One patient's record: identity, current state and all entries. */
@@ -80,6 +81,7 @@ export function Page({ parameters }: PageProps) {
           <>
             {isSummary ? <Notice tone="wait" {...titleAndText('team.summary')} /> : null}
             {care.kind === 'ready' ? <ClosureNotice care={care.value} /> : null}
+            {may('share') ? <LateEntriesNotice chart={chart} /> : null}
           </>
         }
         tabs={[

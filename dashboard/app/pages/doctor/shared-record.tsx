@@ -11,6 +11,7 @@ import { ConsultPanel, useUnreadConsults } from '../messaging/consult.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
+import { UnsharedSections } from '../sharing/unshared-sections.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
@@ -43,11 +44,13 @@ function Share({ share }: { share: SharedChartView }) {
   const count = useUnreadConsults()[grant] ?? 0;
   const consultPanel = () => <ConsultPanel grant={grant} name={issuerText(share)} isRunning={isRunning} />;
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
+  const firstWhole = [share, ...others].find(({ isWholeHistory }) => isWholeHistory);
   const terms = (
     <div class="share-terms">
       {[share, ...others].map((one) => (
-        <Terms key={one.id} share={one} />
+        <Terms key={one.id} share={one} statesLimit={one === firstWhole} />
       ))}
+      {isRunning ? <UnsharedSections categories={categories} /> : null}
     </div>
   );
   return isRunning ? (
@@ -76,10 +79,13 @@ function Share({ share }: { share: SharedChartView }) {
 }
 
 /** One line with the share's issuer and end, which opens its purpose and scope. The issuer's message stays in view. */
-function Terms({ share }: { share: SharedGrant }) {
+function Terms({ share, statesLimit }: { share: SharedGrant; statesLimit: boolean }) {
   const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
-  const scope = share.mayTreat
-    ? [categoryNames(share.categories)]
+  const scope = share.isWholeHistory
+    ? [
+        `${categoryNames(share.categories)}: ${t('sharing.months.whole')}`,
+        statesLimit ? t('sharing.late.limit') : '',
+      ]
     : periods.map(({ categories, months }) => `${categoryNames(categories)}: ${exactMonthsText(months)}`);
   const label = [
     t('doctor.granted.from', { name: issuerText(share), home }),

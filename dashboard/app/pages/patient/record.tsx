@@ -5,6 +5,7 @@ import { AddMenu } from '../entry/add-menu.tsx';
 import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
+import { LateEntriesNotice } from '../sharing/late-entries.tsx';
 import { textFor } from './ward-text.ts';
 import { WhoCanReadLink } from './who-can-read-link.tsx';
 
@@ -21,6 +22,7 @@ export function Page({ parameters }: PageProps) {
     <PageLayout title={textFor(ward, 'patient.records.title')} lead={lead} isWide>
       <PatientChart
         chart={chart}
+        notices={<LateEntriesNotice chart={chart} />}
         actions={
           <>
             <Link to={`${chart.base}/sharing/new`} kind="secondary" icon="share">

@@ -18,12 +18,14 @@ import {
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
+import { sharedCategoryName } from '../../i18n/clinical-names.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText, personOptions } from '../common/name-text.ts';
 import { RequestMessage } from './request-details.tsx';
 import { ShareScopeFields, ShareSummary } from './share-scope.tsx';
 import {
+  COMPARTMENTS_MAX,
   countShareCompartments,
   dayAfter,
   defaultShare,
@@ -35,16 +37,12 @@ import {
   withTreatment,
   type ShareValues,
 } from './share-values.ts';
+import { LeftOutKeyInformation } from './left-out.tsx';
 import { previewPlannedShare } from './preview-button.tsx';
 import { ShareLimits } from './share-limits.tsx';
 import { useOfferedPeople, type OfferedPeople } from '../common/person-finder.tsx';
 import type { PeopleChoices, PersonChoice } from '../../worker/people/choices.ts';
 
-/**
- * Maximum compartments in one share, which is the capacity of twelve grants. Creating more would take
- * minutes.
- */
-const COMPARTMENTS_MAX = 12 * 64;
 /** Must match `LETTER_MESSAGE_LENGTH_MAX`. */
 const MESSAGE_LENGTH_MAX = 700;
 const DAYS_MAX = 366;
@@ -84,6 +82,7 @@ export function ShareForm(props: ShareFormProps) {
   const { people: recipients, finder } = useOfferedPeople(props.recipients, [values.delegate]);
   const recipient = recipients.find(({ id }) => id === values.delegate);
   const isStudy = recipient?.role === 'researcher';
+  const isForResearch = isStudy || values.purpose === 'HRESCH';
   const canPreview =
     (sharer === 'patient' || props.patient !== '') &&
     values.categories.length > 0 &&
@@ -138,7 +137,12 @@ export function ShareForm(props: ShareFormProps) {
               </strong>
             </p>
           )}
-          <ShareSummary values={values} nowMs={nowMs} isNamed={!isStudy && values.purpose !== 'HRESCH'} />
+          <ShareSummary values={values} nowMs={nowMs} isNamed={!isForResearch} />
+          {canPreview && !isForResearch ? (
+            <div role="status">
+              <LeftOutKeyInformation patient={props.patient} values={values} set={set} nowMs={nowMs} />
+            </div>
+          ) : null}
           {canPreview ? <ShareLimits patient={props.patient} input={input} isStudy={isStudy} /> : null}
           <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
           {props.status}
@@ -178,18 +182,33 @@ function Recipient({ people, finder, values, set, nowMs }: ChoiceProps & Omit<Of
 }
 
 function Access({ values, set, nowMs }: ChoiceProps) {
+  const [proposed, setProposed] = useState<readonly string[]>([]);
+  const choose = (access: string): void => {
+    const next = access === 'treat' ? withTreatment(values, nowMs) : { ...values, mayTreat: false };
+    setProposed([...proposed, ...next.categories.filter((name) => !values.categories.includes(name))]);
+    set(next);
+  };
+  // The boxes may be folded away, so the ones that this choice has ticked are named here.
+  const names = values.categories.filter((name) => proposed.includes(name)).map(sharedCategoryName);
   return (
-    <RadiosField
-      name="access"
-      label={t('sharing.access')}
-      value={values.mayTreat ? 'treat' : 'read'}
-      onChange={(access) => set(access === 'treat' ? withTreatment(values, nowMs) : { mayTreat: false })}
-      choices={(['read', 'treat'] as const).map((value) => ({
-        value,
-        label: t(`sharing.access.${value}`),
-        ...(value === 'treat' && { hint: t('sharing.access.treat.hint') }),
-      }))}
-    />
+    <div>
+      <RadiosField
+        name="access"
+        label={t('sharing.access')}
+        value={values.mayTreat ? 'treat' : 'read'}
+        onChange={choose}
+        choices={(['read', 'treat'] as const).map((value) => ({
+          value,
+          label: t(`sharing.access.${value}`),
+          ...(value === 'treat' && { hint: t('sharing.access.treat.hint') }),
+        }))}
+      />
+      <div role="status">
+        {names.length === 0 ? null : (
+          <p class="small">{t('sharing.access.added', { names: listText(names) })}</p>
+        )}
+      </div>
+    </div>
   );
 }
 

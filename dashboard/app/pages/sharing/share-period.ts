@@ -53,7 +53,8 @@ export function sharePeriodText(
  * Describes an existing share's months: one line for the months common to all categories, then one for each
  * group with extra months.
  */
-export function recordedPeriodLines(terms: ShareTerms): string[] {
+export function recordedPeriodLines(terms: ShareTerms & { isWholeHistory?: boolean }): string[] {
+  if (terms.isWholeHistory) return [t('sharing.months.whole')];
   const { scope } = terms;
   const common = (scope[0]?.months ?? []).filter((month) =>
     scope.every(({ months }) => months.includes(month)),

@@ -8,6 +8,7 @@ import { chartLocation, PLANNED_SHARE, type ChartLocation } from '../record/char
 import { Page as SeriesPage } from '../record/measurements/series.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { Page as RecordPage } from '../record/record-detail.tsx';
+import { UnsharedSections } from './unshared-sections.tsx';
 
 /** The recipient's chart, entry and measurement pages, below a notice that this is a preview. */
 export function Page({ parameters }: PageProps) {
@@ -52,7 +53,13 @@ function SharedChart({ chart }: { chart: ChartLocation }) {
         {t('sharing.preview')}
       </h1>
       <RecordAccessGuard state={state} chart={chart}>
-        {(categories) => <PatientChart chart={chart} categories={categories} />}
+        {(categories) => (
+          <PatientChart
+            chart={chart}
+            categories={categories}
+            notices={<UnsharedSections categories={categories} />}
+          />
+        )}
       </RecordAccessGuard>
     </div>
   );

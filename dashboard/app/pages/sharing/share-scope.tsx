@@ -10,16 +10,17 @@ import { sharePeriodText } from './share-period.ts';
 import {
   FIRST_RECORD,
   includesCurrentMonth,
+  MONTHS_OFFERED,
   recentMonthOptions,
   SHAREABLE_CATEGORIES,
   shareMonths,
   TREATING_CATEGORIES,
+  withCategories,
   withPurpose,
   type ShareValues,
 } from './share-values.ts';
 
 const PURPOSES: readonly string[] = ['TREAT', 'HRESCH', 'PATRQT', 'FAMRQT'];
-const MONTHS_OFFERED = 120;
 /** Categories that the form never shares. */
 const WITHHELD = ['other', 'administrative'];
 
@@ -49,7 +50,7 @@ export function ShareScopeFields(props: {
           name="categories"
           label={t('sharing.new.what.label')}
           values={values.categories}
-          onChange={(categories) => set({ categories })}
+          onChange={(categories) => set(withCategories(values, categories))}
           choices={SHAREABLE_CATEGORIES.map((value) => ({
             value,
             label: sharedCategoryName(value),
@@ -148,9 +149,8 @@ export function ShareSummary(props: { values: ShareValues; nowMs: number; isName
 function periodText(values: ShareValues, nowMs: number): string {
   const months = shareMonths(values);
   if (values.from !== FIRST_RECORD) return sharePeriodText({ ...values, months });
+  // The whole history includes every current entry, so no categories need to be mentioned.
+  if (includesCurrentMonth(values, nowMs) && values.withUndated) return t('sharing.months.whole');
   const range = t('sharing.months', { first: t('sharing.new.from.first'), last: monthText(values.to) });
-  // A range from the first record until now already includes every current entry, so no extra categories need
-  // to be mentioned.
-  const categories = includesCurrentMonth(values, nowMs) && values.withUndated ? [] : values.categories;
-  return sharePeriodText({ ...values, months, categories }, range);
+  return sharePeriodText({ ...values, months }, range);
 }

@@ -1,11 +1,15 @@
 /** The share form's values and presets, and their conversion to a call's input. */
 import { DAY_MS } from '#base';
+import { isKeyCategory } from '#client/clinical';
+import type { NeededPlace } from '#client/sdk';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 
 export interface ShareValues {
   /** Hex id of the recipient; empty until one is chosen. */
   delegate: string;
   categories: string[];
+  /** The categories that were ticked at some time since the last preset. The user has cleared those that no longer are. */
+  onceTicked: string[];
   /** First and last month, such as `2026-10`. `from` may be `FIRST_RECORD`. */
   from: string;
   to: string;
@@ -29,7 +33,7 @@ type ShareScope = Omit<ShareValues, 'delegate' | 'message'>;
 /** The value of `from` that reaches back to the start of the record. */
 export const FIRST_RECORD = '';
 
-/** The categories that the form offers. Every preset is a prefix of this list, so all include the first three. */
+/** The categories that the form offers. */
 export const SHAREABLE_CATEGORIES: readonly string[] = [
   'allergy',
   'medication',
@@ -48,8 +52,16 @@ export const SHAREABLE_CATEGORIES: readonly string[] = [
   'social-history',
 ];
 
-const categoriesThrough = (last: string): string[] =>
-  SHAREABLE_CATEGORIES.slice(0, SHAREABLE_CATEGORIES.indexOf(last) + 1);
+const categoriesExcept = (...names: string[]): string[] =>
+  SHAREABLE_CATEGORIES.filter((name) => !names.includes(name));
+
+/** How many months back the form's first month can lie. */
+export const MONTHS_OFFERED = 120;
+/**
+ * Maximum compartments in one share, which is the capacity of twelve grants. Creating more would take
+ * minutes.
+ */
+export const COMPARTMENTS_MAX = 12 * 64;
 
 export const PRESET_NAMES = ['opinion', 'cover', 'everything'] as const;
 export type PresetName = (typeof PRESET_NAMES)[number];
@@ -59,8 +71,12 @@ export type PresetName = (typeof PRESET_NAMES)[number];
  * first record.
  */
 const PRESETS: Record<PresetName | 'research', { categories: string[]; months?: number; days: number }> = {
-  opinion: { categories: categoriesThrough('document'), months: 6, days: 30 },
-  cover: { categories: categoriesThrough('device'), days: 14 },
+  opinion: {
+    categories: categoriesExcept('encounter', 'care-plan', 'demographics', 'survey', 'social-history'),
+    months: 6,
+    days: 30,
+  },
+  cover: { categories: categoriesExcept('survey'), days: 14 },
   everything: { categories: [...SHAREABLE_CATEGORIES], days: 30 },
   // Nothing is preselected for a study.
   research: { categories: [], months: 2, days: 30 },
@@ -75,6 +91,7 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
   const { categories, months, days } = PRESETS[name];
   return {
     categories,
+    onceTicked: categories,
     from: months === undefined ? FIRST_RECORD : (recentMonthOptions(nowMs, months).at(-1) ?? monthOf(nowMs)),
     to: monthOf(nowMs),
     withUndated: true,
@@ -128,14 +145,50 @@ export function withRecipient(
 /** The categories that the SDK requires of a treating share. */
 export const TREATING_CATEGORIES: readonly string[] = ['allergy', 'medication', 'vital-signs'];
 
-/** Widens a share to what a treating colleague needs: those categories, and all past and new entries. */
-export const withTreatment = ({ categories, until }: ShareScope, nowMs: number): ShareScope => ({
-  ...presetScope('cover', nowMs),
-  categories: SHAREABLE_CATEGORIES.filter(
-    (name) => categories.includes(name) || TREATING_CATEGORIES.includes(name),
-  ),
-  until,
+/** Ticks exactly these categories, and remembers which ones the user has cleared. */
+export const withCategories = (
+  { onceTicked }: Pick<ShareValues, 'onceTicked'>,
+  ticked: readonly string[],
+): Pick<ShareValues, 'categories' | 'onceTicked'> => ({
+  categories: SHAREABLE_CATEGORIES.filter((name) => ticked.includes(name)),
+  onceTicked: [...new Set([...onceTicked, ...ticked])],
 });
+
+/**
+ * Widens a share to what a treating colleague needs: all past and new entries of those categories, and of the key
+ * information's, unless the user has cleared them.
+ */
+export function withTreatment(scope: ShareScope, nowMs: number): ShareScope {
+  const { categories, onceTicked, until } = scope;
+  const proposed = SHAREABLE_CATEGORIES.filter((name) => isKeyCategory(name) && !onceTicked.includes(name));
+  return {
+    ...presetScope('cover', nowMs),
+    ...withCategories(scope, [...categories, ...TREATING_CATEGORIES, ...proposed]),
+    until,
+  };
+}
+
+/** The narrowest widening of the form's choice that has these places. */
+export function including(values: ShareValues, needs: readonly NeededPlace[], nowMs: number): ShareValues {
+  const isChosen = ({ month }: NeededPlace): boolean =>
+    month === 'all' ? values.withUndated : values.from <= month && month <= values.to;
+  const offered = needs.filter(({ category }) => SHAREABLE_CATEGORIES.includes(category));
+  const outside = offered.filter((need) => !isChosen(need));
+  const months = outside.flatMap(({ month, isCurrent }) => (isCurrent ? [] : month));
+  const dated = months.filter((month) => month <= monthOf(nowMs));
+  const wider = {
+    ...values,
+    ...withCategories(values, [...values.categories, ...offered.map(({ category }) => category)]),
+    from: dated.reduce((a, b) => (b < a ? b : a), values.from),
+    to: dated.reduce((a, b) => (b > a ? b : a), values.to),
+    withUndated: values.withUndated || months.includes('all'),
+    includeCurrent: values.includeCurrent || outside.some(({ isCurrent }) => isCurrent),
+  };
+  const isPossible =
+    recentMonthOptions(nowMs, MONTHS_OFFERED).includes(wider.from) &&
+    countShareCompartments(wider) <= COMPARTMENTS_MAX;
+  return isPossible ? wider : { ...wider, from: FIRST_RECORD };
+}
 
 /** Treatment includes new records by default; other purposes do not. */
 export const withPurpose = (purpose: string): Pick<ShareValues, 'purpose' | 'includeNew'> => ({
@@ -172,14 +225,18 @@ export const countShareCompartments = (values: ShareValues): number =>
 
 /** The input of the call. Access ends with the last minute of the day in the browser's time zone. */
 export function toShareInput(values: ShareValues, request: string | undefined, nowMs: number): ShareInput {
+  const includeNew = values.mayTreat || (values.includeNew && includesCurrentMonth(values, nowMs));
+  const isWhole =
+    values.from === FIRST_RECORD && values.withUndated && includeNew && values.purpose === 'TREAT';
   return {
     delegate: values.delegate,
     categories: values.categories,
-    ...(values.mayTreat ? { mayTreat: true } : { months: shareMonths(values) }),
+    ...(values.mayTreat && { mayTreat: true }),
+    ...(values.mayTreat || isWhole ? {} : { months: shareMonths(values) }),
     includeEarlier: values.from === FIRST_RECORD,
     includeCurrent: values.includeCurrent,
     purpose: values.purpose,
-    includeNew: values.mayTreat || (values.includeNew && includesCurrentMonth(values, nowMs)),
+    includeNew,
     message: values.message,
     expiresAtMs: new Date(`${values.until}T23:59:00`).getTime(),
     ...(request === undefined ? {} : { request }),

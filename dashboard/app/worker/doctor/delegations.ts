@@ -70,6 +70,7 @@ async function sharesWithoutTerms(
     state: stateOf(grant),
     includesNew: false,
     mayTreat: false,
+    isWholeHistory: false,
     incompleteLists: [],
     terms: undefined,
   }));

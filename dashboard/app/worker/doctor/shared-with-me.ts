@@ -37,6 +37,7 @@ export interface SharedGrant {
   expiresAtMs: number;
   state: ShareState;
   mayTreat: boolean;
+  isWholeHistory: boolean;
   gap: ReceivedShare['gap'];
   threshold: number;
   categories: string[];
@@ -92,7 +93,7 @@ export async function getSharedGrant(
 
 async function shareRow(
   context: WorkerContext,
-  { grant, state, terms, letter, gap, mayTreat }: ReceivedShare,
+  { grant, state, terms, letter, gap, mayTreat, isWholeHistory }: ReceivedShare,
 ): Promise<SharedGrant> {
   const { client, options } = callerOf(context);
   const patient = toHex(grant.patient);
@@ -121,6 +122,7 @@ async function shareRow(
     expiresAtMs: grant.expiresAtMs,
     state,
     mayTreat,
+    isWholeHistory,
     gap,
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],

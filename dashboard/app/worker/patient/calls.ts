@@ -23,6 +23,7 @@ const auditLog = () => import('./audit-log.ts');
 const institution = () => import('./institution.ts');
 const invitations = () => import('../sharing/invitations.ts');
 const withholding = () => import('../sharing/withholding.ts');
+const lateEntries = () => import('../sharing/late-entries.ts');
 const devices = () => import('./devices.ts');
 
 /** The worker calls for a patient's own record, teams and card. */
@@ -45,6 +46,12 @@ export const patientCalls = {
   'patient.getAuditEntryProof': lazyCall(auditLog, (module) => module.getAuditEntryProof),
   'patient.listGrants': sharing.listGrants,
   'share.previewShare': lazyCall(withholding, (module) => module.previewShare),
+  'share.listLeftOut': lazyCall(
+    () => import('../sharing/left-out.ts'),
+    (module) => module.listLeftOut,
+  ),
+  'share.listLateEntries': lazyCall(lateEntries, (module) => module.listLateEntries),
+  'share.shareLateEntries': lazyCall(lateEntries, (module) => module.shareLateEntries),
   'share.listWithheldCategories': lazyCall(withholding, (module) => module.listWithheldCategories),
   'share.planWithholding': lazyCall(withholding, (module) => module.planWithholding),
   'share.setWithheld': lazyCall(withholding, (module) => module.setWithheld),

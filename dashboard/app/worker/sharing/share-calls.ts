@@ -10,7 +10,7 @@ import { requestedStudy } from './study-request.ts';
 export interface ShareInput {
   delegate: string;
   categories: string[];
-  /** Absent in a treating share, which has all months. */
+  /** Absent in a running treatment share of the whole history. */
   months?: string[];
   mayTreat?: boolean;
   includeEarlier?: boolean;
@@ -35,6 +35,7 @@ export interface ShareRow extends ShareTerms {
   state: ShareState;
   includesNew: boolean;
   mayTreat: boolean;
+  isWholeHistory: boolean;
 }
 
 export async function giveShare(
@@ -62,7 +63,7 @@ export async function toShareInit({ client, options }: ChartAccess, input: Share
 }
 
 export function shareRow(share: GivenShare, who: Directory): ShareRow {
-  const { expiresAtMs, state, includesNew, mayTreat } = share;
+  const { expiresAtMs, state, includesNew, mayTreat, isWholeHistory } = share;
   const terms = share.terms ?? { categories: [], scope: [], isExact: false, purpose: '' };
   return {
     ...terms,
@@ -76,6 +77,7 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
     state,
     includesNew,
     mayTreat,
+    isWholeHistory,
   };
 }
 

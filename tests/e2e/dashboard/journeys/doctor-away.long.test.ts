@@ -105,8 +105,7 @@ describe.each([
     await page.locator('#delegate').selectOption(toHex(bob.keys.id));
     await page.locator('input[name=access][value=treat]').check();
     await page.getByText(uiText('sharing.new.details')).click();
-    for (const category of ['condition', 'laboratory', 'imaging', 'document'])
-      await page.locator(`input[name=categories][value=${category}]`).uncheck();
+    for (const box of await page.locator('input[name=categories]:enabled').all()) await box.uncheck();
     await inspect(page, `away-${name}-share`);
     await click(page, uiText('sharing.new.submit'));
     await see(page, uiText('doctor.delegate.done'));

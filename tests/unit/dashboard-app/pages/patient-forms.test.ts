@@ -9,7 +9,11 @@ import {
   defaultShare,
   matchingPreset,
   PRESET_NAMES,
+  FIRST_RECORD,
   presetScope,
+  withCategories,
+  withTreatment,
+  type ShareValues,
   shareMonths,
   toShareInput,
   withRecipient,
@@ -71,13 +75,34 @@ describe('the share form', () => {
       expect(matchingPreset(values, nowMs)).toBe(name);
       expect(toShareInput(values, undefined, nowMs)).toMatchObject({
         categories: expect.arrayContaining(['allergy', 'medication', 'condition']),
-        ...(name === 'cover' ? { mayTreat: true } : { months: expect.arrayContaining(['2026-11', 'all']) }),
+        ...(name === 'cover' && { mayTreat: true }),
         purpose: 'TREAT',
         includeNew: true,
         includeEarlier: name !== 'opinion',
       });
+      expect(toShareInput(values, undefined, nowMs).months).toEqual(
+        name === 'opinion' ? expect.arrayContaining(['2026-11', 'all']) : undefined,
+      );
     },
   );
+
+  it('ticks the categories of the key information for treatment, but none that the user has cleared', () => {
+    const opinion = defaultShare(nowMs);
+    expect(opinion.categories).toEqual(expect.arrayContaining(['device', 'procedure', 'immunization']));
+    const added = (values: ShareValues): string[] =>
+      withTreatment(values, nowMs).categories.filter((name) => !values.categories.includes(name));
+    const tick = (values: ShareValues, ...names: string[]): ShareValues => ({
+      ...values,
+      ...withCategories(values, names),
+    });
+    expect(withTreatment(opinion, nowMs)).toMatchObject({ from: FIRST_RECORD, mayTreat: true });
+    expect(added(opinion)).toEqual(['demographics', 'social-history']);
+    expect(added(tick(tick(opinion, 'social-history'), 'allergy', 'condition'))).toEqual([
+      'medication',
+      'vital-signs',
+      'demographics',
+    ]);
+  });
 
   it('shows no preset once the scope no longer matches one', () => {
     for (const change of [{ categories: ['allergy'] }, { includeNew: false }, { to: '2026-10' }])

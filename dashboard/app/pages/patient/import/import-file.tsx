@@ -19,6 +19,7 @@ import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/pa
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { chartPath, type ChartLocation } from '../../record/chart-location.ts';
+import { LateEntriesNotice } from '../../sharing/late-entries.tsx';
 import { DocumentList } from './document-list.tsx';
 import { EXAMPLE_CSV } from './example-csv.ts';
 import { UndoLastImport, UndoneNotice } from './undo-import.tsx';
@@ -118,7 +119,9 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       ))}
       {report === undefined || take.isRunning ? null : (
         <FocusOnMount>
-          <ImportResultNotice report={report} chartPath={chartPath(chart)} />
+          <ImportResultNotice report={report} chartPath={chartPath(chart)}>
+            <LateEntriesNotice chart={chart} />
+          </ImportResultNotice>
         </FocusOnMount>
       )}
       <Buttons one={one} canUndo={canUndo} />

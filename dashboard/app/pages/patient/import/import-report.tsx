@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import type { UncheckedReason } from '#client/clinical';
 import { CommitStatus, Link, Notice, SummaryList } from '../../../design/index.ts';
 import type { BrowserImportReport } from '../../../worker/patient/import.ts';
@@ -11,9 +12,12 @@ import { limitReason, SkippedRowsTable } from './skipped-rows.tsx';
 export function ImportResultNotice({
   report,
   chartPath,
+  children,
 }: {
   report: BrowserImportReport;
   chartPath: string;
+  /** Further notices. */
+  children: ComponentChildren;
 }) {
   return (
     <div class="stack">
@@ -35,6 +39,7 @@ export function ImportResultNotice({
       {report.urgent === 0 ? null : (
         <Notice tone="halt" text={t('patient.import.urgent', { count: report.urgent })} />
       )}
+      {children}
       <SummaryList
         rows={[
           { label: t('patient.import.taken'), value: numberText(report.stored) },
