@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ago, bundleOf, result, statement } from '../../unit/sdk/sharing/late-scene.ts';
-import { DashboardFixture } from './support/dashboard-fixture.ts';
+import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
@@ -73,7 +73,7 @@ it('a colleague confirms that an allergy is withheld before he changes a dose, a
 it('the patient shares older entries that arrive later, and the colleague is told what his share lacks', async () => {
   const { page, maria } = all;
   const bundle = bundleOf(statement('Amiodarone', 'completed', '2012-03-01', '2012-09-01'));
-  await navigateAndWait(page, '/patient/records?form=import');
+  await navigateInApp(page, '/patient/records?form=import');
   const buffer = Buffer.from(JSON.stringify(bundle));
   await page
     .locator('input[name=import]')

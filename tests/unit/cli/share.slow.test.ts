@@ -5,11 +5,13 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex, wrapRoot } from '#crypto';
 import { serveNode } from '../fhir/serve-node.ts';
+import { bundleOf, result } from '../sdk/sharing/late-scene.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { allergy, everyWord } from '../sdk/withholding/scene.ts';
 import { phr } from './run-phr.ts';
 
-it('phr share withholds an allergy after a warning, shows the share without it, and allows it again', async () => {
+/** Runs `phr` as Maria's doctor. */
+async function openTerminal() {
   const { network, maria, alice, bob } = await openClinic();
   vi.setSystemTime(network.timeMs);
   const { url, server } = await serveNode(network);
@@ -28,8 +30,28 @@ it('phr share withholds an allergy after a warning, shows the share without it, 
   for (const [name, content] of Object.entries(files))
     writeFileSync(join(cwd, name), content, { mode: 0o600 });
   const account = `--node ${url} --genesis genesis --keystore keys --passphrase-file passphrase`;
-  const run = (words: string) =>
-    phr(`share ${words} --patient ${toHex(maria.keys.id)} ${account}`.split(' '), { cwd });
+  const command = (words: string) =>
+    phr(`${words} --patient ${toHex(maria.keys.id)} ${account}`.split(' '), { cwd });
+  return { network, maria, alice, bob, cwd, command, run: (words: string) => command(`share ${words}`) };
+}
+
+it('phr import reports older entries that a share lacks, and phr share adds them', async () => {
+  const { network, maria, alice, bob, cwd, command, run } = await openTerminal();
+  const terms = { delegate: bob.keys.id, categories: ['laboratory'], expiresAtMs: network.timeMs + DAY_MS };
+  const { grant } = await alice.chart({ patient: maria.keys.id }).share(terms);
+  writeFileSync(join(cwd, 'old.json'), JSON.stringify(bundleOf(result('zqculture', '2019-03-04'))));
+  const { out } = await command('import old.json');
+  expect(out).toMatch(/not shared {2}1 older entry.*laboratory; 2019-03/s);
+  expect(out).toContain(`phr share add-late ${toHex(grant)} --patient ${toHex(maria.keys.id)}`);
+  expect(JSON.parse((await command('import old.json --json')).out).lateEntries).toMatchObject([{ count: 1 }]);
+  expect((await run('late')).out).toContain('zqculture');
+  expect((await run(`add-late ${toHex(grant)}`)).out).toContain('Added to the share');
+  expect(await everyWord(bob.chart({ grant }))).toBe('zqculture');
+  expect((await run('late')).out).toBe('No late entries found.\n');
+});
+
+it('phr share withholds an allergy after a warning, shows the share without it, and allows it again', async () => {
+  const { network, maria, bob, run } = await openTerminal();
   const chart = maria.chart();
   await chart.create(allergy('zqkiwi'));
   const id = toHex((await chart.create(allergy('zqlatex'))).recordId);

@@ -139,7 +139,7 @@ export function ShareForm(props: ShareFormProps) {
           )}
           <ShareSummary values={values} nowMs={nowMs} isNamed={!isForResearch} />
           {canPreview && !isForResearch ? (
-            <div role="status">
+            <div role="status" class="share-left-out">
               <LeftOutKeyInformation patient={props.patient} values={values} set={set} nowMs={nowMs} />
             </div>
           ) : null}
