@@ -202,6 +202,7 @@ async function showOverview(
     showKeyInformation(),
     call('record.getLatestMeasurements', chart),
     chart.grant === undefined ? call('contact.listUpcomingAppointments', chart) : undefined,
+    chart.grant === undefined ? call('share.listLateEntries', { ...chart, limit: 5 }) : undefined,
   ]);
 }
 
