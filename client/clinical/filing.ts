@@ -113,17 +113,28 @@ const JUST_RECORDED_MS = 31 * DAY_MS;
  * Returns the month under which a resource is filed if it is entered at `nowMs`. That is the month of entry for a current
  * list entry, and for an ended one that somebody has just recorded, such as "no longer takes warfarin". Everything else
  * is filed under the month of its event.
+ *
+ * Another system's summary asserts every past medicine anew. So an imported end is never news, and one that a server
+ * relays only if it says that it has just ended.
  */
 export function filingMonthOf(
   resource: unknown,
-  { nowMs, isImported = false }: { readonly nowMs: number; readonly isImported?: boolean },
+  {
+    nowMs,
+    isImported = false,
+    isRelayed = false,
+  }: { readonly nowMs: number; readonly isImported?: boolean; readonly isRelayed?: boolean | undefined },
 ): string {
   if (resourceTypeOf(resource) === 'Communication') return clinicalMonthOf({ date: at(resource, 'sent') });
   // An implant that is in use is as undated as its Device.
   if (resourceTypeOf(resource) === 'DeviceUseStatement' && at(resource, 'status') === 'active')
     return clinicalMonthOf(resource);
   if (!isListEntry(resource)) return eventMonthOf(resource, nowMs);
-  const recordedMs = Date.parse(textOf(at(resource, 'recordedDate') ?? at(resource, 'dateAsserted')) ?? '');
-  const isNews = !isImported && nowMs - recordedMs < JUST_RECORDED_MS;
+  const isRecent = (date: unknown): boolean => nowMs - Date.parse(textOf(date) ?? '') < JUST_RECORDED_MS;
+  const ended = at(resource, 'effectivePeriod', 'end') ?? at(resource, 'abatementDateTime');
+  const isNews =
+    !isImported &&
+    isRecent(at(resource, 'recordedDate') ?? at(resource, 'dateAsserted')) &&
+    (!isRelayed || isRecent(ended));
   return isNews || isCurrentListEntry(resource, nowMs) ? monthAt(nowMs) : eventMonthOf(resource, nowMs);
 }

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { resourceRecord } from '#client/sdk';
+import { toHex } from '#crypto';
+import { FhirRouter, TeamAccount } from '../../../../client/fhir/index.ts';
 import { withPurpose } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { createRouterCaller } from '../../fhir/router-fixture.ts';
 import { ago, bundleOf, clinicalStatus, openLateScene, statement, textIn } from './late-scene.ts';
 
 const STUDY = { to: 'rosa', ...withPurpose('HRESCH'), includeNew: true };
@@ -13,7 +15,7 @@ const ENTRIES = [
 ];
 const stop = () => ({
   ...statement('Warfarin', 'stopped', BEGUN),
-  dateAsserted: ago(40),
+  dateAsserted: ago(1),
   statusReason: [{ text: 'zqbleed' }],
 });
 const ends = () => [
@@ -39,18 +41,34 @@ async function openScene() {
 }
 type Scene = Awaited<ReturnType<typeof openScene>>;
 
+/** Sends resources through the FHIR server of a ward's nurse, who may write but not share. */
+async function post(
+  { world, patient }: Scene,
+  resources: readonly { resourceType: string }[],
+): Promise<void> {
+  await world.refer('alice', 'ward');
+  const onFailure = (error: unknown) => expect.unreachable(String(error));
+  const account = new TeamAccount(await world.fresh('night'), { file: ':memory:', onFailure });
+  const router = new FhirRouter({ version: '1', account, onFailure });
+  const subject = { reference: `Patient/${toHex(patient)}` };
+  for (const resource of resources) {
+    const body = {
+      ...resource,
+      [resource.resourceType === 'AllergyIntolerance' ? 'patient' : 'subject']: subject,
+    };
+    expect((await createRouterCaller(router)('POST', resource.resourceType, { body })).status).toBe(201);
+  }
+  await router.close();
+}
+
 describe('the end of a medicine, allergy or condition', () => {
   it.each<[string, (scene: Scene, treating) => Promise<unknown>]>([
     ['an import', ({ maria }) => maria.import(bundleOf(...ends()))],
-    ['a treating colleague', async (_, treating) => Array.fromAsync(ends(), (end) => treating.create(end))],
     [
-      'the upload of a server that may not share',
-      async ({ world, patient }) => {
-        await world.refer('alice', 'ward');
-        const records = ends().map((end) => resourceRecord(end));
-        await (await world.as('night')).records.upload({ patient, records });
-      },
+      'a treating colleague',
+      (_, treating) => Array.fromAsync(ends(), (end) => treating.create({ ...end, dateAsserted: undefined })),
     ],
+    ['a FHIR server', (scene) => post(scene, ends())],
     [
       'an import by 0.5.0 and a repair',
       async ({ released, maria }) => {
@@ -159,6 +177,7 @@ describe('the end of a medicine, allergy or condition', () => {
     await maria.import(
       bundleOf({ ...statement('Methadone', 'stopped', '2018-02-01'), dateAsserted: ago(1) }),
     );
+    await post(scene, [{ ...statement('Methadone', 'stopped', '2017-02-01'), dateAsserted: ago(1) }]);
     for (const own of [maria, await released('alice')]) {
       await own.repairShares();
       for (const { chart } of shares) expect(await textIn(chart)).not.toContain('Methadone');
