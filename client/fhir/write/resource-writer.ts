@@ -274,7 +274,7 @@ export class ResourceWriter {
       writes.map((write) => {
         const hit = write.current && newestVersion(write.current.kept).hit;
         const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
-        return [write, { ...record, ...(hit && { amends: hit }) }];
+        return [write, { ...record, isRelayed: true, ...(hit && { amends: hit }) }];
       }),
     );
     const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);
