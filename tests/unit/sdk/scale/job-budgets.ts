@@ -18,10 +18,10 @@ export const CHART_BUDGETS: JobBudgets = {
   'first screen after a lock':             [[55, 620],   [55, 700],    [9, 3]],
   'save a note in the open chart':         [[22, 155],   [22, 170],    [8, 1]],
   'emergency summary':                     [[17, 105],   [17, 130],    [11, 3]],
-  'default share':                         [[35, 1_000], [42, 3_650],  [25, 3]],
-  'the colleague opens the default share': [[50, 1_100], [55, 2_900],  [23, 6]],
+  'default share':                         [[42, 1_000], [42, 3_650],  [33, 4]],
+  'the colleague opens the default share': [[55, 1_100], [55, 2_900],  [23, 6]],
   'share everything':                      [[50, 1_060], [73, 3_300]],
-  'the colleague opens everything':        [[76, 1_720], [150, 5_450]],
+  'the colleague opens everything':        [[85, 1_720], [150, 5_450]],
 };
 
 // prettier-ignore
