@@ -182,7 +182,6 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'share.listWithheldCategories', OWN, 10, 70],
   ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40 + REPAIR, 260],
   ['then', 'patient.share', SHARE, 50, 390],
-  ['then', 'share.listLateEntries', { ...OWN, limit: 5 }, 20, 110],
   ['then', 'patient.revokeShare', { grant: '$grant' }, 30, 210],
   ['then', 'patient.disableEmergencyAccess', NONE, 10, 70],
   ['dora', 'doctor.addNote', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 150],
@@ -314,6 +313,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'opens one entry, and the device records of its day': 'entry.getReadingCopies',
   'plans a share as patient.share does, and writes nothing': 'share.previewShare share.listLeftOut',
   'repairs the chart and gives a grant, as patient.share does': 'share.shareLateEntries',
+  'is part of the first screen in page-jobs.ts': 'share.listLateEntries',
   'writes once or twice for each of the doctor’s patients, which is what it is for':
     'team.arrangeCover team.endAllCover',
   'copies a whole record, which is what it is for': 'desk.copyDuplicate',
