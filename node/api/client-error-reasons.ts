@@ -121,6 +121,7 @@ export const CLIENT_ERROR_REASONS = {
   'not-a-clinician': ['no-access', 'only a clinician can close an alert'],
   'withholding-needs-vote': ['input-invalid', 'keeping entries out of shares needs version 6 of the rules'],
   'withheld-by-patient': ['no-access', 'only the patient or a guardian can share this entry again'],
+  'summary-lists-withheld': ['input-invalid', 'this summary lists an entry that is kept out of shares'],
   'jobs-need-vote': ['input-invalid', 'jobs and the roster need version 5 of the rules'],
   'doctor-is-clinician': ['input-invalid', 'a doctor is always a clinician'],
   'lead-is-member': ['input-invalid', 'a lead cannot be a receptionist'],

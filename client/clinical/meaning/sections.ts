@@ -170,6 +170,14 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
   }
 }
 
+/** The types that list other entries, and usually repeat them in their text. */
+export const SUMMARY_TYPES: readonly string[] = ['Composition', 'List'];
+
+/** Whether a resource can repeat a line of the key information, or list its entries. */
+export const mayJoinLine = (resource: Resource | undefined): boolean =>
+  resource !== undefined &&
+  (SUMMARY_TYPES.includes(resource.resourceType) || keyInformationSectionFor(resource) !== undefined);
+
 export const ALLERGY_NAME =
   /all?[eé]rg|ana(ph|f)[iy]la|hypersensitiv|überempfindlich|unverträglich|overgevoelig|adverse (drug )?reaction|(?<!(glucose|exercise|activity|heat|cold|orthostatic) )intol[eé]ran/i;
 /** ICD-10 and ICD-9: allergy status, and anaphylaxis or allergy as a diagnosis. */

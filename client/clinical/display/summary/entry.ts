@@ -158,16 +158,18 @@ export function sourceNamer(context: RecordContext): SourceNamer {
   };
 }
 
+/** An entry's name, for comparison. Undefined if its source gave it none. */
+export const nameOf = ({ statement }: ResourceDisplay): string | undefined =>
+  isEmptyPhrase(statement) || (typeof statement === 'object' && 'word' in statement)
+    ? undefined
+    : comparable(statement);
+
 /**
  * Groups entries by name, in order of first appearance. A shared code never merges two names, because sources
  * use one catch-all code for everything they cannot code. It only places their groups next to each other.
  */
 export function groupByName<T extends Entry>(entries: readonly T[], conceptOf: (entry: T) => unknown): T[][] {
-  const groups = Map.groupBy(entries, ({ resource, display: { statement } }) =>
-    isEmptyPhrase(statement) || (typeof statement === 'object' && 'word' in statement)
-      ? resource
-      : comparable(statement),
-  );
+  const groups = Map.groupBy(entries, ({ resource, display }) => nameOf(display) ?? resource);
   const firstWithCode = new Map<string, number>();
   const ranked = [...groups.values()].map((group, i) => {
     const codes = group.flatMap((entry) => codeKeys(conceptOf(entry)));

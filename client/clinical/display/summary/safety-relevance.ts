@@ -3,12 +3,17 @@ import { keyInformationSectionFor, mentionsAllergy } from '../../meaning/section
 import type { Resource } from '../../resource.ts';
 import { documentSections, isDocument } from './document-sections.ts';
 
-const SECTIONS: ReadonlySet<string | undefined> = new Set(['allergies', 'drugs', 'directives', 'alerts']);
+export const SAFETY_SECTIONS: ReadonlySet<string | undefined> = new Set([
+  'allergies',
+  'drugs',
+  'directives',
+  'alerts',
+]);
 
 /** Whether a resource states an allergy, a medicine, a directive or an alert, so that withholding it needs a warning. */
 export function isSafetyRelevant(resource: Resource | undefined, context: RecordContext): boolean {
   if (resource === undefined) return false;
-  if (SECTIONS.has(keyInformationSectionFor(resource)) || mentionsAllergy(resource)) return true;
+  if (SAFETY_SECTIONS.has(keyInformationSectionFor(resource)) || mentionsAllergy(resource)) return true;
   const sections = isDocument(resource) ? documentSections(resource, context) : undefined;
-  return sections?.some(({ section }) => SECTIONS.has(section)) ?? false;
+  return sections?.some(({ section }) => SAFETY_SECTIONS.has(section)) ?? false;
 }

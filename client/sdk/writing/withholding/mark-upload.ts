@@ -1,6 +1,6 @@
 /** Decides which records of an upload are withheld. Every writer passes through here. */
 import { toHex } from '#crypto';
-import { withholdingOf } from '#client/clinical';
+import { mayJoinLine, withholdingOf } from '#client/clinical';
 import type { ReadingClient } from '../../reading/reading-client.ts';
 import type { QueuedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -33,7 +33,8 @@ export async function markUpload(
     const { mark, amends, origin, loose, isUnlisted } = record;
     if (isSummary(record) || isUnlisted) return false;
     if (mark === 'restricted' || (amends && hidesEntry(marks.all.get(toHex(amends.recordId))))) return true;
-    return hasHidden && (resources[i]?.['id'] ?? origin?.fullUrl ?? loose) !== undefined;
+    const isNamed = (resources[i]?.['id'] ?? origin?.fullUrl ?? loose) !== undefined;
+    return hasHidden && (isNamed || mayJoinLine(resources[i]));
   });
   if (!dependsOnChart) return { ...init, records, isChecked: true };
   const { deriveUploadMarks } = await import('./derive-marks.ts').catch(throwUnreachable);

@@ -154,6 +154,16 @@ export class RelatedRecords {
     return { records, files };
   }
 
+  /** These records with all their versions. */
+  async withVersions(records: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const found = new Map<string, OpenedRecord>();
+    for (let next = records; next.length > 0;) {
+      for (const record of next) found.set(idOf(record), record);
+      next = (await this.#versions(next)).filter((one) => !found.has(idOf(one)));
+    }
+    return [...found.values()];
+  }
+
   /** What these entries stop or revoke. */
   async ended(entries: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
     const own = contextOf(entries);

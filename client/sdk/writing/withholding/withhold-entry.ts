@@ -13,6 +13,8 @@ import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
 import { isWithheld, setMarks } from '../../records/marks/marks.ts';
+import { readLineMarks, setLineMarks } from '../../records/marks/line-marks.ts';
+import { isText, LineChange } from './line-change.ts';
 import { markSummaries, withholdQuotes } from './quotes.ts';
 import { idOf, isEvidence, RelatedRecords, type Related } from './related-records.ts';
 import { markEvidence } from './repair.ts';
@@ -23,6 +25,11 @@ import { ProvenView } from '../../network/ledger/proven-view.ts';
 export interface WithholdOptions extends Omit<CallOptions, 'known'> {
   /** Changes nothing, and returns what the call would do. */
   readonly dryRun?: boolean;
+  /**
+   * Applies to the entry's whole line of the key information: every entry of that name, and the summaries that list one of
+   * them. While the line is withheld, later ones follow it. A summary returns only when it lists nothing withheld.
+   */
+  readonly withLine?: boolean;
 }
 
 /** What `chart.withhold` or `chart.stopWithholding` applied to. Unless it is `complete`, a copy may have been missed. */
@@ -31,6 +38,10 @@ export interface WithholdResult extends Completeness {
   readonly entries: readonly ChartEntry[];
   /** The number of a device's further readings that go with them, because they share a record with the entry's. */
   readonly otherReadings?: number;
+  /** With `withLine`: the summaries and letters among `entries` that go with the line. Their other entries are not affected. */
+  readonly documents?: readonly ChartEntry[];
+  /** With `withLine`: the summaries and letters that stay withheld although the line returns. */
+  readonly kept?: readonly ChartEntry[];
   /** The ids of all their versions and files. @internal */
   readonly records: readonly Uint8Array[];
 }
@@ -43,7 +54,7 @@ export async function markEntry(
   context: ChartContext,
   id: Uint8Array,
   mark: 'chosen' | 'lifted',
-  { dryRun = false, ...given }: WithholdOptions,
+  { dryRun = false, withLine = false, ...given }: WithholdOptions,
 ): Promise<WithholdResult> {
   // Each mark empties this view, so the searches that follow it see every earlier write.
   const options: CallOptions = { ...given, known: new ProvenView() };
@@ -59,15 +70,27 @@ export async function markEntry(
   const isPatient = grounds.includes('patient') || grounds.includes('guardian');
   const related = new RelatedRecords(chart, marks, options);
   const entry = await chart.get(id, options);
-  const { records, files, originals, otherReadings } = await collect(related, entry, mark === 'lifted');
-  const ids = [...files.map((file) => file.id), ...records.map(({ hit }) => hit.recordId)];
+  const line = withLine
+    ? new LineChange(related, entry, await readLineMarks(client, patient, options))
+    : undefined;
+  const { originals, otherReadings, ...own } = await collect(related, entry, mark === 'lifted', line);
   const survey = (some: readonly Uint8Array[]): Promise<Survey> =>
     surveyMarks(context, { patient, ids: some, mark, isPatient }, options);
+  const plan = await (mark === 'chosen'
+    ? line?.withhold(own.records)
+    : line?.lift(own.records, async (document) => (await survey(idsIn(document))).isReserved));
+  const changed = [own, ...(plan?.documents ?? [])];
+  const [records, ids] = [changed.flatMap((one) => one.records), changed.flatMap(idsIn)];
+  const setLine = (some: readonly OpenedRecord[] | undefined, isTaken: boolean): Promise<void> =>
+    setLineMarks(client, { patient, records: some?.map(({ hit }) => hit.recordId) ?? [], isTaken }, options);
   let found = await survey(ids);
   const isLiftedByDoctor = mark === 'lifted' && !isPatient;
   if (found.isReserved || (isLiftedByDoctor && (await wasReserved(context, records, options))))
     throw errorFor('withheld-by-patient');
   if (!dryRun) {
+    // The line marks come first and go last, so that a repeated call can tell why a summary is withheld.
+    await setLine(plan?.taken, true);
+    if (mark === 'chosen') await setLine(plan?.released, false);
     // The extracts go first, so that an entry never counts as withheld while a colleague still reads it there.
     // A failure must not delay the mark, and is thrown by the second attempt.
     const areReplaced =
@@ -85,30 +108,47 @@ export async function markEntry(
       await markEvidence(client, marks, originals, options);
       await withholdQuotes(context, records, options);
     } else {
+      await setLine(plan?.released, false);
       const summaries = await survey(await markSummaries(context, options));
       if (!summaries.isReserved) await setMarks(client, { patient, records: summaries.due, mark }, options);
     }
     if (!areReplaced) await updateExtracts(context, unlogged(options));
   }
-  const entries = await entriesOf(context, currentRecords(records), options);
+  const current = async (some: readonly OpenedRecord[]): Promise<ChartEntry[]> => [
+    ...(await entriesOf(context, currentRecords(some), options)).values(),
+  ];
+  const beside = isText(entry) ? records.slice(own.records.length) : records;
   return {
-    entries: [...entries.values()],
+    entries: await current(records),
+    ...(plan && {
+      documents: await current(beside.filter(isText)),
+      kept: await current(plan.kept.flatMap((one) => one.records)),
+    }),
     records: found.all,
     ...(otherReadings > 0 && { otherReadings }),
     ...completenessOf(related.finder.gaps),
   };
 }
 
+const idsIn = ({ records, files }: Related): Uint8Array[] => [
+  ...files.map(({ id }) => id),
+  ...records.map(({ hit }) => hit.recordId),
+];
+
 /** Adds the HL7 reports that repeat the entry. Their other results stay as they are, and so do the original messages. */
 async function collect(
   related: RelatedRecords,
   entry: OpenedRecord,
   isLifting: boolean,
+  line: LineChange | undefined,
 ): Promise<Related & { originals: OpenedRecord[]; otherReadings: number }> {
   const { finder, marks } = related;
   const own = await related.collect([entry], {
     isLifting,
-    also: (some) => (isLifting ? related.endings(some) : related.ended(some)),
+    also: async (some) => [
+      ...(await (isLifting ? related.endings(some) : related.ended(some))),
+      ...((await line?.beside(some, isLifting)) ?? []),
+    ],
   });
   const ids = new Set(own.records.map(idOf));
   const copies = new Set((await finder.originals(own.records, true)).map(({ id }) => toHex(id)));

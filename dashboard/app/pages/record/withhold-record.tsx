@@ -1,15 +1,18 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
 import { Button, Literal, Notice } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import type { WithholdingPlan } from '../../worker/sharing/withholding.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
-import { ResourceTitle } from './resource-row.tsx';
+import { resourceTitleText } from './resource-row.tsx';
 
 type Change = WithholdingPlan & { isWithheld: boolean };
 
@@ -50,28 +53,53 @@ export function WithholdRecord({ chart, view }: { chart: ChartLocation; view: Re
   );
 }
 
-function Consequences({ others, otherReadings, isSafetyRelevant, isComplete, isWithheld }: Change) {
+function Consequences(change: Change) {
+  const { others, documents, kept, textOnly, hasLine, isSafetyRelevant, isComplete, isWithheld } = change;
+  const rows = new Set(textOnly.flatMap((text) => formatPhrase(text).split(/;?\n/)));
   return (
     <>
-      {isWithheld && isSafetyRelevant ? <Notice tone="halt" text={t('sharing.withhold.risk')} /> : null}
+      {isWithheld && isSafetyRelevant ? (
+        <Notice tone="halt">
+          <p>{t('sharing.withhold.risk')}</p>
+          <Bullets lead={t('sharing.withhold.text-only')} lines={[...rows]} />
+        </Notice>
+      ) : null}
       <p>{t(isWithheld ? 'sharing.withhold.text' : 'sharing.allow.text')}</p>
-      {others.length === 0 ? null : (
-        <>
-          <p>{t('sharing.withhold.others')}</p>
-          <ul class="bullets">
-            {others.map((read, i) => (
-              <li key={i}>
-                <Literal>
-                  <ResourceTitle read={read} />
-                </Literal>
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-      <OtherReadings count={otherReadings} />
+      <Bullets lead={t('sharing.withhold.others')} lines={namesOf(others)} />
+      <Bullets
+        lead={t(isWithheld ? 'sharing.withhold.documents' : 'sharing.allow.documents')}
+        lines={namesOf(documents)}
+      />
+      <Bullets lead={t('sharing.allow.kept')} lines={namesOf(kept)} />
+      {isWithheld && hasLine ? <p>{t('sharing.withhold.later')}</p> : null}
+      <OtherReadings count={change.otherReadings} />
       {isWithheld ? <p>{t('sharing.withhold.limits')}</p> : null}
       {isComplete ? null : <Notice tone="wait" text={t('sharing.withhold.partial')} />}
     </>
+  );
+}
+
+/** One line for each title, so that years of repeat prescriptions do not bury the rest. */
+const namesOf = (entries: readonly ResourceDisplayView[]): string[] =>
+  [...Map.groupBy(entries, (read) => resourceTitleText(read) || t('clinical.untitled'))].map(
+    ([title, same]) => {
+      const detail =
+        same.length > 1 ? t('design.gap.count', { count: same.length }) : formatPhrase(same[0]?.time ?? '');
+      return listText([title, detail].filter(Boolean), ' · ');
+    },
+  );
+
+function Bullets({ lead, lines }: { lead: string; lines: readonly string[] }) {
+  return lines.length === 0 ? null : (
+    <div>
+      <p>{lead}</p>
+      <ul class="bullets">
+        {lines.map((line) => (
+          <li key={line}>
+            <Literal>{line}</Literal>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { isSameId } from '#consensus/ledger';
-import { recordedBy, type DisclosureRecipient, type NumberedAuditLine } from '#client/sdk';
+import { isLineScope, recordedBy, type DisclosureRecipient, type NumberedAuditLine } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { lookUpTeams, type TeamName } from '../team/teams.ts';
@@ -72,8 +72,10 @@ export async function loadAuditEntries(
     before > 0 && routine.length > limit / 2
       ? await client.audit.newest(patient, { ...options, limit: FURTHER * limit, before })
       : { entries: [], older: before };
+  // Line marks change nobody's access, and would show each withholding twice.
+  const shown = [...entries, ...more.entries].filter(({ grant }) => !isLineScope(grant));
   return {
-    rows: await describeAuditEntries(chart, [...entries, ...more.entries]),
+    rows: await describeAuditEntries(chart, shown),
     older: more.older,
     height,
   };

@@ -1,21 +1,37 @@
 /** Keeps entries out of shares, and tells the share form what a share would leave out. */
-import { toHex } from '#crypto';
-import { hidesEntry, parseRecordResource } from '#client/sdk';
-import { CATEGORIES, isSafetyRelevant } from '#client/clinical';
+import { equalBytes, toHex } from '#crypto';
+import { hidesEntry, parseRecordResource, type ChartEntry } from '#client/sdk';
+import {
+  CATEGORIES,
+  isDocument,
+  isSafetyRelevant,
+  lineTypesOf,
+  statedOnlyIn,
+  type Phrase,
+} from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import { chartOf } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
+import { readListContext } from '../record/key-information.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { recordFacts, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ShareInput } from './share-calls.ts';
 
 export interface WithholdingPlan {
-  /** The other entries that go with this one, such as the prescription that a stop ends. */
+  /** The other entries that go with this one, such as its repeats or the prescription that a stop ends. */
   others: ResourceDisplayView[];
   /** See `WithholdResult.otherReadings`. */
   otherReadings: number;
+  /** The summaries and letters that go with them. */
+  documents: ResourceDisplayView[];
+  /** Those that stay withheld although the entry returns. */
+  kept: ResourceDisplayView[];
+  /** The allergies, medicines, directives and alerts that recipients lose with these documents' text. */
+  textOnly: Phrase[];
+  /** Whether the entry is on a line of the key information, which later repeats join. */
+  hasLine: boolean;
   /** Whether an allergy, a medicine, a directive or an alert is among them. */
   isSafetyRelevant: boolean;
   /** False if some copies may not have been found. */
@@ -31,27 +47,36 @@ export async function planWithholding(
 ): Promise<WithholdingPlan> {
   const chart = await requireWriteAccess(context, patient);
   const action = isWithheld ? 'withhold' : 'stopWithholding';
-  const {
-    entries,
-    otherReadings = 0,
-    complete,
-  } = await chartOf(chart)[action](parseHexId(record), {
-    ...chart.options,
-    dryRun: true,
-  });
+  const options = { ...chart.options, withLine: true, dryRun: true };
+  const plan = await chartOf(chart)[action](parseHexId(record), options);
+  const { entries, documents = [], kept = [] } = plan;
   const records = await openHits(
     chart,
-    entries.map(({ hit }) => hit),
+    [...entries, ...kept].map(({ hit }) => hit),
   );
+  // Which rows of a summary have entries of their own shows only beside the key information.
+  if (isWithheld && entries.some(({ resource }) => isDocument(resource))) await readListContext(chart);
   const display = await loadDisplayContext(chart, records);
-  const others = records
-    .map((one) => recordFacts(chart.client, one, display))
-    .filter(({ id }) => id !== record);
+  const among = (some: readonly ChartEntry[]): typeof records =>
+    records.filter(({ hit }) => some.some(({ id }) => equalBytes(id, hit.recordId)));
+  const viewsOf = (some: readonly ChartEntry[]): ResourceDisplayView[] =>
+    among(some)
+      .map((one) => recordFacts(chart.client, one, display))
+      .flatMap(({ id, read }) => (id === record || read === null || read.type === 'Binary' ? [] : [read]));
+  const own = entries.filter((entry) => !documents.some(({ id }) => equalBytes(id, entry.id)));
+  const textOnly = (isWithheld ? records : [])
+    .flatMap((one) => parseRecordResource(one) ?? [])
+    .flatMap((resource) => (isDocument(resource) ? statedOnlyIn(resource, display) : []));
   return {
-    others: others.flatMap(({ read }) => (read === null || read.type === 'Binary' ? [] : [read])),
-    otherReadings,
-    isSafetyRelevant: records.some((one) => isSafetyRelevant(parseRecordResource(one), display)),
-    isComplete: complete,
+    others: viewsOf(own),
+    documents: viewsOf(documents),
+    kept: viewsOf(kept),
+    textOnly,
+    otherReadings: plan.otherReadings ?? 0,
+    hasLine: own.some(({ resource }) => lineTypesOf(resource).length > 0),
+    isSafetyRelevant:
+      textOnly.length > 0 || among(own).some((one) => isSafetyRelevant(parseRecordResource(one), display)),
+    isComplete: plan.complete,
   };
 }
 
@@ -61,7 +86,10 @@ export async function setWithheld(
 ): Promise<{ isComplete: boolean }> {
   const chart = await requireWriteAccess(context, input.patient);
   const action = input.isWithheld ? 'withhold' : 'stopWithholding';
-  const { complete } = await chartOf(chart)[action](parseHexId(input.record), chart.options);
+  const { complete } = await chartOf(chart)[action](parseHexId(input.record), {
+    ...chart.options,
+    withLine: true,
+  });
   return { isComplete: complete };
 }
 
