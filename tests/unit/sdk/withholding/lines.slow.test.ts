@@ -4,7 +4,9 @@ import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
+import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { linesOf, reasonOf } from '../treating/scene.ts';
@@ -189,7 +191,7 @@ describe('a withheld line', () => {
       expect(await opens(shared)).toBe('zqasthma zqgout');
       await own.stopWithholding(bipolar, LINE);
       await writer.create(condition('last', 'zqbipolar'));
-      expect(await shared.search()).toMatchObject({ missing: [{ reason: 'not-shared' }] });
+      expect(await shared.search()).toMatchObject({ complete: true });
       expect(await opens(shared)).toMatch(/zqsecond zqsummary zqthird/);
     },
   );
@@ -320,6 +322,6 @@ it('the dialog names the repeats, the summary and what only its text states, and
   await patientCalls['share.setWithheld'](her, input);
   expect(await opens(shared)).toBe('zqasthma zqlatex zqpotassium');
   await patientCalls['share.setWithheld'](her, { ...input, isWithheld: false });
-  const { rows } = await patientCalls['patient.getAuditLog'](her, { patient: '', limit: 50 });
+  const { rows } = await loadAuditEntries(ownChartAccess(her), 50);
   expect(rows.filter(({ act }) => act === 'record.stop-withholding')).toHaveLength(1);
 });
