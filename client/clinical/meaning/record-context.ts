@@ -35,8 +35,10 @@ export interface RecordContext {
         /** The list categories in the share, and those of them that may lack an entry. */
         readonly shared: readonly string[];
         readonly incomplete: readonly string[];
-        /** Whether any record in the shared categories and months is out of the reader's reach. */
+        /** Whether any record in the shared categories and months is out of the reader's reach, and not just withheld. */
         readonly hasGaps: boolean;
+        /** Where entries are withheld: in a list category, in `document`, or in `other` for any of the rest. */
+        readonly withheld?: readonly string[];
       }
     | undefined;
   /** The patient's own urgent limits. */

@@ -22,7 +22,7 @@ export { EmptyState, Notice, Tag, type Tone } from './notice.tsx';
 export { FocusOnMount } from './focus-on-mount.tsx';
 export { OutdatedMark, outdatedOf, OutdatedResult } from './outdated.tsx';
 export { PageLayout, Panel } from './page.tsx';
-export { AllergyGaps, PatientBanner, WithheldWarning } from './patient-banner.tsx';
+export { AllergyGaps, noAllergiesText, PatientBanner, WithheldWarning } from './patient-banner.tsx';
 export { Plot } from './plot/plot.tsx';
 export type { PlotSeries } from './plot/plot-series.ts';
 export { CommitNotice, CommitStatus, GapNotice, ProofStatus } from './proof-status.tsx';

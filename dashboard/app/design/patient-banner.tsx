@@ -1,6 +1,5 @@
 import './patient-banner.css';
 import type { BannerView } from '../worker/record/key-information.ts';
-import { sharedCategoryName } from '../i18n/clinical-names.ts';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
@@ -8,11 +7,10 @@ import { IncompleteMark, isOnlyHistory } from './incomplete.tsx';
 import { Literal } from './literal.tsx';
 import { OutdatedMark } from './outdated.tsx';
 
-/** Shown on every page of a record: the patient, directives, allergies and blood group. */
-export function PatientBanner({ banner }: { banner: BannerView }) {
-  const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
-  const { omittedDirectives, allergyNotes, bloodGroup = [], contact, partialLists = [] } = banner;
-  const isPartial = gap === 'unshared' && partialLists.includes('allergy');
+/** Shown on every page of a record: the patient, directives, allergies and blood group. `base` is the path of those pages. */
+export function PatientBanner({ banner, base }: { banner: BannerView; base?: string }) {
+  const { name, hasDied, identity, directives, allergies } = banner;
+  const { omittedDirectives, allergyNotes, bloodGroup = [], contact } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -37,15 +35,13 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
         <div>
           <dt>{formatPhrase({ word: 'section.allergies' })}</dt>
           {allergies.length === 0 ? (
-            <dd>
-              {gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${isPartial ? 'partial' : gap}`)}
-            </dd>
+            <dd>{noAllergiesText(banner)}</dd>
           ) : (
             <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
           )}
           {allergyNotes.length === 0 ? null : <dd>{listText(allergyNotes.map(formatPhrase), '; ')}</dd>}
           <dd>
-            <AllergyGaps banner={banner} />
+            <AllergyGaps {...{ banner, base }} />
           </dd>
         </div>
         {bloodGroup.length === 0 ? null : (
@@ -70,30 +66,30 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
   );
 }
 
-/** The mark after a banner's allergies. In a share, it also names the other lists that are cut. */
-export function AllergyGaps({
-  banner,
-}: {
-  banner: Pick<BannerView, 'allergies' | 'omittedAllergies' | 'gap' | 'partialLists'>;
-}) {
-  const { allergies, omittedAllergies, gap, partialLists = [] } = banner;
-  const [omitted, isHistory] = [formatPhrase(omittedAllergies), isOnlyHistory(omittedAllergies)];
-  const isCut = partialLists.length > 0;
-  const lists = new Set(
-    isCut && !(isHistory && gap === 'unshared') ? ['allergy', ...partialLists] : partialLists,
-  );
+type AllergyBanner = Pick<
+  BannerView,
+  'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap' | 'partialLists' | 'toOpen'
+>;
+
+/** Stands in for the allergies if there are none to show. */
+export function noAllergiesText({ noAllergies, allergyNotes, gap, partialLists }: AllergyBanner): string {
+  if (gap === null || gap === 'unopened')
+    return formatPhrase(noAllergies) || (allergyNotes.length === 0 ? t('clinical.gap.unknown') : '');
+  return t(`clinical.gap.${gap === 'unshared' && partialLists?.includes('allergy') ? 'partial' : gap}`);
+}
+
+/** The mark after a banner's allergies. It does not repeat a gap that `noAllergiesText` states. */
+export function AllergyGaps({ banner, base }: { banner: AllergyBanner; base: string | undefined }) {
+  const { allergies, omittedAllergies, gap, toOpen } = banner;
+  const history = isOnlyHistory(omittedAllergies) ? formatPhrase(omittedAllergies) : '';
+  const isMarked = gap !== null && (allergies.length > 0 || gap === 'unopened');
   return (
     <>
-      {isHistory && omitted !== '' && allergies.length === 0 ? (
-        <span class="soft small">({omitted})</span>
-      ) : null}
+      {history !== '' && allergies.length === 0 ? <span class="soft small">({history})</span> : null}
       <IncompleteMark
-        lists={[...lists].map(sharedCategoryName)}
-        reasons={[
-          isCut ? t('clinical.partial.reason') : '',
-          gap === null || allergies.length === 0 ? '' : t(`clinical.gap.rest.${gap}`),
-          isHistory ? '' : omitted,
-        ]}
+        gap={isMarked ? t(`clinical.gap.rest.${gap}`) : ''}
+        omitted={[omittedAllergies]}
+        {...{ toOpen, base }}
       />
     </>
   );

@@ -5,14 +5,14 @@ import { EXTRACT_SECTIONS, EXTRACT_SYSTEM, IMPORTED_TAG, type ExtractSection } f
 import { authorshipOf } from '../../identity/authorship.ts';
 import { referencesIn } from '../../identity/reference.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { keyInformationSectionFor, type OmissionReason } from '../../meaning/sections.ts';
+import { keyInformationSectionFor } from '../../meaning/sections.ts';
 import type { JsonObject, Resource } from '../../resource.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../../wording/english.ts';
 import { renderPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } from './document-sections.ts';
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
-import { buildGroups, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
+import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
 import { mayBeOtherPatient, OTHER_PATIENT_TAG } from '../../identity/undone-merge.ts';
 
 export interface Extract {
@@ -29,8 +29,6 @@ interface Part {
   readonly text: Phrase;
   readonly emptyReason?: 'nilknown' | 'unavailable' | undefined;
 }
-
-const UNREAD: ReadonlySet<OmissionReason> = new Set(['unreadable', 'unread-document']);
 
 /**
  * Plans an extract of each document that the key information quotes, and a notice for each section of which
@@ -59,7 +57,7 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
           ...quotes.filter(
             ({ kind, text, rest }) => kind !== 'note' && rest !== '' && !texts.has(comparable(text)),
           ),
-          ...omitted.filter(({ reason }) => UNREAD.has(reason)),
+          ...omitted.filter(isUnread),
         ].map(({ resource }) => resource),
       ),
     );

@@ -12,7 +12,7 @@ import { textOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { xmlOriginalsOf } from './document-sections.ts';
-import { buildGroups, type KeyInformationGroup } from './key-information.ts';
+import { buildGroups, sourcesToOpen, type KeyInformationGroup } from './key-information.ts';
 import { findRepeatedStops, isFinishedCourse } from './medication-list.ts';
 import type { HistoryCount, KeyInformationSectionId, OmissionReason } from '../../meaning/sections.ts';
 
@@ -75,7 +75,13 @@ export function splitHistory(context: RecordContext, pinned: readonly Resource[]
     ...candidates.map(({ resource }) => resource),
     ...context.resources.filter(isSilent),
   ]);
-  const needed = [...context.resources.filter((one) => !removable.has(one)), ...examples, ...pinned];
+  const linked = groups.flatMap((group) => sourcesToOpen(group, context)).map(({ resource }) => resource);
+  const needed = [
+    ...context.resources.filter((one) => !removable.has(one)),
+    ...examples,
+    ...linked,
+    ...pinned,
+  ];
   const kept = withRelated(needed, context);
   const counts = [
     ...(context.history ?? []),

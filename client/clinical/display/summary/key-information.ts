@@ -9,6 +9,7 @@
  * entry is listed.
  */
 import { DAY_MS } from '#base';
+import { authorshipOf } from '../../identity/authorship.ts';
 import { changeOf } from '../../identity/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
 import {
@@ -108,6 +109,7 @@ const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'co
  */
 const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
 const OLD_DOCUMENTS_MAX = 3;
+const SOURCES_TO_OPEN_MAX = 5;
 export const RECENT_MS = 366 * DAY_MS;
 
 interface StatedAbsence extends Entry {
@@ -204,6 +206,24 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
     return omitted.length + group.quotes.length > 0 ? [{ ...group, omitted }] : [];
   });
 }
+
+/**
+ * The newest documents and entries of a section that it cannot show, although they may belong there. A reader should open
+ * them. A checkpoint keeps this many.
+ */
+export const sourcesToOpen = ({ section, omitted }: KeyInformationGroup, context: RecordContext): Entry[] =>
+  (section === 'other'
+    ? []
+    : [...new Set(omitted.filter(isUnread).flatMap(({ resource }) => resource ?? []))]
+  )
+    .map((resource) => ({ resource, display: displayResource(resource, context) }))
+    .toSorted((a, b) => newestFirst(a, b) || recordOf(a).localeCompare(recordOf(b)))
+    .slice(0, SOURCES_TO_OPEN_MAX);
+
+const recordOf = ({ resource }: Entry): string => authorshipOf(resource)?.record ?? '';
+
+export const isUnread = ({ reason }: Omission): boolean =>
+  reason === 'unreadable' || reason === 'unread-document';
 
 const mayBeCurrent = ({ reason }: Omission): boolean => reason === 'unreadable' || reason === 'not-shared';
 
@@ -564,6 +584,10 @@ function itemLines(item: Item): KeyInformationLine[] {
     })),
   ];
 }
+
+/** An entry's name and day, as the text of a link. */
+export const linkPhrase = (entry: Entry): Phrase =>
+  joinPhrases([entryHeadPhrase(entry.display), dayPhrase(entry)]);
 
 /** The lines of one section; at least one. */
 export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {

@@ -17,17 +17,26 @@ export const LIST_OF_SECTION: Partial<Record<KeyInformationSectionId, string>> =
 export const dayOrUndated = (entry: Entry): Phrase =>
   isEmptyPhrase(dayPhrase(entry)) ? keyedPhrase('no-date') : dayPhrase(entry);
 
+/** Whether something withheld may belong on a list, or on another section. A problem or a letter can name an allergy. */
+export const mayBeWithheld = (
+  list: string | undefined,
+  { withheld = [] }: NonNullable<RecordContext['share']>,
+): boolean =>
+  withheld.some(
+    (name) =>
+      list === undefined || [list, 'document'].includes(name) || (list === 'allergy' && name === 'condition'),
+  );
+
 /** Replaces a "none" that an unshared entry may contradict, and warns about incomplete lists and about directives. */
 export function asShared(
   group: KeyInformationGroup,
-  { shared, incomplete, hasGaps }: NonNullable<RecordContext['share']>,
+  share: NonNullable<RecordContext['share']>,
 ): KeyInformationGroup {
   const { section, items, quotes, absence } = group;
   const list = LIST_OF_SECTION[section];
-  const isIncomplete = list !== undefined && incomplete.includes(list);
-  // Any gap counts: a withheld problem or letter can name an allergy.
-  const isUnknown = hasGaps || isIncomplete || (list !== undefined && !shared.includes(list));
-  if (absence !== null && isUnknown)
+  const isIncomplete = list !== undefined && share.incomplete.includes(list);
+  const isUnknown = share.hasGaps || isIncomplete || (list !== undefined && !share.shared.includes(list));
+  if (absence !== null && (isUnknown || (absence.kind !== 'no-information' && mayBeWithheld(list, share))))
     return {
       ...group,
       absence: { kind: 'no-information', text: keyedPhrase('share-unknown'), resources: [] },

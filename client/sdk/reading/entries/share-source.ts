@@ -1,6 +1,11 @@
 /** A chart as a share shows it. `DelegateSource` reads it through the grant, and `PreviewSource` with the issuer's keys. */
 import { toHex } from '#crypto';
-import { categoriesOfType, LIST_CATEGORIES, type RecordContext } from '#client/clinical';
+import {
+  categoriesOfType,
+  KEY_INFORMATION_CATEGORIES,
+  LIST_CATEGORIES,
+  type RecordContext,
+} from '#client/clinical';
 import { errorFor } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
 import type { FileLocation, StoredFile } from '../../records/files/files.ts';
@@ -95,15 +100,31 @@ export abstract class ShareSource implements ChartSource {
     options: CallOptions,
   ): Promise<NonNullable<RecordContext['share']>> {
     const { compartments, incompleteLists } = await this.coverage(options);
-    const shared = LIST_CATEGORIES.filter((name) => compartments.some(({ category }) => category === name));
-    const hasGaps = missing.some(({ reason }) => reason !== 'not-shared');
+    const categories = KEY_INFORMATION_CATEGORIES.filter((name) =>
+      compartments.some(({ category }) => category === name),
+    );
+    const shared = LIST_CATEGORIES.filter((name) => categories.includes(name));
+    const gaps = missing.filter(({ reason }) => reason !== 'not-shared');
+    const places = Map.groupBy(gaps.length === 0 ? [] : categories, (name) =>
+      shared.includes(name) || name === 'document' ? name : 'other',
+    );
+    const found = new Map(
+      await Promise.all(
+        [...places].map(
+          async ([place, names]) =>
+            [place, await this.search({ categories: names, isByPeople: true }, options)] as const,
+        ),
+      ),
+    );
     const lost = new Set(missing.flatMap(({ records }) => records.map((hit) => hit.compartment.category)));
-    const isCut = async (name: string): Promise<boolean> =>
-      incompleteLists.includes(name) ||
-      lost.has(name) ||
-      (hasGaps && !(await this.search({ categories: [name], isByPeople: true }, options)).complete);
-    const cut = await Promise.all(shared.map(isCut));
-    return { shared, incomplete: shared.filter((_, i) => cut[i]), hasGaps };
+    const isCut = (name: string): boolean =>
+      incompleteLists.includes(name) || lost.has(name) || found.get(name)?.complete === false;
+    return {
+      shared,
+      incomplete: shared.filter(isCut),
+      hasGaps: gaps.some(({ reason }) => reason !== 'withheld'),
+      withheld: [...found].flatMap(([place, { gap }]) => (gap === 'withheld' ? [place] : [])),
+    };
   }
 }
 

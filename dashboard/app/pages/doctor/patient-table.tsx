@@ -79,10 +79,10 @@ export function PatientTable(props: PatientTableProps) {
   const ending = isSearching ? 0 : rows.filter(isEnding).length;
   const allergies: DataTableColumn<ListedPatient> = {
     label: formatPhrase({ word: 'section.allergies' }),
-    cell: ({ id }) => (
+    cell: (row) => (
       <div class="ward-cell">
-        <Allergies banner={read.get(id)?.banner} />
-        <RowMark patient={id} state={banners} />
+        <Allergies banner={read.get(row.id)?.banner} base={recordPath(row)} />
+        <RowMark patient={row.id} state={banners} />
       </div>
     ),
   };

@@ -9,7 +9,8 @@ import type { BannerView } from '../../worker/record/key-information.ts';
 const VIEWPORT_SHARE_MAX = 0.25;
 
 /** The patient and the chart's actions, fixed to the top of the window. */
-export function ChartHeader({ banner, actions }: { banner: BannerView; actions?: ComponentChildren }) {
+export function ChartHeader(props: { banner: BannerView; base: string; actions?: ComponentChildren }) {
+  const { banner, base, actions } = props;
   const header = useRef<HTMLDivElement>(null);
   const [isFixed, setFixed] = useState(false);
   useLayoutEffect(() => {
@@ -23,7 +24,7 @@ export function ChartHeader({ banner, actions }: { banner: BannerView; actions?:
   }, []);
   return (
     <div class={isFixed ? 'chart-header is-fixed' : 'chart-header'} ref={header}>
-      <PatientBanner banner={banner} />
+      <PatientBanner {...{ banner, base }} />
       {actions === undefined ? null : <div class="actions">{actions}</div>}
     </div>
   );

@@ -73,6 +73,8 @@ interface KeyInformationProps {
   /** The authors' names by hex id. */
   names?: Readonly<Record<string, string>> | undefined;
   withheld?: KeyInformationView['withheld'];
+  /** Whether the banner is above them, which marks the allergies and directives. */
+  hasBanner?: boolean;
 }
 
 /**
@@ -99,6 +101,7 @@ export function ChartKeyInformation(props: {
         sections={sections}
         gap={hasGapNotice && view.proof?.gap !== undefined ? null : view.banner.gap}
         base={chart.base}
+        hasBanner
         withheld={view.withheld}
         scope={view.rights && { ...view.rights, chart }}
         names={names.kind === 'ready' ? names.value : undefined}
@@ -113,12 +116,11 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   // all the omitted ones.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
-  const shareGap = gap === 'unshared' || gap === 'unopened' ? t(`clinical.gap.rest.${gap}`) : '';
   const seen = sections.flatMap(({ records = [] }) => records);
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   return (
     <div class="holds">
-      {gap === null || shareGap !== '' || !isPart ? null : (
+      {gap === null || gap === 'unshared' || gap === 'unopened' || !isPart ? null : (
         <p class="holds-gap soft small">{t(`clinical.gap.rest.${gap}`)}</p>
       )}
       {sections
@@ -132,7 +134,7 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
               lines={section.lines.map(({ text }) => formatPhrase(text))}
             />
           ) : (
-            <Section key={section.section} view={section} seen={seen} shareGap={shareGap} {...rest} />
+            <Section key={section.section} view={section} seen={seen} {...rest} />
           ),
         )}
       {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
@@ -143,15 +145,15 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
 type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names' | 'withheld'>;
 
 /** Sorts a section's remarks into those that stay visible and the reasons why it may be incomplete. */
-function splitRemarks({ section, lines, gap, isPartial }: KeyInformationSectionView, shareGap: string) {
-  const doubts = lines.filter(
-    ({ kind, text }) => kind === 'omitted' && lines.length > 1 && !isOnlyHistory(text),
-  );
-  // A share says whether it has all allergies, medicines and conditions. It cannot vouch for the other lists.
-  const isVouched = isPartial === false || section.startsWith('drugs');
-  const cut = isPartial ? t('clinical.partial.reason') : isVouched ? '' : shareGap;
+function splitRemarks({ lines, isPartial, gap, toOpen }: KeyInformationSectionView, isMarkedAbove: boolean) {
+  // A count that is a section's only line stays in view, unless the mark has its links.
+  const isFolded = lines.length > 1 || (toOpen !== undefined && !isMarkedAbove);
+  const doubts = lines.filter(({ kind, text }) => kind === 'omitted' && isFolded && !isOnlyHistory(text));
   return {
-    reasons: [gap === null ? cut : '', ...doubts.map(({ text }) => formatPhrase(text))],
+    reasons: {
+      gap: isPartial && gap === null ? t('clinical.gap.rest.unshared') : '',
+      omitted: doubts.map(({ text }) => text),
+    },
     // A gap replaces the empty-state message, and the mark replaces the share's warning.
     remarks: lines
       .filter((line) => !line.isItem && !doubts.includes(line) && (gap === null || line.kind !== 'absence'))
@@ -166,9 +168,9 @@ function splitRemarks({ section, lines, gap, isPartial }: KeyInformationSectionV
 function Section({
   view,
   seen,
-  shareGap,
+  hasBanner = false,
   ...context
-}: LineContext & { view: KeyInformationSectionView; seen: string[]; shareGap: string }) {
+}: LineContext & { view: KeyInformationSectionView; seen: string[]; hasBanner?: boolean }) {
   const { base, scope } = context;
   const { section, lines, gap } = view;
   // A colleague may read the conditions through one share, and treat through another.
@@ -176,15 +178,17 @@ function Section({
   const isGrave = GRAVE.includes(section);
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
-  const { remarks, reasons } = splitRemarks(view, shareGap);
+  const isMarkedAbove = hasBanner && (section === 'allergies' || section === 'directives');
+  const { remarks, reasons } = splitRemarks(view, isMarkedAbove);
   const listed = [...items, ...remarks];
   const shown =
     isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
   const title = formatPhrase({ word: `section.${section}` });
   const form = ENTRY_FORMS.get(section);
-  // In a share, an empty section always has a `gap`, so only users with write access get the link.
+  // Only a share's lists have `isPartial`. A colleague adds entries through the menu, if he may.
   const add =
     base === undefined ||
+    view.isPartial !== undefined ||
     form === undefined ||
     (form === 'drug' && isStaff()) ||
     gap !== null ||
@@ -209,7 +213,7 @@ function Section({
   return (
     <Panel title={title} actions={actions} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
-      <IncompleteMark reasons={reasons} />
+      {isMarkedAbove ? null : <IncompleteMark {...reasons} toOpen={view.toOpen} base={base} />}
       {items.length + remarks.length === 0 ? null : (
         <ul
           class="held"

@@ -81,16 +81,25 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
             content: () => <FilteredRecords {...{ chart, category }} />,
           },
         ];
-  const timeline = () => <RecordList chart={chart} categories={categories} />;
+  // The timeline has no marks on lists, so it gets the notice that they replace.
+  const timeline = ({ proof, isGapMarked }: KeyInformationView) => (
+    <>
+      <GapNotice proof={isGapMarked ? proof : null} />
+      <RecordList chart={chart} categories={categories} />
+    </>
+  );
   const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
-  const isExplained = ({ proof }: KeyInformationView): boolean =>
-    props.isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined;
+  const isExplained = ({ proof, isGapMarked }: KeyInformationView): boolean =>
+    isGapMarked ??
+    (props.isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined);
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
       <OutdatedResult.Provider value={outdatedOf(state)}>
-        {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
+        {banner === undefined ? null : (
+          <ChartHeader banner={banner} base={chart.base} actions={props.actions} />
+        )}
       </OutdatedResult.Provider>
       {props.notices}
       <RecordAccessGuard state={state} chart={chart}>
@@ -128,7 +137,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                             count={keyInformation.unopened}
                             onOpen={() => setWhole(true)}
                           />
-                          {keyInformation.banner.gap === null ? (
+                          {keyInformation.banner.gap === null && chart.reader !== 'colleague' ? (
                             <CheckpointNote
                               checkpoint={keyInformation.checkpoint}
                               isWhole={isWhole}
@@ -139,7 +148,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                       ),
                   },
                   ...kind('laboratory'),
-                  { id: 'timeline', label: t('record.timeline'), content: timeline },
+                  { id: 'timeline', label: t('record.timeline'), content: () => timeline(keyInformation) },
                   ...kind('document'),
                   ...tabs,
                 ]}
@@ -158,7 +167,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
           name={banner?.name}
           banner={
             <OutdatedResult.Provider value={outdatedOf(state)}>
-              {banner && <PatientBanner banner={banner} />}
+              {banner && <PatientBanner banner={banner} base={chart.base} />}
             </OutdatedResult.Provider>
           }
         />

@@ -11,7 +11,7 @@ export function RecordBanner({ patient }: { patient: string }) {
     <>
       {state.kind === 'loading' && chart.reader === 'doctor' ? <LoadingBanner patient={patient} /> : null}
       <RecordAccessGuard state={state} chart={chart}>
-        {({ banner }) => <PatientBanner banner={banner} />}
+        {({ banner }) => <PatientBanner banner={banner} base={chart.base} />}
       </RecordAccessGuard>
     </>
   );

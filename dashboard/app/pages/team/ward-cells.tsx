@@ -1,6 +1,6 @@
 /** The cells of a ward's row that come from the patient's record. */
 import { useEffect, useRef } from 'preact/hooks';
-import { AllergyGaps, Literal, ResultFlags, UncheckedNote } from '../../design/index.ts';
+import { AllergyGaps, Literal, noAllergiesText, ResultFlags, UncheckedNote } from '../../design/index.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -76,21 +76,20 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
 /**
  * Shows the patient's allergies. Like the chart's banner, it says "none" only if the whole record was read.
  */
-export function Allergies({ banner }: { banner: WardBanner | undefined }) {
+export function Allergies({ banner, base }: { banner: WardBanner | undefined; base: string | undefined }) {
   if (banner === undefined) return <Loading />;
-  const { allergies, allergyNotes, noAllergies, gap } = banner;
-  const absence = gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`);
+  const { allergies, allergyNotes } = banner;
   return (
     <div class="ward-allergies">
       {allergies.length === 0 ? (
-        absence
+        noAllergiesText(banner)
       ) : (
         <strong>
           <Literal>{listText(allergies.map(formatPhrase), '; ')}</Literal>
         </strong>
       )}
       {allergyNotes.length === 0 ? null : <div>{listText(allergyNotes.map(formatPhrase), '; ')}</div>}
-      <AllergyGaps banner={banner} />
+      <AllergyGaps {...{ banner, base }} />
     </div>
   );
 }

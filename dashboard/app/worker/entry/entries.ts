@@ -16,8 +16,11 @@ import {
   encodeResource,
   enteredInErrorCopy,
   keyInformationResource,
+  mayBeWithheld,
   parseResource,
   sectionLines,
+  type KeyInformationGroup,
+  type RecordContext,
   toKeyInformationEntry,
   type Authored,
   type ChartEntry,
@@ -91,7 +94,8 @@ export interface AllergenList {
 
 export async function listAllergens(context: WorkerContext, input: ChartRef): Promise<AllergenList> {
   const chart = await requireFormAccess(context, input);
-  const { records, complete } = await keyInformationRecords(chart);
+  const { records, complete, missing } = await keyInformationRecords(chart);
+  const share = await chartOf(chart).records.share?.lists(missing, chart.options);
   const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
   // Include allergies that are still queued in the outbox.
   const pending = buildKeyInformation(
@@ -119,9 +123,24 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
       ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
     ]),
     isComplete:
-      complete && found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
+      (share ? hasSafetyLists(share, groups) : complete) &&
+      found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
   };
 }
+
+/** Whether nothing that a share lacks can be an allergy, an alert or a medicine. */
+const hasSafetyLists = (
+  share: NonNullable<RecordContext['share']>,
+  groups: readonly KeyInformationGroup[],
+): boolean =>
+  !share.hasGaps &&
+  ['allergy', 'medication'].every(
+    (list) => !share.incomplete.includes(list) && !mayBeWithheld(list, share),
+  ) &&
+  groups.every(
+    ({ section, omitted }) =>
+      section === 'conditions' || omitted.every(({ reason }) => reason !== 'not-shared'),
+  );
 
 const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   id: crypto.randomUUID(),

@@ -18,10 +18,13 @@ import {
   buildKeyInformation,
   buildPatientBanner,
   correctedMedicineLine,
+  linkPhrase,
   LIST_OF_SECTION,
   objectsOf,
   sectionLines,
+  sourcesToOpen,
   textOf,
+  type KeyInformationGroup,
   type KeyInformationLine,
   type KeyInformationSectionId,
   type MedicineLine,
@@ -41,10 +44,18 @@ import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
  */
 export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming' | 'unopened';
 
+/** A record that a list cannot show, and that the reader should open. `record` is a hex id. */
+export interface SourceLink {
+  record: string;
+  title: Phrase;
+}
+
 /** The banner shown above every page of a record. */
 export interface BannerView extends PatientBannerData {
-  /** Why it may be incomplete. */
+  /** Why its allergies may be incomplete. */
   gap: MissingReason | null;
+  /** The documents and entries that may name another allergy. */
+  toOpen?: SourceLink[] | undefined;
   /** The shared list categories that may lack an entry. */
   partialLists?: readonly string[] | undefined;
   /** The patient's hex id, if an allergy or a medicine is withheld from a treating colleague. */
@@ -79,7 +90,8 @@ export interface KeyInformationSectionView {
   /** The hex ids of all entries behind the lines. */
   records?: string[];
   /** Set if the section may be empty for a reason other than having no entries. `partial`: a share has only part of it. */
-  gap: MissingReason | 'partial' | null;
+  gap: Exclude<MissingReason, 'unopened'> | 'partial' | null;
+  toOpen?: SourceLink[];
   /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
   isPartial?: boolean;
 }
@@ -95,6 +107,8 @@ export interface KeyInformationView {
   proof: ProofView | null;
   /** Set if it could not be loaded because the network has no quorum. */
   outage?: OutageCause;
+  /** Set if the gap `withheld` in `proof` concerns only lists, which have their own marks. */
+  isGapMarked?: true;
   /** Some of the patient's records were erased; `listRemovedEntries` says whether any was a clinician's. */
   hasErasures?: boolean;
   /** The hex ids of the entries that are kept out of shares. */
@@ -163,13 +177,15 @@ export async function loadKeyInformation(
       share,
       ...(urls && { urls }),
     });
-    // A share never covers the whole history, so an empty section does not mean that there are no entries.
-    const gap = chart.share === undefined ? null : unopened ? 'unopened' : 'unshared';
+    // Each list states by itself what is withheld or not shared.
+    const isRead = missing.every(({ reason }) => reason === 'withheld' || reason === 'not-shared');
     const { banner, sections } = buildKeyInformationView(
       displayContext,
       records,
-      missing.every(({ reason }) => reason === 'withheld' || reason === 'not-shared') ? gap : 'incomplete',
+      isRead ? (unopened ? 'unopened' : null) : 'incomplete',
     );
+    const { withheld = [], incomplete = [] } = share ?? {};
+    const isGapMarked = isRead && withheld.length > 0 && withheld.every((name) => incomplete.includes(name));
     const treatment = share?.incomplete.length
       ? await chartOf(chart).records.share?.treatment(chart.options)
       : undefined;
@@ -177,8 +193,9 @@ export async function loadKeyInformation(
     return {
       banner:
         chart.share?.withPatientName({ ...banner, ...warning, partialLists: share?.incomplete }) ?? banner,
-      sections: sections.map((view) => markPartialList(view, share)),
+      sections,
       proof,
+      ...(isGapMarked && { isGapMarked }),
       unopened,
       hasErasures: chart.client.records.hasErasures(chart.patient),
       rights: entryRights(chart),
@@ -200,18 +217,28 @@ export async function loadKeyInformation(
 const outageCause = ({ share }: ChartAccess, { facts }: ClientError): OutageCause =>
   share ? 'share' : facts['needs'] === 'keys' ? 'keys' : 'audit';
 
-function markPartialList(
-  view: KeyInformationSectionView,
-  share: RecordContext['share'],
-): KeyInformationSectionView {
-  const list = LIST_OF_SECTION[view.section];
-  if (share === undefined || list === undefined) return view;
-  const isCut = share.incomplete.includes(list);
-  return {
-    ...view,
-    isPartial: isCut || !share.shared.includes(list),
-    gap: isCut && (view.gap === 'unshared' || view.gap === 'unopened') ? 'partial' : view.gap,
-  };
+/** Why a share's list may lack a current entry. Null if the share vouches for it, and undefined for other sections. */
+function shareGapOf(
+  section: KeyInformationSectionId,
+  { share }: RecordContext,
+): 'partial' | 'unshared' | null | undefined {
+  const list = LIST_OF_SECTION[section];
+  if (share === undefined || list === undefined) return undefined;
+  if (!share.shared.includes(list)) return 'unshared';
+  return share.incomplete.includes(list) ? 'partial' : null;
+}
+
+/** Links to a section's `sourcesToOpen`. Undefined if it has none. */
+export function linksToOpen(
+  group: KeyInformationGroup | undefined,
+  context: RecordContext,
+  records: readonly OpenedRecord[],
+): SourceLink[] | undefined {
+  const links = (group ? sourcesToOpen(group, context) : []).flatMap((entry) => {
+    const source = records.find((one) => parseRecordResource(one) === entry.resource);
+    return source ? { record: toHex(source.hit.recordId), title: linkPhrase(entry) } : [];
+  });
+  return links.length === 0 ? undefined : links;
 }
 
 /** A view with only the patient's identity from the account, used when none of the record has been read. */
@@ -268,13 +295,22 @@ export function buildKeyInformationView(
   const bloodGroup = keyInformation
     .filter(({ section }) => section === 'blood-group')
     .flatMap((group) => sectionLines(group).map(({ text }) => text));
+  const allergies = keyInformation.find(({ section }) => section === 'allergies');
+  const allergyLinks = linksToOpen(allergies, displayContext, records);
+  // Extracts stand in for the unopened documents, so only the banner mentions them.
+  const readingGap = gap === 'unopened' ? null : gap;
   return {
     held: new Set(
       keyInformation.flatMap(({ items }) =>
         items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
       ),
     ),
-    banner: { ...banner, gap, bloodGroup },
+    banner: {
+      ...banner,
+      gap: readingGap ?? (shareGapOf('allergies', displayContext) ? 'unshared' : gap),
+      bloodGroup,
+      ...(allergyLinks && { toOpen: allergyLinks }),
+    },
     sections: keyInformation.map((group) => {
       const lines = sectionLines(group).map(({ resource, ...line }) => {
         const item = group.items.find((one) => one.resource === resource);
@@ -301,12 +337,14 @@ export function buildKeyInformationView(
       );
       // A gap replaces the "none" and "no information" statements. Counts are shown in either case.
       const isBlank = group.absence !== null && !lines.some(({ isItem }) => isItem);
-      // The page folds a share's empty sections into one notice, which would hide that a document has such entries.
-      const isElsewhere = gap === 'unshared' && group.omitted.some(({ reason }) => reason === 'not-shared');
+      const shareGap = shareGapOf(group.section, displayContext);
+      const toOpen = group === allergies ? allergyLinks : linksToOpen(group, displayContext, records);
       return {
         section: group.section,
         lines,
-        gap: !isBlank ? null : isElsewhere ? 'partial' : gap,
+        gap: isBlank ? (readingGap ?? shareGap ?? null) : null,
+        ...(shareGap !== undefined && { isPartial: shareGap !== null }),
+        ...(toOpen && { toOpen }),
         ...(isList && { records: listed }),
       };
     }),

@@ -1,6 +1,6 @@
 /** Reads the names and allergies of many patients in shared batches: first keys and logs, then records. */
 import { toHex } from '#crypto';
-import { buildPatientBanner } from '#client/clinical';
+import { buildKeyInformation, buildPatientBanner } from '#client/clinical';
 import { readCheckpoint } from '#consensus/ledger';
 import {
   buildDisplayContext,
@@ -16,14 +16,19 @@ import {
   type KnownValue,
 } from '#client/sdk';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
-import { identityOnlyView, patientIdentity, type BannerView } from '../record/key-information.ts';
+import {
+  identityOnlyView,
+  linksToOpen,
+  patientIdentity,
+  type BannerView,
+} from '../record/key-information.ts';
 import { identityBanner, personIn, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The parts of a banner that a checkpoint's `banner` list covers. */
 export type WardBanner = Pick<
   BannerView,
-  'name' | 'identity' | 'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap'
+  'name' | 'identity' | 'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap' | 'toOpen'
 >;
 
 export interface WardRow {
@@ -67,8 +72,17 @@ export async function readWardRows(
 }
 
 function wardBanner(banner: BannerView): WardBanner {
-  const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap } = banner;
-  return { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap };
+  const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap, toOpen } = banner;
+  return {
+    name,
+    identity,
+    allergies,
+    allergyNotes,
+    noAllergies,
+    omittedAllergies,
+    gap,
+    ...(toOpen && { toOpen }),
+  };
 }
 
 async function groupsOf(charts: readonly ChartAccess[]): Promise<ChartAccess[][]> {
@@ -126,8 +140,10 @@ export async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Pr
 async function readChart(chart: ChartAccess, found: KeySearch): Promise<Reading> {
   const { records, history, complete } = await openKeyRecords(chartOf(chart).records, found, chart.options);
   const context = buildDisplayContext(records, await patientIdentity(chart, records), { history });
+  const allergies = buildKeyInformation(context).find(({ section }) => section === 'allergies');
+  const toOpen = linksToOpen(allergies, context, records);
   return {
     person: await personIn(chart, records),
-    banner: { ...buildPatientBanner(context), gap: complete ? null : 'incomplete' },
+    banner: { ...buildPatientBanner(context), gap: complete ? null : 'incomplete', toOpen },
   };
 }

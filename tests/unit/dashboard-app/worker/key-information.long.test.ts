@@ -313,7 +313,7 @@ describe('a share that is too large for one grant', () => {
       expect(banner.name).toBe('KELLER, Maria');
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
-      expect(banner.gap).toBe('unshared');
+      expect(banner.gap).toBeNull();
       // The share is read like an ordinary chart (list, search and record page), and shows only what is
       // shared.
       const list = async (...keywords: string[]) =>

@@ -206,11 +206,7 @@ it('a colleague sees allergies, then all medicines, and opens old documents on r
   const ids = body.items.map(({ record }) => toHex(record));
   expect([ids.length, ids]).toEqual([64, ids.toSorted()]);
 
-  expect([view.unopened, view.banner.gap, section(view, 'conditions').gap]).toEqual([
-    66,
-    'unopened',
-    'unopened',
-  ]);
+  expect([view.unopened, view.banner.gap, section(view, 'conditions').gap]).toEqual([66, 'unopened', null]);
   expect(JSON.stringify(view.banner.allergies)).toContain('Latex');
-  expect(await read(true)).toMatchObject({ unopened: undefined, banner: { gap: 'unshared' } });
+  expect(await read(true)).toMatchObject({ unopened: undefined, banner: { gap: null } });
 });

@@ -68,7 +68,8 @@ export function LabValue({ result: { value, flags, unchecked, status } }: { resu
           <Literal>{formatPhrase(status)}</Literal>
         </span>
       )}
-      <UncheckedNote reason={unchecked} />
+      {/* Most tests have no urgent limits. The result's own page says so. */}
+      <UncheckedNote reason={unchecked === 'limits' ? undefined : unchecked} />
     </>
   );
 }
