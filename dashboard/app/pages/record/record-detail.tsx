@@ -95,7 +95,7 @@ function Opened({
   const { base } = chart;
   return (
     <>
-      <PatientBanner banner={record.banner} />
+      <PatientBanner banner={record.banner} base={base} />
       <GapNotice proof={record.proof} />
       {record.mayBeOtherPatient && <Notice tone="wait" text={formatPhrase({ word: 'other-patient' })} />}
       {read?.struck == null ? null : (

@@ -17,7 +17,7 @@ import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import { ShareReceipts } from '../receipts.tsx';
-import { backToChart, chartLocation, formPath } from '../chart-location.ts';
+import { backToChart, chartLocation, formPath, type ChartLocation } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for all time. */
@@ -52,6 +52,7 @@ export function Page({ parameters }: PageProps) {
           // If the month has no data, widen the period to a year, unless the user chose the month.
           <Results
             page={page}
+            chart={chart}
             addTo={
               chart.reader === 'patient' || chart.reader === 'guardian'
                 ? formPath(chart.base, 'reading')
@@ -68,10 +69,12 @@ export function Page({ parameters }: PageProps) {
 
 function Results({
   page,
+  chart,
   addTo,
   onEmpty,
 }: {
   page: SeriesPage;
+  chart: ChartLocation;
   addTo: string | undefined;
   onEmpty: () => void;
 }) {
@@ -80,10 +83,10 @@ function Results({
     if (found.length === 0) onEmpty();
   }, [found]);
   // A share may leave out the months that were asked for.
-  const none = banner.gap === 'unshared' ? 'record.list.unshared' : 'record.series.empty';
+  const none = chart.reader === 'colleague' ? 'record.list.unshared' : 'record.series.empty';
   return (
     <>
-      <PatientBanner banner={banner} />
+      <PatientBanner banner={banner} base={chart.base} />
       <GapNotice proof={proof} />
       {found.length > 0 ? null : (
         <EmptyState title={t(isComplete ? none : 'record.list.unknown')}>
