@@ -1,4 +1,4 @@
-/** Work phone numbers: one's own, and those that a doctor needs in an emergency. */
+/** Work phone numbers: one's own, those that a doctor needs in an emergency, and those of treating colleagues. */
 import { equalBytes } from '#crypto';
 import { peopleWith, readPerson, type Person } from '#consensus/ledger';
 import { ClientError, followState, mapConcurrently } from '#client/sdk';
@@ -36,7 +36,7 @@ async function listApproverPhones(context: WorkerContext): Promise<PhoneRow[]> {
   return (await phoneRows(context, people)).filter(({ phone }) => phone !== '');
 }
 
-async function phoneRows(context: WorkerContext, people: readonly Person[]): Promise<PhoneRow[]> {
+export async function phoneRows(context: WorkerContext, people: readonly Person[]): Promise<PhoneRow[]> {
   const { client, options } = callerOf(context);
   const active = people.filter(({ status }) => status === 'active');
   return await mapConcurrently(active, async (person) => {

@@ -22,7 +22,7 @@ import { oldestFirst } from '../../records/store/versions.ts';
 /** What a share's terms tell its delegate. */
 export interface ShareCoverage {
   readonly patient: Uint8Array;
-  readonly letter: Pick<CoveringLetter, 'patient' | 'born'>;
+  readonly letter: Pick<CoveringLetter, 'patient' | 'born' | 'sex'>;
   readonly compartments: readonly CategoryMonth[];
   /** The shared lists that may have a current entry in other months. */
   readonly incompleteLists: readonly string[];

@@ -69,6 +69,7 @@ export function PatientTable(props: PatientTableProps) {
   const failure = [banners, latest].find((one) => one.kind === 'failed');
   const isReadable = (row: ListedPatient): boolean =>
     row.state === 'in-charge' ||
+    row.shares.some(({ mayTreat }) => mayTreat) ||
     row.teams.some(({ team, scope }) => clinical.has(team) && scope !== 'summary');
   const hasValues = isWard || (!isSearching && shown.some(isReadable));
   const isLoading = shown.some(({ id }) => read.get(id)?.banner.gap === 'coming');

@@ -4,6 +4,7 @@ import { t } from '../../i18n/translate.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import type { PhoneRow } from '../../worker/phones.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { PhoneNumber } from '../common/phone-number.tsx';
 
 export function PatientDoctors({ patient }: { patient: string }) {
   return <PhoneList state={useCall('phone.listDoctorPhones', { patient })} none={t('phone.doctors.none')} />;
@@ -46,15 +47,4 @@ function PhoneList({ state, none }: { state: CallState<PhoneRow[]>; none: string
       }
     </CallResult>
   );
-}
-
-/** Only a plain number is a link: dialling all the digits of "+44 (0)20 …" or "… ext. 12" would reach somebody else. */
-function PhoneNumber({ phone }: { phone: string }) {
-  const text = (
-    <bdi dir="ltr" translate={false}>
-      {phone}
-    </bdi>
-  );
-  const isPlain = /^\+?[\d ().-]+$/.test(phone) && !phone.includes('(0)');
-  return isPlain ? <a href={`tel:${phone.replaceAll(/[^+\d]/g, '')}`}>{text}</a> : text;
 }

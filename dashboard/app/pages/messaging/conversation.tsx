@@ -9,6 +9,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { PhoneNumber } from '../common/phone-number.tsx';
 import { RecordBanner } from '../record/record-banner.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -43,6 +44,9 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
           {(ready) => (
             <>
               <Doctors doctors={ready.doctors} />
+              {ready.colleagues.map((one) => (
+                <Colleague key={one.id} {...one} />
+              ))}
               {ready.messages.length === 0 && state.kind === 'ready' && state.isPart ? null : (
                 <Messages conversation={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
               )}
@@ -106,6 +110,18 @@ function Doctors({ doctors }: Pick<ConversationView, 'doctors'>) {
     return away === undefined ? t('contact.cover', facts) : t('contact.cover.for', { ...facts, away });
   });
   return <p>{[t('contact.answerers', { names: listText([...names.values()]) }), ...covers].join(' ')}</p>;
+}
+
+/** A doctor who treats through a share has no conversation, so the page says how to reach him. */
+function Colleague({ id, name, home, phone }: ConversationView['colleagues'][number]) {
+  return (
+    <Notice tone="wait" title={t('contact.colleague', { name: personNameText(name, id) })}>
+      <p>
+        {t(phone === '' ? 'contact.colleague.home' : 'contact.colleague.phone', { home })}{' '}
+        {phone === '' ? null : <PhoneNumber phone={phone} />}
+      </p>
+    </Notice>
+  );
 }
 
 function authorText({ author, name }: MessageView): string {

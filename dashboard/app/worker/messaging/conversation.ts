@@ -1,8 +1,11 @@
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
+import { readPerson, treatingShares } from '#consensus/ledger';
+import { followState } from '#client/sdk';
 import type { AuthorKind } from '#client/clinical';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import { parseHexId } from '../directory.ts';
+import { phoneRows, type PhoneRow } from '../phones.ts';
 import { chartOf, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -41,6 +44,8 @@ export interface ConversationView {
   messages: MessageView[];
   /** The doctors who answer. `cover.of` is the hex id of the person who named the cover. */
   doctors: { id: string; name: string; cover?: { of: string; untilMs: number } }[];
+  /** For a patient or a guardian: the doctors who treat through a share, and so get no messages. */
+  colleagues: PhoneRow[];
   /** The number of older messages that were found but not opened. */
   left: number;
   /** All messages up to this height were found. */
@@ -60,12 +65,12 @@ export async function getConversation(
   const { client } = chart;
   const options = { ...chart.options, known: new Map() };
   const name = isClinician(context) ? (await tryLoadPatientIdentity({ ...chart, options })).name : '';
+  const colleagues = isClinician(context) ? Promise.resolve([]) : treatingColleagues(context, chart);
   const view = async (sinceMs: number): Promise<ConversationView> => {
-    const found = await client.messages.conversation(
-      chartOf(chart),
-      { limit: input.count, sinceMs },
-      options,
-    );
+    const [found, treating] = await Promise.all([
+      client.messages.conversation(chartOf(chart), { limit: input.count, sinceMs }, options),
+      colleagues,
+    ]);
     return {
       name,
       isOpen: found.canSend,
@@ -85,6 +90,7 @@ export async function getConversation(
         name: doctor.name ?? '',
         ...(cover && { cover: { of: toHex(cover.by), untilMs: cover.untilMs } }),
       })),
+      colleagues: treating.filter((one) => !found.doctors.some(({ id }) => toHex(id) === one.id)),
       left: found.older,
       height: found.height,
       isComplete: found.complete,
@@ -93,6 +99,19 @@ export async function getConversation(
   // Show the newest messages before the rest of a long record has been read.
   context.part(await view(Date.now() - FIRST_LOOK_MS));
   return await view(0);
+}
+
+async function treatingColleagues(
+  context: WorkerContext,
+  { client, patient, options }: ChartAccess,
+): Promise<PhoneRow[]> {
+  const people = await followState(
+    client,
+    (get, block) =>
+      treatingShares(get, patient, block).flatMap(({ delegate }) => readPerson(get, delegate) ?? []),
+    options,
+  );
+  return await phoneRows(context, [...new Map(people.map((one) => [toHex(one.id), one])).values()]);
 }
 
 export interface SendMessageInput extends ConversationRef, Pick<FormInput, 'submission'> {

@@ -21,8 +21,8 @@ export const loadPatientIdentity = (chart: ChartAccess, { isFirstLook = false } 
   });
 
 /** A banner with only the identity, for when nothing else is known yet. */
-export function identityBanner({ name, born }: PatientIdentityView): BannerView {
-  const known = { resourceType: 'Patient', ...(born === '' ? {} : { birthDate: born }) };
+export function identityBanner({ name, born }: PatientIdentityView, gender?: string): BannerView {
+  const known = { resourceType: 'Patient', gender, ...(born === '' ? {} : { birthDate: born }) };
   return { ...buildPatientBanner(buildDisplayContext([], known)), name, gap: 'coming' };
 }
 

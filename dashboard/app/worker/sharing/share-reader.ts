@@ -76,13 +76,13 @@ export class ShareReader {
   }
 
   /**
-   * Adds the patient's name as the issuer gave it, which is available even if personal details are not
+   * Adds the patient's identity as the issuer gave it, which is available even if personal details are not
    * shared.
    */
   withPatientName(banner: BannerView): BannerView {
     if (banner.name !== '') return banner;
-    const { patient: name, born } = this.coverage.letter;
-    return { ...banner, name, identity: identityBanner({ name, born }).identity };
+    const { patient: name, born, sex } = this.coverage.letter;
+    return { ...banner, name, identity: identityBanner({ name, born }, sex).identity };
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 import { DAY_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
+import { treatingShares } from '#consensus/ledger';
 import {
   anyValueKeywords,
   BEDSIDE_CODES,
@@ -19,6 +20,8 @@ import {
 } from '#client/clinical';
 import {
   ClientError,
+  followState,
+  isInCharge,
   isReplaced,
   mapPerClient,
   MEASUREMENT_CATEGORIES,
@@ -31,11 +34,13 @@ import {
   type ScoredSet,
 } from '#client/sdk';
 import { careIndex } from '../care-index.ts';
+import { parseHexId } from '../directory.ts';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { openVersions, recentMonths } from '../record/find-and-open.ts';
 import { latestVitals, toSeriesRecord, type VitalView } from '../record/measurements/vitals.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { shareAccess, sharedChart } from '../sharing/share-reader.ts';
 import { openTogether } from './ward-banners.ts';
 import { WARD_PATIENTS_MAX } from './ward-list.ts';
 
@@ -89,6 +94,13 @@ export async function getLatestObservations(
   if (patients.length === 0) return {};
   const index = await careIndex(context);
   const last = remembered(context.signedIn().client);
+  const grants = await treatingGrants(
+    context,
+    patients.filter((id) => {
+      const entry = index.find(id);
+      return entry === undefined || !(isInCharge(entry) || index.fullPeriods(entry).length > 0);
+    }),
+  );
   const versions = new Map(
     patients.map((id) => {
       const entry = index.find(id);
@@ -102,9 +114,49 @@ export async function getLatestObservations(
       version !== versions.get(id) || latest === 'unread' || (latest !== 'none' && 'isPartial' in latest)
     );
   };
-  for (const [id, latest] of await readLatest(context, patients.filter(isOutdated)))
-    last.set(id, { version: versions.get(id) ?? '', latest });
-  return Object.fromEntries(patients.map((id) => [id, last.get(id)?.latest ?? 'unread']));
+  // The care index does not follow shared charts, so their values are not remembered.
+  const [own, shared] = await Promise.all([
+    readLatest(
+      context,
+      patients.filter((id) => !grants.has(id) && isOutdated(id)),
+    ),
+    Promise.all([...grants].map(async ([id, grant]) => [id, await readShared(context, grant)] as const)),
+  ]);
+  for (const [id, latest] of own) last.set(id, { version: versions.get(id) ?? '', latest });
+  return Object.fromEntries([
+    ...patients.map((id) => [id, last.get(id)?.latest ?? 'unread'] as const),
+    ...shared,
+  ]);
+}
+
+/** For each of these patients whom the user treats through a share, its grant. All ids are hex. */
+async function treatingGrants(
+  { signedIn, signal }: WorkerContext,
+  patients: readonly string[],
+): Promise<Map<string, string>> {
+  if (patients.length === 0) return new Map();
+  const { client } = signedIn();
+  const found = await followState(
+    client,
+    (get, block) =>
+      patients.flatMap((id) =>
+        treatingShares(get, parseHexId(id), block)
+          .filter(({ delegate }) => equalBytes(delegate, client.keys.id))
+          .map(({ grant }) => [id, toHex(grant)] as const),
+      ),
+    { signal },
+  );
+  return new Map(found);
+}
+
+async function readShared(context: WorkerContext, grant: string): Promise<LatestObservations> {
+  const { client } = context.signedIn();
+  const options = { signal: context.signal, known: new Map<string, KnownValue>() };
+  const read = async (): Promise<LatestObservations> => {
+    const chart = await shareAccess({ client, options }, sharedChart(client, grant));
+    return await newestValues(chart, await findRecent(chart));
+  };
+  return (await read().catch(tolerateFailure(context))) ?? 'unread';
 }
 
 async function readLatest(
@@ -129,15 +181,14 @@ async function findRecent(chart: ChartAccess): Promise<Found> {
   return recent.hits.length > 0 ? recent : await findSince(chart, Date.now() - EARLIER_MS);
 }
 
-async function findSince({ client, patient, options }: ChartAccess, sinceMs: number): Promise<Found> {
+async function findSince({ client, patient, share, options }: ChartAccess, sinceMs: number): Promise<Found> {
   const months = recentMonths(3, Date.now()).filter(
     (month) => month >= monthAt(sinceMs - DAY_MS) && month !== 'all',
   );
   const search = async (categories: readonly string[], tags: { keywords: string[]; anyOf?: string[] }) => {
-    const { hits, complete } = await client.records.search(
-      { patient, categories, months, sinceMs, ...tags },
-      options,
-    );
+    const query = { categories, months, sinceMs, ...tags };
+    const { hits, complete } = await (share?.chart.records.find(query, options) ??
+      client.records.search({ patient, ...query }, options));
     const current = hits.filter((hit) => !isReplaced(hit));
     return { complete, hits: current.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence) };
   };
@@ -168,8 +219,9 @@ function likelyNewest(hits: readonly Hit[]): Hit[] {
 async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Promise<LatestObservations> {
   if (hits.length === 0) return isComplete ? 'none' : 'unread';
   const { opened } = chartOf(chart).records;
+  if (chart.share) await chartOf(chart).records.openAvailable(hits, chart.options);
   // One patient's failure fails the shared batch, so the others are then opened by themselves.
-  if (hits.some(({ recordId }) => !opened.has(toHex(recordId)))) await openTogether(chart, hits);
+  else if (hits.some(({ recordId }) => !opened.has(toHex(recordId)))) await openTogether(chart, hits);
   const available = hits.filter(({ recordId }) => opened.has(toHex(recordId)));
   const cached = available.flatMap(({ recordId }) => opened.get(toHex(recordId)) ?? []);
   // Opening a copy again checks whether its merge has been undone.
@@ -193,6 +245,6 @@ async function newestValues(chart: ChartAccess, { hits, isComplete }: Found): Pr
   return {
     moments: moments.toSorted((a, b) => b.timeMs - a.timeMs),
     news2: scoredSets(records, context)[0],
-    ...(available.length < hits.length && { isPartial: true }),
+    ...((available.length < hits.length || (chart.share && !isComplete)) && { isPartial: true }),
   };
 }
