@@ -7,6 +7,7 @@ import {
   DraftNotice,
   fieldErrorIf,
   Form,
+  Link,
   Literal,
   Panel,
   RadiosField,
@@ -114,6 +115,7 @@ export function ShareForm(props: ShareFormProps) {
           )}
           {isStudy ? null : <Presets sharer={sharer} values={values} set={set} nowMs={nowMs} />}
           {isStudy ? null : <Access values={values} set={set} nowMs={nowMs} />}
+          {sharer !== 'patient' && values.mayTreat ? <CoverHint /> : null}
           <ShareScopeFields values={values} set={set} nowMs={nowMs} errors={errors} isOpen={isStudy} />
           <DateField
             {...bind('until')}
@@ -209,6 +211,15 @@ function Access({ values, set, nowMs }: ChoiceProps) {
         )}
       </div>
     </div>
+  );
+}
+
+/** A share gets no messages, so a doctor who is going away needs cover. */
+function CoverHint() {
+  return (
+    <p class="small">
+      {t('sharing.access.cover')} <Link to="/doctor/cover">{t('sharing.access.cover.link')}</Link>
+    </p>
   );
 }
 

@@ -119,7 +119,8 @@ export function ShareScopeFields(props: {
 export function ShareSummary(props: { values: ShareValues; nowMs: number; isNamed: boolean }) {
   const { values, nowMs, isNamed } = props;
   const { categories, includeNew, purpose, until } = values;
-  const shared = [...(isNamed ? [t('sharing.new.identity')] : []), ...categories.map(sharedCategoryName)];
+  const identity = t(values.mayTreat ? 'sharing.new.identity.treat' : 'sharing.new.identity');
+  const shared = [...(isNamed ? [identity] : []), ...categories.map(sharedCategoryName)];
   const withheld = [...SHAREABLE_CATEGORIES, ...WITHHELD].filter((name) => !categories.includes(name));
   const isFollowing = includeNew && includesCurrentMonth(values, nowMs);
   const rows = [
