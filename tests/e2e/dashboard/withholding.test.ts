@@ -53,7 +53,7 @@ it('a patient keeps an allergy out, and sees what her colleague sees before and 
   const preview = await chartText(page);
   expect(preview).toContain(uiText('clinical.gap.partial'));
   expect(preview).toMatch(/2021.*confirm that a directive/is);
-  expect(preview).not.toMatch(/Abacavir|no information|none known/i);
+  expect(preview).not.toMatch(/Abacavir|Allergies\s*(no information|none known)|may be incomplete/i);
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Ramipril' }).click();
   await page.getByRole('heading', { level: 1, name: 'Ramipril' }).waitFor();
