@@ -170,6 +170,10 @@ async function exportStudy(args: CommandArgs): Promise<ExitCode> {
     );
   if (made.incomplete > 0)
     io.err(`Warning: the shares of ${made.incomplete} participants may lack entries.\n`);
+  if (made.withoutRows > 0)
+    io.err(
+      `Warning: ${made.withoutRows} participants have no rows. Their data may be in documents, which are not converted; ${made.onlyDocuments} of them shared some.\n`,
+    );
   printResult(args, report, reportText(made));
   return made.unread + made.unavailable === 0 ? EXIT.ok : EXIT.degraded;
 }

@@ -18,6 +18,7 @@ export { personFacts } from './participant.ts';
 
 const CODE_BYTES = 12;
 const DAYS_EARLIER_MAX = 365;
+const DOCUMENT_TYPES = new Set(['DocumentReference', 'Composition', 'Binary']);
 
 export interface ResearchParticipant extends ParticipantSource {
   /** 32 random bytes that give her code, her date shift and her entries' ids (45 CFR 164.514(c)). */
@@ -49,6 +50,9 @@ export interface DatasetSummary extends ReturnType<typeof kAnonymity> {
   readonly omissions: readonly Readonly<Omission>[];
   /** The shared categories that gave no row for some participants. */
   readonly emptyCategories: readonly { readonly category: string; readonly patients: number }[];
+  /** The number of participants without any row, and how many of those shared documents, which are never converted. */
+  readonly withoutRows: number;
+  readonly onlyDocuments: number;
   readonly rows: readonly CohortRow[];
   readonly trends: readonly CohortTrend[];
 }
@@ -62,7 +66,7 @@ export class ResearchDataset {
   readonly #precision: ResearchDates;
   readonly #nowMs: number;
   readonly #statistics = new CohortStatistics();
-  readonly #counts = { exported: 0, uncoded: 0, written: 0 };
+  readonly #counts = { exported: 0, uncoded: 0, written: 0, withoutRows: 0, onlyDocuments: 0 };
   readonly #omissions = new Map<string, Omission>();
   readonly #empty = new Map<string, number>();
   /** The sex and year of birth of each person for whom they were shared. */
@@ -136,6 +140,10 @@ export class ResearchDataset {
       this.#files.addRow({ table: 'omissions', person: who.person, ...omission, lost_values: values });
     for (const category of empty) this.#empty.set(category, (this.#empty.get(category) ?? 0) + 1);
     const omitted = [...omissions.values()].reduce((sum, { entries }) => sum + entries, 0);
+    const hasDocuments = [...omissions.values()].some(({ type }) => DOCUMENT_TYPES.has(type));
+    const noRows = exported > 0 ? undefined : hasDocuments ? 'documents' : 'unknown';
+    if (noRows) this.#counts.withoutRows += 1;
+    if (noRows === 'documents') this.#counts.onlyDocuments += 1;
     this.#files.addRow({
       table: 'participants',
       ...who,
@@ -149,6 +157,7 @@ export class ResearchDataset {
       exported,
       omitted,
       empty_categories: [...empty].join(' '),
+      no_rows: noRows,
     });
     this.#statistics.finishPerson(who);
   }

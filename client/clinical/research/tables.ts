@@ -93,6 +93,8 @@ export const TABLES = {
     omitted: 'The number of entries in omissions.csv.',
     gaps: 'Reasons why the record may have more: withheld, not-shared, share-outdated, duplicate and others.',
     empty_categories: 'Shared categories that gave no row. This does not mean "none".',
+    no_rows:
+      'Set if she has no row at all: documents, if she shared some, which are never converted; otherwise unknown. Her data may then be in documents that are not shared.',
   },
   measurements: {
     ...ENTRY,

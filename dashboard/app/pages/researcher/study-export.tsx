@@ -93,6 +93,15 @@ function ExportResult({ made, name }: { made: Exported; name: string }) {
         <p>{t(`researcher.k.${judgement}.text`, { count: persons, others: Math.max(0, k - 1) })}</p>
         <p>{t('researcher.k.limit')}</p>
       </Notice>
+      {made.withoutRows === 0 ? null : (
+        <Notice
+          tone="wait"
+          text={t('researcher.made.no-rows', {
+            number: numberText(made.withoutRows),
+            documents: numberText(made.onlyDocuments),
+          })}
+        />
+      )}
       {made.emptyCategories.length === 0 ? null : (
         <Notice tone="wait" {...titleAndText('researcher.made.empty')}>
           {made.emptyCategories.map(({ category, patients }) => (

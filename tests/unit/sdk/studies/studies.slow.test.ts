@@ -11,6 +11,7 @@ import { phr } from '../../cli/run-phr.ts';
 import { linesOf, observation, quantity, readZip, rxnorm } from '../../clinical/research/dataset.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { DAY_MS, recover } from '../support/region.ts';
+import { letter } from '../withholding/scene.ts';
 import { bundle, exportOf, ODILE, openStudyWorld, PROFILE, PROTOCOL, subject } from './study-world.ts';
 
 let world, odile, rita, patient;
@@ -40,6 +41,20 @@ beforeEach(async () => {
 afterAll(() => vi.useRealTimers());
 
 describe('the export', () => {
+  it.each([
+    [['medication'], 'unknown', 0],
+    [['medication', 'document'], 'documents', 1],
+  ])(
+    'reports a participant whose only data is in a document, for %j',
+    async (categories, cell, onlyDocuments) => {
+      await odile.chart().import(letter('Warfarin 5 mg'));
+      await world.enrol(odile, rita, { categories });
+      const { report, participants } = await exportOf(rita);
+      expect(report).toMatchObject({ patients: 1, withoutRows: 1, onlyDocuments });
+      expect(participants).toMatchObject([{ no_rows: cell }]);
+    },
+  );
+
   it.each([[['vital-signs']], [['vital-signs', 'demographics']]])(
     'has one person, with her death and without her baby, for %j',
     async (categories) => {
