@@ -3,12 +3,13 @@ import { Button, Dialog, LevelTag, Link, List, ListRow, Literal, Notice } from '
 import { recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
-import { isStaff } from '../../state/session.ts';
+import { isReceptionist, isStaff } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DischargeView } from '../../worker/team/ending-care.ts';
 import { alertValueText } from '../alerts/alert-value.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { Download } from '../patient/prepare-download.tsx';
 
 interface DischargeProps {
   patient: string;
@@ -60,6 +61,8 @@ function DischargeDialog({ patient, team, action, name, onClose }: DischargeProp
     >
       <p>{t(`team.${action}.text`, { name })}</p>
       {isLastCare ? <OpenWork patient={patient} view={state.value} /> : null}
+      <p>{t('team.discharge.copy')}</p>
+      {isReceptionist() ? null : <Download patient={patient} isSummary={false} />}
     </ConfirmDialog>
   );
 }
