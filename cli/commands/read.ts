@@ -187,6 +187,7 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'document-alone',
   'other-person',
   'ledger-entry',
+  'alert-limits',
   'system-file',
   'package-file',
   'column-unknown',

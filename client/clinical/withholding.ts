@@ -11,11 +11,6 @@ import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts'
 /** The `meta.tag` of raw material that an import keeps beside its entries. */
 export const EVIDENCE_TAG = { system: 'urn:phr-mesh:tag', code: 'evidence' } as const;
 
-export const RESTRICTED_LABEL = {
-  system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality',
-  code: 'R',
-} as const;
-
 /** HL7's code system for confidentiality, under its R4, STU3 and OID names. */
 const CONFIDENTIALITY = /v3[-/]Confidentiality$|2\.16\.840\.1\.113883\.5\.25$/i;
 
@@ -42,7 +37,7 @@ export const isRestrictedBundle = (bundle: JsonObject): boolean =>
 /** A Bundle repeats the patient's details, which other entries need too, so its label does not apply to them. */
 export const takesBundleLabel = ({ resourceType }: JsonObject): boolean => resourceType !== 'Patient';
 
-function hasRestrictingLabel(resource: JsonObject): boolean {
+export function hasRestrictingLabel(resource: JsonObject): boolean {
   const labels: JsonObject[] = [
     ...objectsOf(at(resource, 'meta', 'security')),
     ...objectsOf(resource['securityLabel']).flatMap(({ coding }) => objectsOf(coding)),

@@ -2,7 +2,14 @@
  * Opens the part of a chart that some messages concern. A new order needs only the patient's details. The part
  * grows until the index confirms that it holds whatever the conversion has asked for.
  */
-import { objectsOf, referencesIn, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  objectsOf,
+  referencesIn,
+  textOf,
+  withoutDescription,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { ChartDraft, type PatientMessage } from '#client/clinical/hl7';
 import {
   editIn,
@@ -60,7 +67,9 @@ export async function planOnChart<T>(
     const chart = await records.chart(patient);
     // Without the earlier versions, a late result could replace its own correction.
     if (!chart?.isComplete && !chart?.lacksOnlyReadings) throw new Hold('record-incomplete');
-    const stored = new Map([...chart.byKey].map(([key, { resource }]) => [key, resource]));
+    const stored = new Map(
+      [...chart.byKey].map(([key, { resource }]) => [key, withoutDescription(resource)]),
+    );
     const drafts: WatchedDraft[] = [];
     const draftOn: DraftOn = (resources) => {
       const draft = new WatchedDraft(`Patient/${patient}`, resources, duplicates);

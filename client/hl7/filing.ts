@@ -7,6 +7,7 @@ import {
   at,
   compareDetails,
   detailsAgree,
+  isObject,
   objectsOf,
   textOf,
   type JsonObject,
@@ -134,7 +135,7 @@ export class Filing {
     const entry = [...changes].map(([url, resource]) => {
       const version = textOf(at(stored.get(url), 'meta', 'versionId'));
       const condition = version === undefined ? { ifNoneMatch: '*' } : { ifMatch: `W/"${version}"` };
-      return { resource, request: { method: 'PUT', url, ...condition } };
+      return { resource: withoutReadTime(resource), request: { method: 'PUT', url, ...condition } };
     });
     if (entry.length > 0)
       await this.#router.answer({
@@ -185,6 +186,12 @@ export class Filing {
       draft.put({ ...stored, identifier: [...kept.filter((one) => !includes(added, one)), ...added] });
   }
 }
+
+/** With the time of its read, the server could take a sender's label for an echo of the patient's restriction. */
+const withoutReadTime = ({ meta, ...resource }: Resource): Resource => ({
+  ...resource,
+  meta: isObject(meta) && 'security' in meta ? { ...meta, lastUpdated: undefined } : meta,
+});
 
 /** Keeps the birth order of an ADT message, so that later messages can be checked against it. */
 function noteBirthOrder(draft: ChartDraft, { type, birthOrder }: PatientMessage): void {

@@ -6,3 +6,8 @@ const USUAL = /^(?:[ULMN]|UC|NO|NONE|NORMAL|USUAL(?: CONTROL)?|UNRESTRICTED|1762
 
 /** Whether a source's confidentiality code is a restriction. An unknown code counts as one. */
 export const restricts = (code: string): boolean => !USUAL.test(code.trim());
+
+export const RESTRICTED_LABEL = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality',
+  code: 'R',
+} as const;

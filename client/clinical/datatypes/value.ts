@@ -1,7 +1,7 @@
 import { isObject, lookupOwn, textOf, unitOf, type JsonObject } from '../resource.ts';
 import { conceptName, nonEmptyText, stripSemanticTag } from './codeable-concept.ts';
 import { decimalOf, decimalText } from './decimal.ts';
-import { plainText } from './narrative.ts';
+import { commentText } from './narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 
 /** Conventional spellings of UCUM units. */
@@ -178,6 +178,6 @@ export function choiceText(part: JsonObject, element: string, language: string):
 /** The free-text notes attached to a finding. */
 export const notesPhrase = (notes: unknown): Phrase =>
   joinPhrases(
-    uniquePhrases([notes].flat().map((note) => plainText(isObject(note) ? note['text'] : note))),
+    uniquePhrases([notes].flat().map((note) => commentText(isObject(note) ? note['text'] : note))),
     '; ',
   );

@@ -5,7 +5,8 @@ import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banne
 import type { DisplayMessages } from '../wording/english.ts';
 import { attributedLinePhrase, buildKeyInformation, sectionLines } from './summary/key-information.ts';
 import { renderDisplayLine, uncheckedPhrase } from './line.ts';
-import { keyedPhrase, renderPhraseInline } from '../wording/phrase.ts';
+import { hasTable } from '../datatypes/narrative.ts';
+import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../wording/phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import { holdersOf } from './report-parts.ts';
@@ -13,22 +14,34 @@ import { patientSummarySections } from './summary/patient-summary.ts';
 
 /**
  * One line for each current resource. Results and originals that the dashboard groups under a report are
- * indented below it.
+ * indented below it, and so are the rows of a table.
  */
 export function resourceListLines(context: RecordContext, words: DisplayMessages): string[] {
   const current = new Set(context.resources.filter((resource) => !context.isSuperseded(resource)));
   const holderOf = (resource: Resource): Resource =>
     holdersOf(resource, context).findLast((holder) => current.has(holder)) ?? resource;
-  const lineOf = (resource: Resource): string => {
+  const linesOf = (resource: Resource): string[] => {
     const display = displayResource(resource, context);
-    const line = renderDisplayLine(display, words);
-    return display.unchecked
-      ? `${line} (${renderPhraseInline(uncheckedPhrase(display.unchecked), words)})`
-      : line;
+    const tables: string[] = [];
+    const inline = (text: Phrase): Phrase => {
+      if (display.standing === 'void' || !hasTable(text)) return text;
+      tables.push(...renderPhrase(text, words).split('\n'));
+      return '';
+    };
+    const value = inline(display.value);
+    const parts = display.parts.map((part) => ({ ...part, value: inline(part.value) }));
+    const line = renderDisplayLine({ ...display, value, parts, note: inline(display.note) }, words);
+    return [
+      display.unchecked ? `${line} (${renderPhraseInline(uncheckedPhrase(display.unchecked), words)})` : line,
+      ...tables.map((row) => `    ${row}`.trimEnd()),
+    ];
   };
   return [...Map.groupBy(current, holderOf)].flatMap(([entry, parts]) => [
-    lineOf(entry),
-    ...parts.filter((part) => part !== entry && !isUnreadColumns(part)).map((part) => `  ${lineOf(part)}`),
+    ...linesOf(entry),
+    ...parts
+      .filter((part) => part !== entry && !isUnreadColumns(part))
+      .flatMap(linesOf)
+      .map((line) => `  ${line}`),
   ]);
 }
 

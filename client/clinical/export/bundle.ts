@@ -4,6 +4,7 @@ import { attach, toBase64 } from '../fhir/attachment.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
 import { compactJson } from '../json-bytes.ts';
 import { textOf, type JsonObject } from '../resource.ts';
+import type { EntryDescription } from '../identity/entry-description.ts';
 import type { Origin } from '../identity/origin.ts';
 import { EXPORT_HOST } from '../identity/reference.ts';
 import { readFixedBlocks } from '../streams/text-decoding.ts';
@@ -21,7 +22,9 @@ export interface ExportEntry {
   readonly record?: string;
   /** Set for an entry that describes a grant or an access rather than a record. */
   readonly role?: 'ledger';
-  /** `Bundle.entry.extension`, which `EntryLinker` builds from the three members above. */
+  /** @internal */
+  readonly description?: EntryDescription;
+  /** `Bundle.entry.extension`, which `EntryLinker` builds from the members above. */
   readonly extension?: readonly JsonObject[];
 }
 

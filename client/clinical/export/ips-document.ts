@@ -1,15 +1,23 @@
 import { utf8 } from '#crypto';
 import { authorshipExtension } from '../identity/authorship.ts';
+import { restricts, type EntryDescription } from '../identity/entry-description.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
 import { originOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
-import type { JsonObject } from '../resource.ts';
+import type { JsonObject, Resource } from '../resource.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
 import { composeSummary, type SummaryInit } from './ips-composition.ts';
 import { bundleSchema } from '../fhir/schemas/documents.ts';
 
-/** An International Patient Summary as one FHIR document. @throws RecordsError `profile-violated` */
-export function encodeSummary(init: SummaryInit): Uint8Array {
+/**
+ * An International Patient Summary as one FHIR document.
+ * @param describe by default, an entry is described only by its origin, because a stored summary outlives marks and names
+ * @throws RecordsError `profile-violated`
+ */
+export function encodeSummary(
+  init: SummaryInit,
+  describe?: (resource: Resource) => EntryDescription,
+): Uint8Array {
   const { composition, entries } = composeSummary(init);
   // Validate the Composition before wrapping it.
   encodeResource(composition);
@@ -29,20 +37,41 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
   // Entries generated for the summary are marked as copies of one of its records, so that they are also
   // skipped when the patient re-imports it.
   const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
-  const entry = document.entry.map((one) => ({ ...envelopeOf(one.resource, anyRecord), ...one }));
+  // The narrative repeats the entries, so it is withheld if any of them is.
+  const hasWithheld = init.entries.some(({ resource }) => restricts(describe?.(resource).restriction));
+  const descriptions: EntryDescription[] = [
+    hasWithheld ? { restriction: 'other' } : {},
+    ...entries.map(({ resource }) => (describe ?? describeByOrigin)(resource)),
+  ];
+  const entry = document.entry.map((one, i) => ({
+    ...envelopeOf(one.resource, anyRecord, descriptions[i] ?? {}),
+    ...one,
+  }));
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
+}
+
+function describeByOrigin(resource: Resource): EntryDescription {
+  const { restricted, local } = originOf(resource);
+  return {
+    ...(restricted && { restriction: 'other' }),
+    ...(local && { local }),
+  };
 }
 
 /**
  * The author and origin of a summary's entry. The original full URL is omitted, because references in the
  * document use the entry's new one.
  */
-function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
+function envelopeOf(
+  resource: object,
+  anyRecord: string | undefined,
+  description: EntryDescription,
+): JsonObject {
   const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
   const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
   const values = { ...origin, ...copy };
   const extension = [
-    ...(Object.keys(values).length === 0 ? [] : originExtension(values)),
+    ...(Object.keys({ ...values, ...description }).length === 0 ? [] : originExtension(values, description)),
     ...authorshipExtension(resource),
   ];
   return extension.length === 0 ? {} : { extension };

@@ -4,14 +4,17 @@
  * processed in two passes: `note` sees every entry, and then `link` or `line` is called for each.
  */
 import { concatBytes, utf8 } from '#crypto';
+import { isListEntry } from '../filing.ts';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
 import { folderOf, type Origin } from '../identity/origin.ts';
 import { EXPORT_HOST, isGloballyUnique, parseReference, referencesIn } from '../identity/reference.ts';
 import { digest64, digestHex } from '../identity/digest-set.ts';
+import { isLimitsResource } from '../laboratory/urgent-limits.ts';
 import { parseResource } from '../parse-bundle.ts';
 import { textOf, type Resource } from '../resource.ts';
 import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
+import { withDescription, withMetaOf } from './describe-entry.ts';
 
 /** The form in which our own resources refer to a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
@@ -42,6 +45,8 @@ export class EntryLinker {
    * that person.
    */
   readonly #people = new Map<string, boolean>();
+  /** For each list entry's `Type/id`, whether the export has two versions of it, as after a source undid an edit. */
+  readonly #isDisputed = new Map<string, boolean>();
   #clashingSources: ReadonlySet<string> | undefined;
 
   note({ bytes, origin = {} }: ExportEntry): void {
@@ -52,12 +57,14 @@ export class EntryLinker {
       sources.push(sourceOf(origin));
       this.#sources.set(key, sources);
     }
+    if (key !== undefined && isListEntry(resource)) this.#isDisputed.set(key, this.#isDisputed.has(key));
     for (const reference of referencesIn(resource)) this.#referenced.add(parseReference(reference).key);
   }
 
   /** The entry for a Bundle. */
   link(entry: ExportEntry): ExportEntry {
-    const { bytes, origin = {}, record, role } = entry;
+    const { bytes, origin = {}, record, description } = entry;
+    const role = description?.isDerived ? 'placeholder' : entry.role;
     const resource = parseResource(bytes);
     const references = referencesIn(resource);
     const key = keyOf(resource);
@@ -69,7 +76,11 @@ export class EntryLinker {
       this.#people.set(url, this.#people.get(url) ?? false);
     if (fullUrl !== undefined && isPerson(key ?? '')) this.#people.set(fullUrl, true);
     const note = { ...(record && { record, digest: exportDigestOf(bytes) }), ...(role && { role }) };
-    return { bytes, ...(fullUrl && { fullUrl }), extension: originExtension({ ...origin, ...note }) };
+    return {
+      bytes,
+      ...(fullUrl && { fullUrl }),
+      extension: originExtension({ ...origin, ...note }, description),
+    };
   }
 
   /**
@@ -96,9 +107,10 @@ export class EntryLinker {
   }
 
   /**
-   * Prepares an entry for NDJSON, which cannot carry a full URL. A resource that would be misread without its
-   * origin is wrapped in its own Bundle. This applies if its id is ambiguous, if it refers to an ambiguous
-   * id, or if it is about somebody else.
+   * Prepares an entry for NDJSON, which has no entries, so the description goes into `meta`. A resource that would be
+   * misread without its origin is wrapped in its own Bundle instead. This applies if its id is ambiguous, if it refers
+   * to an ambiguous id, if it is about somebody else or one of two listed versions, and to the emergency summary and
+   * alert limits, which are no ordinary entries.
    */
   line(entry: ExportEntry): ExportEntry {
     const { bytes, fullUrl, extension } = this.link(entry);
@@ -107,8 +119,16 @@ export class EntryLinker {
     const names = [keyOf(resource) ?? '', ...targets.filter((key) => !key.startsWith('Patient/'))];
     const isByUrl =
       entry.origin?.fullUrl !== undefined && this.#isKnownByUrlOnly(entry.origin.fullUrl, resource);
-    if (entry.origin?.about !== 'other' && !isByUrl && !names.some((key) => this.#clashes(key)))
-      return { bytes };
+    const { origin, description = {} } = entry;
+    const isApart =
+      origin?.about === 'other' ||
+      description.isDerived === true ||
+      isLimitsResource(resource) ||
+      this.#isDisputed.get(keyOf(resource) ?? '') === true;
+    if (!isApart && !isByUrl && !names.some((key) => this.#clashes(key))) {
+      const described = withDescription(resource, description);
+      return { bytes: described === resource ? bytes : withMetaOf(bytes, described) };
+    }
     const head = JSON.stringify({
       resourceType: 'Bundle',
       type: 'collection',

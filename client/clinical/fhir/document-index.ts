@@ -4,7 +4,7 @@
  * it.
  */
 import { at, objectsOf, textOf } from '../resource.ts';
-import { RESTRICTED_LABEL } from '../withholding.ts';
+import { RESTRICTED_LABEL } from '../cda/confidentiality.ts';
 
 const TAG_SYSTEM = 'urn:phr-mesh:document';
 export const WORDS_EXTENSION = 'urn:phr-mesh:document-words';

@@ -2,11 +2,13 @@
  * Merges an order into a record, as a DiagnosticReport and its Observations. The report holds the revision of each result,
  * so a result that is only repeated gets no new version and raises no second alert.
  */
+import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
 import { compact, derivedId, withNotes } from './datatypes.ts';
 import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
+import { withoutImpliedLoinc } from '../meaning/feed-result.ts';
 import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { resultId, type Order, type Result } from './orders.ts';
 import { findReplaced, isReportText, withEarlierNotes, withWholeText } from './replaced-results.ts';
@@ -18,6 +20,7 @@ import {
   stageOf,
   type Revision,
 } from './revision.ts';
+import { PADDING } from './segments.ts';
 import { sentOrders } from './sent-orders.ts';
 import {
   COLLECTION_SHIFT_MS_MAX,
@@ -36,6 +39,7 @@ type Update = Pick<Result, 'kind' | 'span' | 'status' | 'isStatusOnly' | 'elemen
 
 const hasSameValue = (a: JsonObject, b: JsonObject): boolean =>
   ['valueQuantity', 'valueString', 'valueCodeableConcept'].every((name) => isEqual(a[name], b[name]));
+const withoutPadding = (text: unknown): string | undefined => textOf(text)?.replaceAll(PADDING, '');
 const detailsOf = ({ bodySite, specimen, note }: JsonObject): JsonObject => ({ bodySite, specimen, note });
 const isRevised = (status: unknown): boolean => status === 'corrected' || status === 'entered-in-error';
 const sitesOf = (results: readonly JsonObject[]): string[] =>
@@ -105,7 +109,10 @@ export class OrderMerge {
     const isolates = new IsolateFinder(this.#draft, order, ids, earlierReports);
     for (const [result, id] of ids)
       if (!overtaken.has(result))
-        this.#mergeResult(id, this.#withTime(id, this.#withIsolate(id, result, isolates)));
+        this.#mergeResult(
+          id,
+          this.#asStored(id, this.#withTime(id, this.#withIsolate(id, result, isolates))),
+        );
     for (const one of replaced) this.#replace(one);
     if (isWithdrawn(order.status))
       for (const { id, resource, kind, span } of this.#results.filter(isKept))
@@ -202,7 +209,7 @@ export class OrderMerge {
    * stay the same, so that new settings make no new version, which would raise its alert again.
    */
   #withTime(id: string, result: Result): Result {
-    const { collected, isDatedByCollection } = this.#order;
+    const { collected, isDatedByCollection, laboratoryTimes } = this.#order;
     const { observed, elements, test } = result;
     if (observed === undefined) return result;
     const stored = this.#draft.get(`Observation/${id}`);
@@ -219,15 +226,35 @@ export class OrderMerge {
       return dated(stored['effectiveDateTime']);
     const isSeries = this.#results.some((one) => one.test === test && one.id !== id);
     const isSign = at(elements, 'category', 'coding', 'code') === 'vital-signs';
-    return isDatedByCollection && !isSeries && !isSign && !['TX', 'FT'].includes(result.valueType)
-      ? dated(collected)
-      : result;
+    // A text from the day of its order may be a note, which is reported as it is written.
+    const isLater = ['TX', 'FT'].includes(result.valueType)
+      ? laboratoryTimes.includes(observed) && Date.parse(observed) - Date.parse(collected ?? '') > DAY_MS
+      : laboratoryTimes.includes(observed) || isDatedByCollection;
+    return isLater && !isSeries && !isSign ? dated(collected) : result;
+  }
+
+  /** A repeated result keeps the code and the text that an earlier release read, or its alert would be raised again. */
+  #asStored(id: string, result: Result): Result {
+    const stored = this.#draft.get(`Observation/${id}`);
+    const { code, valueString } = result.elements;
+    const unpadded = withoutPadding(valueString);
+    const sent = {
+      ...result.elements,
+      ...(unpadded === stored?.['valueString'] && { valueString: unpadded }),
+    };
+    if (stored === undefined || !hasSameValue(sent, stored)) return result;
+    const isSameTest = isEqual(withoutImpliedLoinc(code), stored['code']);
+    return { ...result, elements: isSameTest ? { ...sent, code: stored['code'] } : sent };
   }
 
   #resultId(result: Result, results: readonly Result[]): string {
     const { test, subId, kind, status, elements } = result;
-    if (kind === 'addendum') return derivedId(this.#id, test, kind, elements['valueString']);
     const find = (id: string): Resource | undefined => this.#draft.get(`Observation/${id}`);
+    if (kind === 'addendum') {
+      const idOf = (text: unknown): string => derivedId(this.#id, test, kind, text);
+      const earlier = idOf(withoutPadding(elements['valueString']));
+      return find(earlier) ? earlier : idOf(elements['valueString']);
+    }
     const siblings = results.filter(
       (one) => one.test === test && one.subId === subId && one.kind !== 'addendum',
     );

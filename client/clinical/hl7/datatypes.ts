@@ -7,6 +7,9 @@ import {
   utcOffsetsAtLocalTime,
   type ImportTimeZone,
 } from '../datatypes/time-zone.ts';
+import { isImpliedLoinc } from '../laboratory/implied-loinc.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
+import { loincCodesOf } from '../codes/standard-codes.ts';
 import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { HL7_ID_PREFIX, HL7_SYSTEM } from '../codes/hl7-names.ts';
@@ -119,6 +122,22 @@ export function concept(field: Field, facility: string): JsonObject {
       };
     });
   return compact({ coding, text: conceptText(field) });
+}
+
+/**
+ * OBX-3. A LOINC code without a system is accepted if its name agrees. It also stays a local code, which the
+ * institution can map.
+ */
+export function testConcept(field: Field, facility: string): JsonObject {
+  const sent = concept(field, facility);
+  const first = [1, 4].find(
+    (at) => field.at(at + 2) === '' && isImpliedLoinc(field.at(at), field.at(at + 1)),
+  );
+  if (first === undefined || loincCodesOf(sent).length > 0) return sent;
+  const implied = { system: LOINC, code: field.at(first), display: field.at(first + 1) };
+  // The first coding has the code by which later messages name the result.
+  const codings = objectsOf(sent['coding']);
+  return { ...sent, coding: first === 1 ? [implied, ...codings] : [...codings, implied] };
 }
 
 export const conceptText = (field: Field): string =>

@@ -54,8 +54,15 @@ export function readValue(
   if (isNumeric && isAmbiguousNumber(number, undefined))
     problems.add('OBX-5 has a number whose comma may mark decimals or thousands, so it is kept as text');
   const isMeasure = /\d$/.test(text) || /^[<>= ]*\d.*$/.test(text);
-  return { valueString: isMeasure ? `${text} ${unit.unit}`.trimEnd() : text };
+  const shown = !isNumber && text.includes('\n') ? lines.map(paddedText).join('\n') : text;
+  return { valueString: isMeasure ? `${shown} ${unit.unit}`.trimEnd() : shown };
 }
+
+const paddedText = (line: Segment): string =>
+  line
+    .repetitions(5)
+    .map((one) => one.paddedText)
+    .join('\n');
 
 /** Parses an NM value, or a number whose comma can only be a decimal separator. */
 const localDecimal = (text: string): unknown =>

@@ -1,5 +1,6 @@
 /** Reads the orders and results of one patient (v2.5.1, chapter 7). */
 import { DAY_MS } from '#base';
+import { fhirDateEndMs } from '../datatypes/date.ts';
 import { lookupOwn, textOf, type JsonObject } from '../resource.ts';
 import { readAttachments } from './attachments.ts';
 import {
@@ -11,6 +12,7 @@ import {
   instant,
   localSystem,
   TERMINOLOGY,
+  testConcept,
 } from './datatypes.ts';
 import { readDetails, type Block } from './details.ts';
 import { Hl7Error } from './hl7-error.ts';
@@ -108,6 +110,8 @@ export interface Order {
   readonly skipsLines: boolean;
   /** Whether its results take the collection time, although OBX-14 gives them later ones. */
   readonly isDatedByCollection: boolean;
+  /** The values of OBX-14 that cannot be the time of the collection. */
+  readonly laboratoryTimes: readonly string[];
   readonly block: Block | undefined;
   /** Further elements of the DiagnosticReport. */
   readonly elements: JsonObject;
@@ -244,6 +248,7 @@ function readOrder(
   // A report without results has nowhere else to name its site, or to say why its specimen was rejected.
   const own = results.length === 0 ? readDetails(group) : undefined;
   const isForeign = own?.block !== 'specimen-rejected' && !isWithdrawn(stated);
+  const mayRedate = category === 'laboratory' && context.habits?.obx14 === undefined;
   return {
     // OBR-26 tells apart the susceptibility panels of two organisms in one culture.
     key: orderKey(source, testOf(obr, 4), obr.at(26, 2)),
@@ -259,10 +264,8 @@ function readOrder(
         : { test: parent.at(1, 1), subId: parent.at(2).replaceAll('&', '^'), name: parent.at(3) },
     parentNumbers: named.length > 0 ? named : identifiers(number, placer),
     skipsLines: skipsLines(group.results.map(({ obx }) => obx)),
-    isDatedByCollection:
-      category === 'laboratory' &&
-      context.habits?.obx14 === undefined &&
-      isOneCollection(group, collected, results),
+    isDatedByCollection: mayRedate && isOneCollection(group, collected, results),
+    laboratoryTimes: mayRedate ? laboratoryTimes(group, collected, results, context) : [],
     block: blockOf(results) ?? (isForeign ? own?.block : undefined),
     results,
     elements: compact({
@@ -298,14 +301,37 @@ function isOneCollection(
   const isPeriod =
     !['', obr.at(7)].includes(obr.at(8)) || (spm !== undefined && !['', spm.at(17)].includes(spm.at(17, 2)));
   const hasAnalysisTime = group.results.some(({ obx }) => !['', obx.at(14)].includes(obx.at(19)));
-  const isSeries =
-    new Set(timed.map(({ test, observed }) => `${test} ${observed}`)).size >
-    new Set(timed.map(({ test }) => test)).size;
   const isSoonAfter = ({ observed = '' }: Result): boolean => {
     const delayMs = Date.parse(observed) - Date.parse(instant(collected) ?? '');
     return delayMs > 0 && delayMs <= ANALYSIS_MS_MAX;
   };
-  return !isPeriod && !hasAnalysisTime && !isSeries && timed.every(isSoonAfter);
+  return !isPeriod && !hasAnalysisTime && !isSeries(timed) && timed.every(isSoonAfter);
+}
+
+const isSeries = (timed: readonly Result[]): boolean =>
+  new Set(timed.map(({ test, observed }) => `${test} ${observed}`)).size >
+  new Set(timed.map(({ test }) => test)).size;
+
+/** A specimen is not taken at the moment of its report, or after its receipt, however long ago its order says it was. */
+function laboratoryTimes(
+  { obr, spm }: OrderGroup,
+  collected: string | undefined,
+  results: readonly Result[],
+  { zone = 0 }: SenderContext,
+): string[] {
+  const timed = results.filter(({ observed }) => observed !== undefined);
+  if (collected === undefined || isSeries(timed)) return [];
+  // These fields are not converted, so a fault in them is no problem of the message.
+  const quiet = { zone, problems: new Set<string>() };
+  const reportedMs = Date.parse(dateTime(obr, 22, quiet) ?? '');
+  const received = dateTime(spm, 18, quiet) ?? dateTime(obr, 14, quiet) ?? '';
+  const [collectedMs = Infinity, receivedMs = Infinity] = [collected, received].map(fhirDateEndMs);
+  return timed
+    .flatMap(({ observed }) => observed ?? [])
+    .filter((observed) => {
+      const timeMs = Date.parse(observed);
+      return timeMs > collectedMs && (timeMs === reportedMs || timeMs >= receivedMs);
+    });
 }
 
 const lineNumbers = (lines: readonly Segment[]): number[] =>
@@ -369,7 +395,7 @@ function readResult(
     attachments,
     elements: compact({
       category: categoryConcepts(isSign ? 'vital-signs' : order.category),
-      code: test === '' ? unnamed : concept(obx.field(3), facility),
+      code: test === '' ? unnamed : testConcept(obx.field(3), facility),
       effectiveDateTime: isReportTime ? undefined : (observed ?? dateTime(order.holder, 14, context)),
       ...value,
       interpretation: readFlags(lines, context),

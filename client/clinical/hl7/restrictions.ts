@@ -3,9 +3,9 @@
  * apply to a new message and to one that an earlier release converted. Only the sender's marks count, never
  * the kind of test or document.
  */
-import { restricts } from '../cda/confidentiality.ts';
+import { RESTRICTED_LABEL, restricts } from '../cda/confidentiality.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
-import { RESTRICTED_LABEL, withholdingOf } from '../withholding.ts';
+import { withholdingOf } from '../withholding.ts';
 import { keyOf, type ChartDraft } from './chart-draft.ts';
 import { commentOf } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';

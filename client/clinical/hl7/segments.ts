@@ -16,6 +16,9 @@ const DELIMITERS_MAX = 200_000;
 const [CR, LF] = [0x0d, 0x0a];
 /** HL7's explicit null, which deletes a value. An empty field leaves the value unchanged. */
 const NULL = '""';
+/** A no-break space. Releases up to 0.5.0 stored the same text without these. */
+export const PADDING = '\u00A0';
+const PADDING_MAX = 132;
 
 /** Maps character set names of HL7 table 0211 to their `TextDecoder` labels, where the two differ. */
 const CHARSETS: Readonly<Record<string, string>> = {
@@ -50,6 +53,12 @@ export class Field {
       this.#components.join(this.#syntax.context.componentSeparator),
       this.#syntax,
     ).trimEnd();
+  }
+
+  /** Like `text`, with the columns of formatted text: each space that `\.sk\` or `\.ti\` adds is a `PADDING`. */
+  get paddedText(): string {
+    const text = this.#components.join(this.#syntax.context.componentSeparator);
+    return unescapeText(text, this.#syntax, PADDING).trimEnd();
   }
 
   get components(): string[] {
@@ -308,7 +317,7 @@ function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
 }
 
 /** Unknown escape sequences are left unchanged, so that a stray backslash does not remove text. */
-function unescapeText(text: string, { context, decode }: Syntax): string {
+function unescapeText(text: string, { context, decode }: Syntax, padding = ''): string {
   if (text === NULL) return '';
   if (!text.includes(context.escapeCharacter)) return text;
   const mark = `\\${context.escapeCharacter}`;
@@ -324,6 +333,8 @@ function unescapeText(text: string, { context, decode }: Syntax): string {
     if (code.startsWith('X'))
       return code.length % 2 === 0 ? whole : decode(fromHex(code.slice(1).toLowerCase()));
     if (/^\.(?:br|sp|ce)/.test(code)) return '\n';
-    return delimiters[code] ?? (code.startsWith('.sk') ? ' ' : '');
+    const width = Math.min(Number(/^\.(?:sk|ti) ?\+?(\d+)$/.exec(code)?.[1] ?? 0), PADDING_MAX);
+    if (code.startsWith('.sk')) return ` ${padding.repeat(Math.max(0, width - 1))}`;
+    return delimiters[code] ?? padding.repeat(width);
   });
 }

@@ -4,7 +4,7 @@
  */
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 
-const AUTHOR_KINDS = ['doctor', 'staff', 'patient', 'guardian', 'device'] as const;
+export const AUTHOR_KINDS = ['doctor', 'staff', 'patient', 'guardian', 'device'] as const;
 /** The writer's relation to the patient. `staff` covers nurses and an institution's programs. */
 export type AuthorKind = (typeof AUTHOR_KINDS)[number];
 
@@ -24,6 +24,8 @@ export interface Authorship {
   readonly refiledBy?: AuthorKind;
   /** The clinician who copied the writer's record from a merged duplicate. Only she vouches for its content. */
   readonly copiedBy?: AuthorKind;
+  /** The kind of author that an imported export names. It can only lower the entry's rank. @internal */
+  readonly claimed?: AuthorKind;
   /** See `Origin.duplicate`. @internal */
   readonly duplicate?: string;
 }
@@ -43,8 +45,14 @@ export const isClinicianKind = (kind: string | undefined): boolean => kind === '
 export const isByClinician = (resource: unknown): boolean => isClinicianKind(authorshipOf(resource)?.kind);
 
 /** Whether the first resource is from the patient, a guardian or a device, and so cannot replace or end the second. */
-export const yieldsTo = (resource: unknown, other: unknown): boolean =>
-  authorshipOf(resource) !== undefined && !isByClinician(resource) && isByClinician(other);
+export function yieldsTo(resource: unknown, other: unknown): boolean {
+  const [own, theirs] = [authorshipOf(resource), authorshipOf(other)];
+  if (own === undefined) return false;
+  // Both entries of an export have one importer, so only their claims tell them apart.
+  const isClaimedByPatient = own.claimed !== undefined && !isClinicianKind(own.claimed);
+  if (isClaimedByPatient) return isClinicianKind(theirs?.claimed ?? theirs?.kind);
+  return !isClinicianKind(own.kind) && isClinicianKind(theirs?.kind);
+}
 
 /**
  * Categories without clinical statements. In these, and for an Appointment, a patient's version may replace
@@ -82,6 +90,15 @@ export function markCorrection(resource: Resource): Resource {
   };
 }
 
+/** Removes the tag of `markCorrection`. */
+export function unmarkCorrection(resource: Resource): Resource {
+  const { tag: tags, ...meta } = isObject(resource['meta']) ? resource['meta'] : {};
+  const tag = objectsOf(tags).filter((one) => !hasCorrectionTag({ meta: { tag: [one] } }));
+  return hasCorrectionTag(resource)
+    ? { ...resource, meta: tag.length === 0 ? meta : { ...meta, tag } }
+    : resource;
+}
+
 const EXTENSION_URL = 'urn:phr-mesh:authorship';
 
 /** Builds the `Bundle.entry.extension` that carries an entry's authorship in a patient summary. */
@@ -113,9 +130,12 @@ export function readEntryAuthorship({ extension }: JsonObject): Authorship | und
   ].map((name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0]);
   const timeMs = new Date(Number(value['timeMs'])).getTime();
   if (!kind || !writer || !record || Number.isNaN(timeMs)) return undefined;
-  const copiedBy = AUTHOR_KINDS.find((one) => one === value['copiedBy']);
+  const [copiedBy, claimed] = ['copiedBy', 'claimed'].map((name) =>
+    AUTHOR_KINDS.find((one) => one === value[name]),
+  );
   const links = {
     ...(copiedBy && { copiedBy }),
+    ...(claimed && { claimed }),
     ...(duplicate && { duplicate }),
     ...(previous && { previous }),
     ...(corrects && { corrects }),

@@ -47,6 +47,8 @@ export const REJECT_TEXTS = {
   'not-a-number': 'says only that it was too high or too low to measure',
   'server-remark': 'is a remark of the server, no record',
   'ledger-entry': 'describes a share of the exported account or an access to it, and is not a health record',
+  'alert-limits':
+    'has alert limits, which an import does not apply; a doctor can set them again: {qualifier}',
   'file-missing':
     'lists an attached file whose contents are missing or damaged; import an export in the archive format to add them',
   'older-version': 'is an older version of a record in this file',

@@ -4,12 +4,13 @@
  */
 import { categoryOf } from '../category.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
-import { isFromMessage } from '../codes/hl7-names.ts';
+import { HL7_SYSTEM, isFromMessage } from '../codes/hl7-names.ts';
 import { authorshipOf } from '../identity/authorship.ts';
 import { originOf } from '../identity/origin.ts';
 import { mappingOf } from '../laboratory/local-meaning.ts';
 import { isStandardSystem } from '../codes/standard-codes.ts';
-import { at, codingsOf, objectsOf, type JsonObject } from '../resource.ts';
+import { LOINC } from '../codes/vital-sign-codes.ts';
+import { at, codingsOf, isObject, objectsOf, type JsonObject } from '../resource.ts';
 import type { RecordContext } from './record-context.ts';
 
 /** The system of the tags that the FHIR server adds to everything that it writes. */
@@ -29,6 +30,20 @@ export const isFromFeed = (resource: JsonObject, part = resource): boolean =>
 /** Identifies a test as its sender does. The name counts too, because senders reuse codes. */
 export const senderKey = ({ code }: JsonObject): string =>
   JSON.stringify([codingsOf(code).map((one) => [one.system, one.code]), conceptName(code, 'en')]);
+
+/** The LOINC code that an HL7 sender gave without a system. It is stored beside its local twin. */
+function impliedLoincOf(concept: unknown): string | undefined {
+  const codings = codingsOf(concept);
+  const isLocal = (code: string): boolean =>
+    codings.some((one) => one.code === code && one.system.startsWith(HL7_SYSTEM));
+  return codings.find(({ system, code }) => system === LOINC && isLocal(code))?.code;
+}
+
+/** A test's code as releases up to 0.5.0 stored it. */
+export const withoutImpliedLoinc = (concept: unknown): unknown =>
+  isObject(concept) && impliedLoincOf(concept) !== undefined
+    ? { ...concept, coding: objectsOf(concept['coding']).filter(({ system }) => system !== LOINC) }
+    : concept;
 
 const mappingsByContext = new WeakMap<RecordContext['resources'], Map<string, Set<string>>>();
 
@@ -54,10 +69,11 @@ function indexMappings(resources: RecordContext['resources']): Map<string, Set<s
   const mappings = new Map<string, Set<string>>();
   for (const resource of resources)
     for (const part of [resource, ...objectsOf(resource['component'])]) {
-      const mapped = mappingOf(part['code'], originOf(resource).local);
-      if (mapped === undefined) continue;
-      const key = writersKey(part, resource);
-      mappings.set(key, (mappings.get(key) ?? new Set<string>()).add(mapped.loinc));
+      const { code } = part;
+      const loinc = mappingOf(code, originOf(resource).local)?.loinc ?? impliedLoincOf(code);
+      if (loinc === undefined) continue;
+      const key = writersKey({ code: withoutImpliedLoinc(code) }, resource);
+      mappings.set(key, (mappings.get(key) ?? new Set<string>()).add(loinc));
     }
   return mappings;
 }

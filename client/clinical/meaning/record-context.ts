@@ -1,5 +1,6 @@
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import { sourceNameOf } from '../identity/origin.ts';
+import { authorshipOf } from '../identity/authorship.ts';
+import { originOf, sourceNameOf } from '../identity/origin.ts';
 import { referenceKeyOf, referencesIn, resourceSubject } from '../identity/reference.ts';
 import { ReferenceResolver } from '../identity/resolver.ts';
 import { Subjects, type SubjectsInit } from '../identity/subjects.ts';
@@ -102,7 +103,8 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     resources: all,
     history: init.history,
     share: init.share,
-    limits: patientLimitsIn(all),
+    // Limits that were imported into a chart raise no alerts, so they must not mark values either.
+    limits: patientLimitsIn(all.filter((one) => !(authorshipOf(one) && originOf(one).fileId))),
     birthDate: textOf(subjects.patient?.['birthDate']),
     language: init.language ?? 'en',
     nowMs: init.nowMs,

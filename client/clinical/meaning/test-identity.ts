@@ -14,6 +14,7 @@ import { mappingOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
 import { loincCodesOf } from '../codes/standard-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { notSaidIn } from '../datatypes/repetition.ts';
 import { isEmptyPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from './record-context.ts';
 import { confirmedElsewhere, isFromFeed, localCodesOf, senderKey } from './feed-result.ts';
@@ -38,7 +39,7 @@ export interface TestIdentity {
   readonly loinc: string | undefined;
   /** Whether the name suggests a known test, from which this one is kept apart. */
   readonly isGuessed: boolean;
-  /** Details that distinguish the test from others of the same name: organism, specimen, site, timing. */
+  /** Details that distinguish the test from others of the same name: organism, report, specimen, site, timing. */
   readonly qualifiers: readonly Phrase[];
 }
 
@@ -203,13 +204,61 @@ export function testIdentity(part: JsonObject, resource: JsonObject, context: Re
     (loinc === undefined
       ? [part === resource ? '' : conceptName(resource['code'], 'en'), name]
       : [loinc, own]);
+  const report = reportOf(part, resource, context);
+  const place = isEmptyPhrase(report) ? qualifiers : [report, ...qualifiers];
   return {
-    key: JSON.stringify([key, qualifiers]).toLowerCase() + (isUnmapped ? senderKey(part) : ''),
+    key: JSON.stringify([key, place]).toLowerCase() + (isUnmapped ? senderKey(part) : ''),
     analyte,
     loinc,
     isGuessed: isUnmapped && test !== undefined,
-    qualifiers,
+    qualifiers: [reportNameOf(part, resource, context), ...qualifiers].filter((one) => !isEmptyPhrase(one)),
   };
+}
+
+/** Names that do not say what was tested. */
+const GENERIC_NAME =
+  /^(?:(?:test |final |overall )?(?:results?|interpretation)|value|level|tit(?:re|er)|ergebnis|befund|wert|résultat|resultado)$/i;
+
+/**
+ * The name of an unmapped text's report. It belongs to the test, because a laboratory sends the answers of many tests
+ * under one code, such as "Result".
+ */
+function reportOf(part: JsonObject, resource: JsonObject, context: RecordContext): Phrase {
+  if (loincOf(part) !== undefined || !mayHaveOrganism(resource)) return '';
+  const report = parentsOf(resource, context).at(-1);
+  const isText = (part['valueString'] ?? part['valueCodeableConcept']) !== undefined;
+  if (report === undefined || !(isText || hasGenericName(part))) return '';
+  const { test, isUnmapped } = identifyTest(part, resource, context);
+  const isKnown = !isUnmapped || (test ?? confirmedElsewhere(part, resource, context)) !== undefined;
+  const title = conceptName(report['code'], 'en');
+  return isKnown || title === 'Results' || !isEmptyPhrase(organismOf(resource, context)) ? '' : title;
+}
+
+const hasGenericName = ({ code }: JsonObject): boolean =>
+  GENERIC_NAME.test(textOf(conceptName(code, 'en')) ?? '');
+
+const reportsByContext = new WeakMap<RecordContext['resources'], Map<string, Set<string>>>();
+
+/** The report's name, if a result's own is generic or also occurs in other reports of the record. */
+export function reportNameOf(part: JsonObject, resource: JsonObject, context: RecordContext): Phrase {
+  const title = reportOf(part, resource, context);
+  if (isEmptyPhrase(title)) return '';
+  const reports = reportsByContext.get(context.resources) ?? indexReports(context);
+  reportsByContext.set(context.resources, reports);
+  const isNeeded = hasGenericName(part) || (reports.get(senderKey(part))?.size ?? 0) > 1;
+  return (isNeeded && notSaidIn(conceptName(part['code'], 'en'), [title])[0]) || '';
+}
+
+function indexReports(context: RecordContext): Map<string, Set<string>> {
+  const reports = new Map<string, Set<string>>();
+  for (const resource of context.resources)
+    for (const part of [resource, ...objectsOf(resource['component'])]) {
+      const title = reportOf(part, resource, context);
+      if (isEmptyPhrase(title)) continue;
+      const key = senderKey(part);
+      reports.set(key, (reports.get(key) ?? new Set<string>()).add(JSON.stringify(title).toLowerCase()));
+    }
+  return reports;
 }
 
 export const loincOf = (part: JsonObject): string | undefined => loincCodesOf(part['code'])[0];

@@ -1,6 +1,7 @@
 import { SerialQueue } from '#base';
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
+  authorshipOf,
   CATEGORIES,
   exportEntriesOf,
   isObject,
@@ -14,6 +15,8 @@ import {
 import {
   correctionChains,
   isReplaced,
+  readAuthorNames,
+  readRestrictions,
   recordAuthorship,
   type CallOptions,
   type Hit,
@@ -198,18 +201,17 @@ export class ChartCache {
     if (await this.#client.records.hasMergeChanged(new Set([...this.#merges.values()].flat()), options))
       for (const id of this.#merges.keys()) this.#forget(id);
     const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
-    const {
-      hits: listed,
-      height,
-      complete: isListed,
-      gap,
-    } = await this.#client.records.search(wanted, options);
+    // Only whole records are served with descriptions. A mark changes without a new record.
+    const [{ hits: listed, height, complete: isListed, gap }, restrictions] = await Promise.all([
+      this.#client.records.search(wanted, options),
+      slot === 'all' ? readRestrictions(this.#client, this.#patient, options) : undefined,
+    ]);
     const hits = part ? await this.#within(part, listed, options) : listed;
     this.#forgetEarlierTerm();
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
     const entries = { patient: this.#patient, categories: CATEGORIES, keywords: '*', isByPeople: true };
     const hasEntries = gap === 'duplicate' && (await this.#client.records.search(entries, options)).complete;
-    const mark = `${hits.length}/${newest}/${isListed}/${hasEntries}/${JSON.stringify(part)}`;
+    const mark = `${hits.length}/${newest}/${isListed}/${hasEntries}/${JSON.stringify([part, ...(restrictions ?? [])])}`;
     // A search that overlapped a write may have missed it.
     const seenMs = (): number => (writes === this.#writes ? startMs : Number.NEGATIVE_INFINITY);
     const known = this.#known.get(slot);
@@ -229,7 +231,14 @@ export class ChartCache {
     const kept = groupVersions(hits, this.#opened, roles, new Set(unavailable));
     for (const [i, one] of kept.entries())
       if (hasDeskNumber(one)) kept[i] = await this.#deskNumbers.qualify(one, options);
-    const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
+    const authors = kept.flatMap(({ versions }) =>
+      versions.flatMap(({ resource }) => authorshipOf(resource) ?? []),
+    );
+    const facts = restrictions && {
+      restrictions,
+      names: await readAuthorNames(this.#client, authors, options),
+    };
+    const all = buildResourceViews(toHex(this.#patient), kept, Date.now(), facts);
     const indexed = indexResources(all);
     if (slot === 'all' && complete) await this.#noteErasures(indexed, options);
     const chart = {

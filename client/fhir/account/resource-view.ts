@@ -2,6 +2,7 @@ import {
   authorshipOf,
   categoryOf,
   createRecordContext,
+  describeEntry,
   isObject,
   isSamePerson,
   markCorrection,
@@ -11,7 +12,10 @@ import {
   PERSON_SYSTEM,
   textOf,
   toR4,
+  withDescription,
+  type EntryDescription,
   type JsonObject,
+  type LedgerFacts,
   type RecordContext,
   type Resource,
 } from '#client/clinical';
@@ -62,6 +66,10 @@ export interface ResourceView {
   readonly kept: StoredResource;
   /** Rewrites the references in a stored version to use this server's public ids. */
   readonly link: (stored: Resource) => Resource;
+  /** Describes a stored version. The description is served in `meta`, and is never stored. */
+  readonly describe?: ((stored: Resource) => EntryDescription) | undefined;
+  /** Whether the entry is or was withheld. */
+  readonly hasMark?: boolean;
 }
 
 /** The value of `patient` for a resource in the `SharedStore`. */
@@ -71,11 +79,13 @@ export const NO_PATIENT = '';
  * Presents a record as if it came from one server. Its resources came from many systems with their own ids.
  * Here each gets one id, and references by old id, `urn:uuid:` or identifier are rewritten to it.
  * `Patient/<account>` is the patient.
+ * @param facts without them, the resources are not described
  */
 export function buildResourceViews(
   patient: string,
   all: readonly StoredResource[],
   nowMs: number,
+  facts?: LedgerFacts,
 ): ResourceView[] {
   const context = createRecordContext(all.map(newestResource), { nowMs });
   // A resource that clients maintain through this server stays visible even if an import reuses its id. This
@@ -92,42 +102,60 @@ export function buildResourceViews(
   const keys = keysOf(standing);
   for (const kept of person === undefined ? [] : [person, ...duplicates]) keys.set(kept, self);
   const link = createLinker(keys, self, context);
+  const describerOf = (kept: StoredResource, corrects: string | undefined): ResourceView['describe'] => {
+    const newest = newestResource(kept);
+    // The copy of a shared resource stands for those in other records too.
+    if (facts === undefined || isShared(newest)) return undefined;
+    const category = newestVersion(kept).hit?.compartment.category;
+    return (stored) => {
+      const isCorrected = context.correctionsOf(stored).length > 0;
+      const { author, ...rest } = describeEntry(stored, facts, { category, corrects, isCorrected });
+      // Lists of patients come from the index, which has no authors.
+      return author && newest.resourceType !== 'Patient' ? { ...rest, author } : rest;
+    };
+  };
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
     .map(([kept, key]) => {
       const corrected = context.correctedEntry(newestResource(kept));
       const served = corrected ? (stored: Resource) => markCorrection(link(stored)) : link;
-      const view = buildResourceView({ patient, key, kept, link: served });
+      const corrects = authorshipOf(corrected)?.record;
+      const view = {
+        ...buildResourceView({ patient, key, kept, link: served, describe: describerOf(kept, corrects) }),
+        hasMark: facts?.restrictions.has(authorshipOf(newestResource(kept))?.record ?? '') ?? false,
+      };
       // A guardian's deletion is stored as a correction, so it stays visible to readers.
-      return corrected ? { ...view, isDeleted: false, corrects: authorshipOf(corrected)?.record } : view;
+      return corrected ? { ...view, isDeleted: false, corrects } : view;
     });
   return person === undefined ? [placeholderPatient(patient), ...views] : views;
 }
 
 export function buildResourceView(
-  init: Pick<ResourceView, 'patient' | 'key' | 'kept'> & Partial<Pick<ResourceView, 'link'>>,
+  init: Pick<ResourceView, 'patient' | 'key' | 'kept'> & Partial<Pick<ResourceView, 'link' | 'describe'>>,
 ): ResourceView {
-  const { patient, key, kept, link = (stored) => stored } = init;
+  const { patient, key, kept, link = (stored) => stored, describe } = init;
   const { resource: stored, timeMs } = newestVersion(kept);
   const { resourceType, id: _, meta, ...rest } = withoutServerTags(link(stored));
   const version = {
     versionId: String(kept.versions.length + (kept.unavailableVersions ?? 0)),
     lastUpdated: new Date(timeMs).toISOString(),
   };
+  const resource = {
+    resourceType,
+    id: key.slice(resourceType.length + 1),
+    meta: { ...(isObject(meta) && meta), ...version },
+    ...rest,
+  };
   return {
     key,
-    resource: {
-      resourceType,
-      id: key.slice(resourceType.length + 1),
-      meta: { ...(isObject(meta) && meta), ...version },
-      ...rest,
-    },
+    resource: describe ? withDescription(resource, describe(stored)) : resource,
     patient,
     createdMs: createdMs(kept),
     updatedMs: timeMs,
     isDeleted: isMarkedDeleted(stored),
     kept,
     link,
+    describe,
   };
 }
 

@@ -10,6 +10,7 @@ import {
   originOf,
   withAuthorship,
   withOrigin,
+  withoutDescription,
   type Resource,
 } from '#client/clinical';
 import { isWrittenHere, marked, withoutServerTags } from '../write/meta-tags.ts';
@@ -163,14 +164,21 @@ export function patientSummaryBundle(
   const fullUrl = `${base}/Patient/${patient}`;
   const person = entries.find((entry) => entry.fullUrl === fullUrl);
   if (person === undefined) throw new Error('a record without a patient');
-  const document = encodeSummary({
+  const descriptions = new Map(
+    chart.all.map(({ kept, describe }) => {
+      const stored = newestResource(kept);
+      return [authorshipOf(stored)?.record, describe?.(stored)];
+    }),
+  );
+  const init = {
     documentId: `urn:uuid:${crypto.randomUUID()}`,
     compositionId: `urn:uuid:${crypto.randomUUID()}`,
     patient: person,
     author: fullUrl,
     timeMs: nowMs,
     entries: entries.filter((entry) => entry !== person),
-  });
+  };
+  const document = encodeSummary(init, (one) => descriptions.get(authorshipOf(one)?.record) ?? {});
   const summary = JSON.parse(new TextDecoder().decode(document)) as Resource & {
     entry: { resource: Resource }[];
   };
@@ -187,7 +195,7 @@ function summarySource({ resource, kept, corrects }: ResourceView): Resource {
   const { fullUrl: _url, corrects: _version, ...origin } = originOf(stored);
   // The tag keeps a result without a code from displacing a coded one, as it does in the chart.
   const plain = JSON.parse(
-    JSON.stringify(isWrittenHere(stored) ? marked(resource, 'resolved') : resource),
+    JSON.stringify(withoutDescription(isWrittenHere(stored) ? marked(resource, 'resolved') : resource)),
   ) as Resource;
   return withAuthorship(withOrigin(plain, origin), author && { ...author, ...(corrects && { corrects }) });
 }

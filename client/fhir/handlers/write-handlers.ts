@@ -18,7 +18,7 @@ import { parseCondition, type FhirSearchQuery } from '../search/query-parser.ts'
 import { hasVersionOf } from '../write/clinician-edits.ts';
 import { conditionMatches, singleMatch, withoutEqualShared } from '../write/conditions.ts';
 import { applyJsonPatch } from '../write/json-patch.ts';
-import { markDeleted } from '../write/meta-tags.ts';
+import { markDeleted, withoutEchoes } from '../write/meta-tags.ts';
 import {
   parseJsonBody,
   requireValidResource,
@@ -128,7 +128,7 @@ export async function draftOf(
   const matches = condition === undefined ? [] : await conditionMatches(records, condition, deleted);
   if (method === 'DELETE') return await deletionDraft(records, asked, singleMatch(matches, place));
   if (method !== 'POST') return await updateDraft(records, asked, singleMatch(matches, place));
-  const resource = requireValidResource(normalizeLists(asked.value), type, place);
+  const resource = withoutEchoes(requireValidResource(normalizeLists(asked.value), type, place));
   return {
     method,
     resource,
@@ -155,7 +155,7 @@ async function updateDraft(
     await disclose(records, { sent: [view] });
     value = applyJsonPatch(underId(view, asked.id).resource, value);
   }
-  const resource = requireValidResource(normalizeLists(value), type, place);
+  const resource = withoutEchoes(requireValidResource(normalizeLists(value), type, place), replaces);
   const id = textOf(resource['id']);
   const isOtherMatch =
     match !== undefined && ![undefined, match.resource['id'], ...patientAliases(match)].includes(id);

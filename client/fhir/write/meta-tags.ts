@@ -1,10 +1,19 @@
 import {
+  at,
+  isAddedLabel,
   isObject,
   isStaffEntry,
+  metaList,
   objectsOf,
   originOf,
+  readDescription,
+  RESTRICTED_LABEL,
+  restricts,
   SERVER_TAG_SYSTEM,
   textOf,
+  unmarkCorrection,
+  withMetaLists,
+  withoutDescription,
   type JsonObject,
   type Resource,
 } from '#client/clinical';
@@ -39,12 +48,46 @@ export const marked = (resource: Resource, mark: Mark): Resource =>
     ? resource
     : withTags(resource, [...tagsOf(resource), { system: SYSTEM, code: mark }]);
 
-/** Removes the server's own tags, which callers may neither read nor set. */
+/** Removes the server's own tags, which callers may neither read nor set, and the description that it serves. */
 export const withoutServerTags = (resource: Resource): Resource =>
   withTags(
-    resource,
+    withoutDescription(resource),
     tagsOf(resource).filter(({ system }) => system !== SYSTEM && system !== ALIAS_SYSTEM),
   );
+
+/** The served entry that a write replaces. */
+interface Served {
+  readonly resource: Resource;
+  readonly hasMark?: boolean;
+  readonly corrects?: string | undefined;
+}
+
+const isPlainLabel = (label: JsonObject): boolean =>
+  label['system'] === RESTRICTED_LABEL.system &&
+  label['code'] === RESTRICTED_LABEL.code &&
+  !isAddedLabel(label);
+
+/**
+ * Removes what a client echoes of a read, because a stored label would outlive the patient's restriction. A label that
+ * was added for another entry or by another server becomes the sender's own, so that a copy is withheld too.
+ */
+export function withoutEchoes(sent: Resource, served?: Served): Resource {
+  const labels = metaList(sent, 'security');
+  const current = served ? metaList(served.resource, 'security') : [];
+  const resource = withoutDescription(served?.corrects === undefined ? sent : unmarkCorrection(sent));
+  const withLabels = (security: readonly JsonObject[]): Resource => withMetaLists(resource, { security });
+  const own = metaList(resource, 'security');
+  const isOurs = served?.hasMark === true && !current.some(isPlainLabel);
+  if (labels.some(isAddedLabel))
+    return isOurs || own.some(isPlainLabel) ? resource : withLabels([...own, RESTRICTED_LABEL]);
+  // Some clients keep only a label's system and code. The rest of `meta` then shows where they got it.
+  const description = readDescription(sent['meta']);
+  const isEcho = description
+    ? restricts(description.restriction)
+    : current.some(isAddedLabel) &&
+      at(sent, 'meta', 'lastUpdated') === at(served?.resource, 'meta', 'lastUpdated');
+  return isOurs && isEcho ? withLabels(own.filter((label) => !isPlainLabel(label))) : resource;
+}
 
 export const isSubsetted = (resource: Resource): boolean =>
   tagsOf(resource).some(({ system, code }) => system === SUBSETTED.system && code === SUBSETTED.code);

@@ -18,6 +18,7 @@ import {
   mayBeOtherPatient,
   ownEntries,
   renderPhraseInline,
+  unmarkCorrection,
   type ChangeAction,
   type ClinicalChange,
   type KeyInformationGroup,
@@ -288,8 +289,9 @@ async function planAnswer(
   options: CallOptions,
 ): Promise<Revision[]> {
   const { records } = await readHistory(context.records, id, options);
+  const imported = await openImportedEntries(context, records, options);
   const [correction, before] =
-    [...findCorrections(records)].find(([{ hit }]) => equalBytes(hit.recordId, id)) ?? [];
+    [...findCorrections([...records, ...imported])].find(([{ hit }]) => equalBytes(hit.recordId, id)) ?? [];
   const chosen = isAccepted ? correction : before;
   const content = chosen && parseRecordResource(chosen);
   if (content === undefined) throw invalid('the entry is not an open correction');
@@ -298,7 +300,28 @@ async function planAnswer(
   const base = before && isBareWithdrawal(content) ? parseRecordResource(before) : undefined;
   const lastUpdated = new Date(context.now()).toISOString();
   const meta = { ...(isObject(content['meta']) && content['meta']), lastUpdated };
-  return [{ resource: { ...base, ...content, meta }, before }];
+  const resource = { ...base, ...content, meta };
+  if (imported.length === 0) return [{ resource, before }];
+  // An export gave the correction a tag and an id of its own.
+  return [
+    {
+      resource: unmarkCorrection({ ...resource, id: before && parseRecordResource(before)?.['id'] }),
+      before,
+    },
+  ];
+}
+
+/** Opens the entry that an imported correction belongs to. Only their origins link the two. */
+async function openImportedEntries(
+  { records: chart }: ChartContext,
+  [correction]: readonly OpenedRecord[],
+  options: CallOptions,
+): Promise<OpenedRecord[]> {
+  const key = correction?.origin?.correctionOf;
+  if (correction === undefined || key === undefined) return [];
+  const keywords = [`type:${parseRecordResource(correction)?.resourceType}`];
+  const { hits } = await chart.find({ keywords, isByPeople: true }, options);
+  return (await chart.open(hits, options)).filter(({ origin }) => origin?.corrected === key);
 }
 
 /** See `Chart.confirmMedication`. */

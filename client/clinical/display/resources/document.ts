@@ -4,7 +4,13 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from
 import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
-import { narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
+import {
+  commentText,
+  joinTexts,
+  narrativeText,
+  normalizeLines,
+  sectionTexts,
+} from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -31,7 +37,7 @@ function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
       FILE_TEXT_LENGTH_MAX,
     );
   });
-  return joinPhrases([
+  return joinTexts([
     files.length > 1 ? keyedPhrase('files', { count: files.length }) : '',
     ...uniquePhrases([...titles, ...texts]),
   ]);
@@ -124,7 +130,7 @@ export const reportRule: DisplayRule = (report, context) => {
   const details = reportDetails(report, context);
   const results = referencedResults(report['result'], report, context, details);
   const said = joinPhrases([
-    nonEmptyText(report['conclusion']),
+    commentText(report['conclusion'], nonEmptyText),
     ...uniquePhrases(conceptNames(report['conclusionCode'], language)),
   ]);
   const forms = filesText(objectsOf(report['presentedForm']), '');
@@ -138,7 +144,7 @@ export const reportRule: DisplayRule = (report, context) => {
     ...(isEarly ? { standing: 'current' } : status),
     statement: isEmptyPhrase(statement) ? joinPhrases(conceptNames(report['category'], language)) : statement,
     qualifiers: [isEarly ? keyedPhrase('preliminary') : '', ...notSaidIn(statement, details)],
-    value: joinPhrases([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
+    value: joinTexts([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
     parts: results.filter(({ value }) => !isEmptyPhrase(value)),
     time: displayTimeAt(report, OBSERVATION_TIME_MEMBERS, language),
   };

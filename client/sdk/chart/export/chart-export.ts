@@ -1,16 +1,21 @@
 /** Writes an export in each supported format, reading the selected records from the spool one at a time. */
 import { toHex } from '#crypto';
 import {
+  authorshipOf,
   bundleOf,
+  describeEntry,
   encodeSummary,
   EntryLinker,
   exportEntriesOf,
   KEY_INFORMATION_CATEGORIES,
   parseResource,
   PERSON_SYSTEM,
+  purposeOf,
   SummaryCollector,
   withAuthorship,
   withOrigin,
+  type Authorship,
+  type EntryDescription,
   type ExportEntry,
   type ExportFile,
   type Resource,
@@ -30,6 +35,7 @@ import type { ChartContext } from '../../reading/entries/context.ts';
 import { completenessOf, type ChartGap, type Completeness } from '../../reading/entries/gaps.ts';
 import { openChartFile } from '../../reading/entries/open-file.ts';
 import { recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
+import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type Selection } from './select.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;
@@ -52,6 +58,8 @@ interface References {
   readonly withFiles: RecordContent[];
 }
 
+type Describer = (resource: Resource, category?: string) => EntryDescription;
+
 const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
 
 /** The result of `chart.export`: a snapshot of the current records, which can be written in several formats. */
@@ -65,6 +73,7 @@ export class ChartExport implements Completeness {
   readonly #timeMs: number;
   readonly #options: CallOptions;
   #surveyed: Promise<References> | undefined;
+  #describer: Describer | undefined;
   #unresolved = 0;
 
   constructor(context: ChartContext, selection: Selection, timeMs: number, options: CallOptions) {
@@ -92,7 +101,7 @@ export class ChartExport implements Completeness {
 
   async *#bundleEntries({ entries, files = [] }: BundleAdditions): AsyncGenerator<ExportEntry | ExportFile> {
     const { linker } = await this.#survey();
-    for await (const record of this.records()) yield* exportEntriesOf(record).map((one) => linker.link(one));
+    for await (const entry of this.#describedEntries()) yield linker.link(entry);
     for await (const entry of entries ?? []) yield linker.link(entry);
     yield* linker.placeholders();
     this.#unresolved = linker.unresolved;
@@ -101,12 +110,12 @@ export class ChartExport implements Completeness {
   }
 
   /**
-   * Yields self-contained resources for NDJSON. A resource that would be misread without its provenance is
-   * wrapped in a Bundle.
+   * Yields self-contained resources for NDJSON, each with its author and restriction in `meta`. A resource that would
+   * be misread without its provenance is wrapped in a Bundle.
    */
   async *standaloneEntries(): AsyncGenerator<ExportEntry> {
     const { linker } = await this.#survey();
-    for await (const record of this.records()) yield* exportEntriesOf(record).map((one) => linker.line(one));
+    for await (const entry of this.#describedEntries()) yield linker.line(entry);
     this.#unresolved = linker.unresolved;
   }
 
@@ -148,7 +157,7 @@ export class ChartExport implements Completeness {
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
     const share = await records.share?.lists(this.missing, options);
     return {
-      bytes: encodeSummary({ ...ids, timeMs, share, ...content }),
+      bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe()),
       ...completenessOf(this.missing, unshared ?? []),
     };
   }
@@ -175,6 +184,48 @@ export class ChartExport implements Completeness {
     );
   }
 
+  async *#describedEntries(): AsyncGenerator<ExportEntry> {
+    const describe = await this.#describe();
+    for await (const record of this.records())
+      for (const entry of exportEntriesOf(record))
+        yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
+  }
+
+  /** Reads the ledger's facts on first use, so that a study's tables, which have none of them, cost nothing more. */
+  async #describe(): Promise<Describer> {
+    if (this.#describer) return this.#describer;
+    const [{ client, records }, options] = [this.#context, this.#options];
+    const { share, source } = records;
+    const authors = new Map<string, Authorship>();
+    for await (const record of this.records()) {
+      const author = recordAuthorship(record);
+      // A delegate cannot open a guardian's profile, although the viewer of a preview may.
+      if (author && !(share && author.kind === 'guardian')) authors.set(author.writer, author);
+    }
+    const isStudy =
+      share !== undefined &&
+      ((await share.shares(options)).some(
+        ({ terms }) => purposeOf(terms?.purpose ?? '')?.code === 'HRESCH',
+      ) ||
+        (await client.people.find(client.keys.id, options))?.role === 'researcher');
+    const [restrictions, names] = await Promise.all([
+      // A share has no withheld entry, and does not tell that one used to be.
+      share ? new Map() : readRestrictions(client, await source.patient(options), options),
+      isStudy ? undefined : readAuthorNames(client, authors.values(), options),
+    ]);
+    const { corrections } = this.#selection;
+    const corrected = new Set(corrections.values());
+    return (this.#describer = (resource, category) => {
+      const id = authorshipOf(resource)?.record ?? '';
+      const place = { corrects: corrections.get(id), isCorrected: corrected.has(id) };
+      return describeEntry(
+        resource,
+        { restrictions, names },
+        { ...place, category: share ? undefined : category },
+      );
+    });
+  }
+
   /** Collects the records' references, which must be known before the first record is written. */
   #survey(): Promise<References> {
     return (this.#surveyed ??= survey(this.records()));
@@ -190,10 +241,11 @@ async function survey(records: AsyncIterable<RecordContent>): Promise<References
   return references;
 }
 
-const resourcesOf = (record: RecordContent): Resource[] =>
-  exportEntriesOf(record).map(({ bytes, origin }) =>
-    withAuthorship(
-      withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
-      recordAuthorship(record),
-    ),
+const resourceOf = ({ bytes, origin }: ExportEntry, record: RecordContent): Resource =>
+  withAuthorship(
+    withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+    recordAuthorship(record),
   );
+
+const resourcesOf = (record: RecordContent): Resource[] =>
+  exportEntriesOf(record).map((entry) => resourceOf(entry, record));

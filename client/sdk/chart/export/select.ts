@@ -1,7 +1,7 @@
 /** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
 import { sleep } from '#base';
-import { toHex } from '#crypto';
-import { deviceStreamOf, isListEntry, versionKeyOf } from '#client/clinical';
+import { fromHex, toHex } from '#crypto';
+import { authorshipOf, deviceStreamOf, isListEntry, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { chunks } from '../../network/collections.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -10,6 +10,7 @@ import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import { searchEmergency, type EmergencyReading } from '../../reading/entries/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps, type Completeness } from '../../reading/entries/gaps.ts';
 import type { ChartQuery } from '../../reading/entries/read-current.ts';
+import { entryIdOf } from '../../records/store/refiled.ts';
 import {
   currentRecords,
   findCorrections,
@@ -29,6 +30,8 @@ export type ExportScope = Pick<ChartQuery, 'categories' | 'months'>;
 export interface Selection extends Completeness {
   readonly hits: readonly Hit[];
   readonly load: (hit: Hit) => RecordContent;
+  /** Maps each of the patient's corrections to the clinician's entry, by hex record id. */
+  readonly corrections: ReadonlyMap<string, string>;
 }
 
 export async function selectCurrent(
@@ -48,9 +51,9 @@ export async function selectCurrent(
     const { hit } = record;
     const [key, corrected] = [versionKeyOf(resource), hit.upheld ? hit.recordId : hit.corrects];
     if (key !== undefined && isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
-    for (const name of [key, corrected && toHex(corrected), deviceStreamOf(resource)?.key].filter(
-      (one) => one !== undefined,
-    )) {
+    const imported = record.origin?.corrected ?? record.origin?.correctionOf;
+    const names = [key, corrected && toHex(corrected), imported, deviceStreamOf(resource)?.key];
+    for (const name of names.filter((one) => one !== undefined)) {
       const namesakes = byResourceKey.get(name);
       if (namesakes) namesakes.push(hit);
       else byResourceKey.set(name, [hit]);
@@ -72,21 +75,22 @@ export async function selectCurrent(
   const roles = await chart.writerRoles([...readable, ...[...byResourceKey.values()].flat()], options);
   const stored = (hit: Hit): RecordContent => ({ ...spooled(hit), writerRole: roles.get(toHex(hit.writer)) });
   const superseded = new Set<Hit>();
-  const corrections = new Map<string, Uint8Array>();
+  const corrections = new Map<string, string>();
   for (const namesakes of [...byResourceKey.values()].filter(({ length }) => length > 1)) {
     const versions = namesakes.map(stored);
     const current = new Set(withoutRepeatedReadings(currentRecords(versions)));
     for (const record of versions) if (!current.has(record)) superseded.add(record.hit);
     for (const [{ hit }, entry] of findCorrections(versions))
-      corrections.set(toHex(hit.recordId), entry.hit.recordId);
+      corrections.set(entryIdOf(hit), entryIdOf(entry.hit));
   }
   const load = (hit: Hit): RecordContent => {
-    const corrected = corrections.get(toHex(hit.recordId));
-    return corrected ? separateCorrection(stored(hit), corrected) : stored(hit);
+    const corrected = corrections.get(entryIdOf(hit));
+    return corrected ? separateCorrection(stored(hit), fromHex(corrected)) : stored(hit);
   };
   return {
     hits: readable.filter((hit) => !superseded.has(hit)),
     load,
+    corrections,
     ...completenessOf(
       searchGaps(found),
       (await chart.share?.gapsFor(scope, options)) ?? [],
@@ -111,7 +115,10 @@ export function selectEmergency(reading: EmergencyReading, scope: ExportScope): 
       return [{ ...record.hit }, fullUrl ? { ...record, origin: { ...record.origin, fullUrl } } : record];
     }),
   );
-  return { hits: [...byHit.keys()], load: loaderOf({ load: (hit) => byHit.get(hit) }), complete, missing };
+  const idOf = (record: RecordContent): string => authorshipOf(parseRecordResource(record))?.record ?? '';
+  const corrections = new Map([...findCorrections(records)].map(([one, entry]) => [idOf(one), idOf(entry)]));
+  const load = loaderOf({ load: (hit) => byHit.get(hit) });
+  return { hits: [...byHit.keys()], load, corrections, complete, missing };
 }
 
 function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {

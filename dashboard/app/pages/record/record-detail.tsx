@@ -47,6 +47,7 @@ import { ShareReceipts } from './receipts.tsx';
 import { backToChart, chartLocation, type ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { StoredFileDownload } from './stored-file.tsx';
+import { TextLines } from './text-lines.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
 
@@ -166,15 +167,19 @@ const HAS_FINDING = /^(Observation|AllergyIntolerance|Medication)/;
 /** Maximum length of a value shown in large type; longer ones are shown as text. */
 const GLANCE_LENGTH_MAX = 80;
 
+const isText = (value: string): boolean => value.length > GLANCE_LENGTH_MAX || value.includes('\n');
+
 /** The finding, in large type. */
 function Finding({ read }: { read: ResourceDisplayView }) {
   const value = formatPhrase(read.value);
   return (
     <div class={read.struck === null ? 'finding' : 'finding is-struck'}>
-      {value === '' ? null : (
-        <p class={HAS_FINDING.test(read.type) && value.length <= GLANCE_LENGTH_MAX ? 'vital-value' : 'prose'}>
+      {value === '' ? null : HAS_FINDING.test(read.type) && !isText(value) ? (
+        <p class="vital-value">
           <Literal>{value}</Literal>
         </p>
+      ) : (
+        <TextLines text={value} />
       )}
       {read.parts.length === 0 ? null : (
         <ul class="held">
@@ -195,17 +200,10 @@ function Finding({ read }: { read: ResourceDisplayView }) {
 /** Highlights a value beside its name, and preserves line breaks in text. */
 function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
   const [name, value] = [formatPhrase(part.name), formatPhrase(part.value)];
-  const isText = value.length > GLANCE_LENGTH_MAX || value.includes('\n');
   return (
     <li>
       {name === '' ? null : `${name}: `}
-      {isText ? (
-        <p class="prose" dir="auto">
-          {value}
-        </p>
-      ) : (
-        <strong>{value}</strong>
-      )}{' '}
+      {isText(value) ? <TextLines text={value} /> : <strong>{value}</strong>}{' '}
       <ResultFlags flags={part.flags} />
     </li>
   );
@@ -285,6 +283,20 @@ function rowsOf(record: RecordView) {
         </>
       ),
     },
+    record.claimedAuthor !== null && {
+      label: t('record.claimed'),
+      value: (
+        <>
+          <bdi>
+            {formatPhrase(
+              authorNamePhrase({ kind: record.claimedAuthor.kind, name: record.claimedAuthor.name ?? '' }),
+            )}
+          </bdi>
+          {t('design.comma')}
+          <Time atMs={record.claimedAuthor.timeMs} />
+        </>
+      ),
+    },
     { label: t('record.category'), value: categoryName(category) },
     record.withholding.isWithheld && {
       label: t('sharing.withheld.label'),
@@ -356,9 +368,7 @@ function Attachment({
       {url === undefined ? null : mediaType.startsWith('image/') ? (
         <img class="document-picture" src={url} alt={name} />
       ) : mediaType === 'text/plain' ? (
-        <p class="said" dir="auto" translate={false}>
-          {new TextDecoder().decode(bytes)}
-        </p>
+        <TextLines text={new TextDecoder().decode(bytes)} />
       ) : (
         <Pdf url={url} name={name} />
       )}

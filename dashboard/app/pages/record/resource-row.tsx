@@ -1,9 +1,10 @@
-import { markedPhrase } from '#client/clinical';
+import { hasColumns, markedPhrase } from '#client/clinical';
 import { ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { InlineText } from './text-lines.tsx';
 
 /** Maximum characters of a letter shown in a list. The letter's own page shows the full text. */
 const LINE_LENGTH_MAX = 200;
@@ -29,7 +30,7 @@ export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; 
   const whole = resourceValueText(read);
   const isCut = isExcerpt && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
   const text = isCut ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
-  return read.struck === null ? <>{text}</> : <s>{text}</s>;
+  return read.struck === null ? <InlineText text={text} /> : <s>{text}</s>;
 }
 
 /**
@@ -73,7 +74,8 @@ export function resourceValueText(read: ResourceDisplayView): string {
   const isMarked = hasSeveralResults(read);
   const named = parts.map((part) => {
     const found = isMarked ? markedPhrase(part.value, part.flags) : part.value;
-    return listText([formatPhrase(part.name), formatPhrase(found)].filter(Boolean), ': ');
+    const text = formatPhrase(found);
+    return listText([formatPhrase(part.name), hasColumns(text) ? `\n${text}` : text].filter(Boolean), ': ');
   });
   return listText([formatPhrase(value), ...named].filter(Boolean), '; ');
 }

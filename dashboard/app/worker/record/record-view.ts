@@ -20,6 +20,8 @@ import {
   textOf,
   type AlsoSent,
   type JsonObject,
+  claimedAuthorOf,
+  type NamedAuthor,
 } from '#client/clinical';
 import { loadAlsoSent } from './also-sent.ts';
 import { currentInstitutions } from '../institutions.ts';
@@ -54,6 +56,8 @@ export interface RecordView extends RecordFacts {
   banner: BannerView;
   /** Empty for an unknown writer. */
   writerRole: string;
+  /** The author whom an imported export names. */
+  claimedAuthor: NamedAuthor | null;
   rights: EntryRights;
   withholding: WithholdingView;
   bytes: number;
@@ -129,6 +133,7 @@ export async function recordView(
     isOwn,
     writerName: writerName || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author.role,
+    claimedAuthor: claimedAuthorOf(parseRecordResource(opened)) ?? null,
     rights: entryRights(chart),
     bytes: resource.length,
     newerVersion: toHex(successorOf(hit) ?? successors.get(toHex(hit.recordId)) ?? new Uint8Array()),

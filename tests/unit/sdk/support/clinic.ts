@@ -8,7 +8,14 @@ import {
   keywordsOf,
   simulateWearable,
 } from '#client/clinical';
-import { ClientError, ledgerRefusalOf, type PhrClient, type UploadRecord } from '#client/sdk';
+import {
+  ClientError,
+  emptyProfile,
+  ledgerRefusalOf,
+  type PhrClient,
+  type Profile,
+  type UploadRecord,
+} from '#client/sdk';
 import { FakeNetwork } from './fake-network.ts';
 
 export const NOVEMBER = '2026-11';
@@ -28,9 +35,14 @@ export async function registerAndApprove(
   name: string,
   role: 'patient' | 'doctor' | 'researcher' | 'auditor' | 'staff',
   home = 0,
+  profile?: Partial<Profile>,
 ): Promise<PhrClient> {
   const client = network.client(network.person(name), { node: home });
-  await client.people.register({ role, home: network.nodes[home]!.id });
+  await client.people.register({
+    role,
+    home: network.nodes[home]!.id,
+    ...(profile && { profile: { ...emptyProfile, ...profile } }),
+  });
   for (const keys of network.administrators[home]!) {
     const administrator = network.client(keys, { node: home });
     const { remaining } = await administrator.people.approve(client.keys.id);

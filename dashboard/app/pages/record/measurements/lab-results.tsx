@@ -5,6 +5,7 @@ import type { LabResultView, LabValueView } from '../../../worker/record/measure
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
+import { InlineText } from '../text-lines.tsx';
 
 /**
  * The newest result of each test, urgent ones first, with its range and trend. `base` is the path of the
@@ -60,7 +61,9 @@ export function LabValue({ result: { value, flags, unchecked, status } }: { resu
   return (
     <>
       <strong>
-        <Literal>{formatPhrase(value)}</Literal>
+        <Literal>
+          <InlineText text={formatPhrase(value)} />
+        </Literal>
       </strong>{' '}
       <ResultFlags flags={flags} />{' '}
       {status === '' ? null : (
