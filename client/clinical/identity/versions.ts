@@ -11,6 +11,7 @@ import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { importedCorrections } from './imported-corrections.ts';
 import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
 import { contentDigest, differingElements, judgeArrival, type ClinicianEdit } from './source-version.ts';
@@ -42,7 +43,7 @@ export interface Versions {
 export function findVersions(all: readonly Resource[]): Versions {
   const superseded = new Map<Resource, Resource>();
   const [clashing, related] = [new Set<Resource>(), new Set<Resource>()];
-  const links = ledgerCorrections(all);
+  const links = [...ledgerCorrections(all), ...importedCorrections(all)];
   const arrivals: Arrival[] = [];
   const supersede = (older: Resource, newer: Resource): void => {
     if (isForeignTo(newer, older)) return;

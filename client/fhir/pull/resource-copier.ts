@@ -9,6 +9,7 @@ import { isShared, isSharedType, subjectReferences } from '../account/subjects.t
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { PULLED_ID_PREFIX } from '../write/clinician-edits.ts';
+import { withoutEchoes } from '../write/meta-tags.ts';
 import { withoutServerMetadata } from '../write/resource-draft.ts';
 import { inlineAttachments } from './attachments.ts';
 import { isConflict, type Destination } from './destination.ts';
@@ -174,7 +175,7 @@ export class ResourceCopier {
   async #enqueue(place: Omit<Copy, 'digest'>, original: Resource): Promise<void> {
     const { state, source, requiresAccessToken } = this.#init;
     const { key, local, patient } = place;
-    const content = mapReferences(withoutServerMetadata(original), (to) =>
+    const content = mapReferences(withoutServerMetadata(withoutEchoes(original)), (to) =>
       this.#localReference(to, patient),
     ) as Resource;
     const meta = { source: `${source.base}/${key}`, ...(isObject(content['meta']) && content['meta']) };

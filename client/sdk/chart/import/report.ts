@@ -76,6 +76,7 @@ const NO_LOSS: ReadonlySet<RejectCode> = new Set([
   'system-file',
   'package-file',
   'hl7-problem',
+  'alert-limits',
 ]);
 
 export const emptyReport = (format: ImportFormat): ImportReport => ({

@@ -85,6 +85,7 @@ export function recordAuthorship(
       timeMs: copy.timeMs,
       copiedBy: kind,
     }),
+    ...(origin?.author && previous === null && { claimed: origin.author.kind }),
     ...(origin?.duplicate && { duplicate: origin.duplicate }),
     ...(!equalBytes(writer, hit.writer) && { refiledBy: authorKindOf(hit, writerRole) }),
     ...(previous && { previous: toHex(previous) }),
