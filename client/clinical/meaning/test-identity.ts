@@ -15,7 +15,7 @@ import { loincCodesOf } from '../codes/standard-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { notSaidIn } from '../datatypes/repetition.ts';
-import { isEmptyPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
+import { isEmptyPhrase, joinPhrases, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from './record-context.ts';
 import { confirmedElsewhere, isFromFeed, localCodesOf, senderKey } from './feed-result.ts';
 import { parentsOf } from './result-parents.ts';
@@ -211,7 +211,10 @@ export function testIdentity(part: JsonObject, resource: JsonObject, context: Re
     analyte,
     loinc,
     isGuessed: isUnmapped && test !== undefined,
-    qualifiers: [reportNameOf(part, resource, context), ...qualifiers].filter((one) => !isEmptyPhrase(one)),
+    qualifiers: [
+      ...notSaidIn(joinPhrases(qualifiers), [reportNameOf(part, resource, context)]),
+      ...qualifiers,
+    ],
   };
 }
 

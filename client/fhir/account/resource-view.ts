@@ -110,8 +110,10 @@ export function buildResourceViews(
     return (stored) => {
       const isCorrected = context.correctionsOf(stored).length > 0;
       const { author, ...rest } = describeEntry(stored, facts, { category, corrects, isCorrected });
-      // Lists of patients come from the index, which has no authors.
-      return author && newest.resourceType !== 'Patient' ? { ...rest, author } : rest;
+      // Lists of patients come from the index, which has no authors. A sender learns nothing from its own account's role.
+      const isSaid =
+        newest.resourceType !== 'Patient' && (author?.name !== undefined || !isWrittenHere(stored));
+      return author && isSaid ? { ...rest, author } : rest;
     };
   };
   const views = [...keys]

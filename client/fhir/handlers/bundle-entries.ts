@@ -3,7 +3,9 @@ import {
   isObject,
   isRestrictedBundle,
   objectsOf,
+  readDescription,
   RESTRICTED_LABEL,
+  restricts,
   takesBundleLabel,
   withholdingOf,
   textOf,
@@ -54,10 +56,14 @@ export function parseRequestBundle({ body }: FhirRequest): {
     );
   if (entry.length > ENTRIES_MAX)
     throw fhirError(413, 'too-costly', `a Bundle can have at most ${ENTRIES_MAX} entries`);
-  return { type, sent: isRestrictedBundle(bundle) ? entry.map(withBundleLabel) : entry };
+  const isRestricted = isRestrictedBundle(bundle);
+  const sent = entry.map((one: unknown) =>
+    isRestricted || restricts(readDescription(one)?.restriction) ? withBundleLabel(one) : one,
+  );
+  return { type, sent };
 }
 
-/** The Bundle is not stored, so its resources take its label. */
+/** The Bundle is not stored, so its resources take its label, or that of an exported entry. */
 function withBundleLabel(entry: unknown): unknown {
   if (!isObject(entry) || !isObject(entry['resource'])) return entry;
   const { resource } = entry;

@@ -1,5 +1,6 @@
 import {
   at,
+  hasCorrectionTag,
   isAddedLabel,
   isObject,
   isStaffEntry,
@@ -74,7 +75,9 @@ const isPlainLabel = (label: JsonObject): boolean =>
 export function withoutEchoes(sent: Resource, served?: Served): Resource {
   const labels = metaList(sent, 'security');
   const current = served ? metaList(served.resource, 'security') : [];
-  const resource = withoutDescription(served?.corrects === undefined ? sent : unmarkCorrection(sent));
+  const isOwnTag =
+    served === undefined || (served.corrects === undefined && hasCorrectionTag(served.resource));
+  const resource = withoutDescription(isOwnTag ? sent : unmarkCorrection(sent));
   const withLabels = (security: readonly JsonObject[]): Resource => withMetaLists(resource, { security });
   const own = metaList(resource, 'security');
   const isOurs = served?.hasMark === true && !current.some(isPlainLabel);

@@ -96,7 +96,8 @@ it('describes entries in $everything, $summary and $export, whose import restore
   while ((await server.get(job)).status === 202) await setTimeout(10);
   const paths = [`${job}/0.ndjson`, `${subject.reference}/$everything`, `${subject.reference}/$summary`];
   for (const [i, path] of paths.entries()) {
-    const { text } = await server.get(path);
+    const answer = await server.get(path);
+    const text = answer.text || JSON.stringify(answer.body);
     expect(text).toContain('Alice Meier');
     const chart = chartOf({ reference: (await hospital.admit(`Next${i}`)).reference });
     await chart.import(Buffer.from(text), { people: [subject.reference.slice(8)] });

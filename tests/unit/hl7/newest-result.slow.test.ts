@@ -57,7 +57,7 @@ it('names a generic result by its report, and replaces it only by the same test'
   );
   expect(chart.latest).toEqual([
     'Colour (Semen analysis): White',
-    'Colour (Urinalysis): Red',
+    'Colour (urinalysis): Red',
     'Result (Anti-Xa): 0.4',
     'Result (C. difficile toxin): Positive',
     'Result (Norovirus PCR): Negative',

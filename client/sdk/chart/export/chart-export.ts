@@ -34,7 +34,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartContext } from '../../reading/entries/context.ts';
 import { completenessOf, type ChartGap, type Completeness } from '../../reading/entries/gaps.ts';
 import { openChartFile } from '../../reading/entries/open-file.ts';
-import { recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
+import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
 import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
 import { allowAbort, type Selection } from './select.ts';
 
@@ -164,7 +164,11 @@ export class ChartExport implements Completeness {
 
   /** Yields the records as they are stored, including documents that are not FHIR. */
   async *records(): AsyncGenerator<RecordContent> {
-    for (const hits of chunks(this.#selection.hits, RECORDS_BETWEEN_ABORT_CHECKS)) {
+    yield* this.#load(this.#selection.hits);
+  }
+
+  async *#load(all: readonly Hit[]): AsyncGenerator<RecordContent> {
+    for (const hits of chunks(all, RECORDS_BETWEEN_ABORT_CHECKS)) {
       await allowAbort(this.#options);
       for (const hit of hits) yield this.#selection.load(hit);
     }
@@ -184,9 +188,10 @@ export class ChartExport implements Completeness {
     );
   }
 
+  /** The oldest comes first, so that an import keeps the order of entries with the same date. */
   async *#describedEntries(): AsyncGenerator<ExportEntry> {
     const describe = await this.#describe();
-    for await (const record of this.records())
+    for await (const record of this.#load(this.#selection.hits.toSorted(oldestFirst)))
       for (const entry of exportEntriesOf(record))
         yield { ...entry, description: describe(resourceOf(entry, record), record.hit.compartment.category) };
   }
@@ -210,7 +215,7 @@ export class ChartExport implements Completeness {
         (await client.people.find(client.keys.id, options))?.role === 'researcher');
     const [restrictions, names] = await Promise.all([
       // A share has no withheld entry, and does not tell that one used to be.
-      share ? new Map() : readRestrictions(client, await source.patient(options), options),
+      share ? new Map<string, never>() : readRestrictions(client, await source.patient(options), options),
       isStudy ? undefined : readAuthorNames(client, authors.values(), options),
     ]);
     const { corrections } = this.#selection;

@@ -50,6 +50,7 @@ async function shareOf(patient, delegate = clinic.bob) {
 
 async function newAccount() {
   const patient = await registerAndApprove(clinic.network, `next${(serial += 1)}`, 'patient', 0, MARIA);
+  await writeOwnerOnce(patient, patient.keys.id);
   await clinic.administrators[0].care.assign(patient.keys.id, doctor.keys.id);
   await patient.care.acceptAssignment(doctor.keys.id);
   return { patient, own: patient.chart(), doctors: doctor.chart({ patient: patient.keys.id }) };
@@ -70,7 +71,8 @@ async function reading(chart: Chart) {
   return {
     lines: sections.flatMap(({ id, lines }) =>
       lines.map(
-        (line) => `${id}: ${line.replaceAll(/ ?\((?:stated|imported) by (?:[^()]|\([^()]*\))*\)/g, '')}`,
+        (line) =>
+          `${id}: ${line.replaceAll(/ \[(?:stated|imported) by .*\]$|, stated by (?:a doctor|the patient)/g, '')}`,
       ),
     ),
     values: labResultSeries(results, context)
@@ -90,7 +92,6 @@ beforeAll(async () => {
   const { network } = clinic;
   doctor = await registerAndApprove(network, 'meier', 'doctor', 0, { given: 'Alice', family: 'Meier' });
   owner = (await newAccount()).patient;
-  await writeOwnerOnce(owner, owner.keys.id);
   const patient = owner.keys.id;
   const subject = { reference: `Patient/${toHex(patient)}` };
   const [own, chart] = [
