@@ -242,11 +242,16 @@ async function write(
     const revisions = await plan();
     const prepared = await Promise.all(
       revisions.map(({ resource, before }) =>
-        prepareResource(context.client, resource, {
-          ...options,
-          patient,
-          ...(before && { amends: before.hit }),
-        }),
+        prepareResource(
+          context.client,
+          resource,
+          {
+            ...options,
+            patient,
+            ...(before && { amends: before.hit }),
+          },
+          async () => before && parseRecordResource(before),
+        ),
       ),
     );
     const written = await upload(prepared.flatMap((one) => one.records));

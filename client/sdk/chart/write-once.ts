@@ -18,6 +18,7 @@ import { tryParseResource } from '../records/store/resource-record.ts';
 import { parseRecordResource } from '../records/store/versions.ts';
 import { throwUnreachable } from '../network/transport/on-demand.ts';
 import type { ChartClient } from './chart-client.ts';
+import { parseRecordResource } from '../records/store/versions.ts';
 
 export type Upload = (records: readonly UploadRecord[]) => Promise<UploadedRecord[]>;
 
@@ -86,7 +87,9 @@ export async function updateEntry(
   const { key, input, ...options } = given;
   const patient = await patientToTreat(context, options);
   const edited = asEdit(resource, context.now());
-  const { records } = await prepareResource(context.client, edited, { ...options, patient });
+  const { records } = await prepareResource(context.client, edited, { ...options, patient }, async () =>
+    parseRecordResource(await context.records.get(id, options)),
+  );
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
     const before = await openVersionToChange(context.records, id, seen, options);
     const isRetracted =

@@ -43,6 +43,11 @@ export const MONTH = /^(?:all|\d{4}-(?:0[1-9]|1[0-2]))$/;
 
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
+function accountIn(resource: Resource | undefined): string | undefined {
+  const reference = textOf(at(resource, 'subject', 'reference') ?? at(resource, 'patient', 'reference'));
+  return ACCOUNT_REFERENCE.exec(reference ?? '')?.[1];
+}
+
 /** See `PhrClient.createResource`. @internal */
 export async function createResource(
   client: ResourceClient,
@@ -63,15 +68,17 @@ export async function prepareResource(
   client: ResourceClient,
   input: ResourceInput,
   { patient: named, amends, month, labels, ...options }: CreateResourceOptions,
+  replaced?: () => Promise<Resource | undefined>,
 ): Promise<{ patient: Uint8Array; records: UploadRecord[] }> {
   if (month !== undefined && !MONTH.test(month)) throw invalid('month must be YYYY-MM or all');
   const bytes = encodeInput(input);
   // Parse the bytes again, so that a `Date` is treated as the stored text.
   const resource = parseResource(bytes);
   const patient = await resolvePatient(client, named, options);
-  const reference = textOf(at(resource, 'subject', 'reference') ?? at(resource, 'patient', 'reference'));
-  const [, subject = toHex(patient)] = ACCOUNT_REFERENCE.exec(reference ?? '') ?? [];
-  if (subject !== toHex(patient)) throw invalid('the resource refers to another patient');
+  const subject = accountIn(resource) ?? toHex(patient);
+  // An entry from the export of the patient's former account still names that account.
+  if (subject !== toHex(patient) && subject !== accountIn(await replaced?.()))
+    throw invalid('the resource refers to another patient');
   const record = resourceRecord(resource, {
     bytes,
     month,

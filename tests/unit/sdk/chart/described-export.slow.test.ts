@@ -212,6 +212,10 @@ describe('an export', () => {
     expect(answered.corrections).toBe(0);
     expect(answered.values.join()).toMatch(/^INR 2.4[^,]*,Potassium/);
     expect(answered.lines.join()).not.toContain('40 mg');
+    const allergy = await entryWith(doctors, 'Penicillin');
+    await doctors.update(allergy, { ...allergy.resource, criticality: 'high' });
+    await doctors.stopMedication(await entryWith(doctors, 'Oxycodone'));
+    expect((await reading(doctors)).lines.join()).toContain('Stopped: Oxycodone');
   });
 
   it.each(['bundle', 'ndjson'])('as a %s stays withheld when 0.5.0 imports it', async (format) => {
