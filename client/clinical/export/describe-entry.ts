@@ -23,7 +23,7 @@ export interface LedgerFacts {
 }
 
 /** An entry's place in its chart. */
-export interface EntryPlace {
+interface EntryPlace {
   readonly category?: string | undefined;
   /** For a patient's correction: the hex id of the clinician's record. */
   readonly corrects?: string | undefined;

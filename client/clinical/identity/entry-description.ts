@@ -16,7 +16,10 @@ export type Restriction = (typeof RESTRICTIONS)[number];
 export const restricts = (restriction: Restriction | undefined): boolean =>
   restriction === 'patient' || restriction === 'other';
 
-export interface EntryDescription extends Pick<Origin, 'local' | 'corrected' | 'correctionOf'> {
+export interface EntryDescription extends Pick<Origin, 'local'> {
+  /** For a clinician's entry and the patient's correction of it: a key that the two share. */
+  readonly corrected?: string;
+  readonly correctionOf?: string;
   readonly restriction?: Restriction;
   /** `isClaim`: the ledger does not prove this author, whom an imported file named. */
   readonly author?: NamedAuthor & { readonly isClaim?: true };

@@ -99,7 +99,7 @@ it('describes entries in $everything, $summary and $export, whose import restore
     const answer = await server.get(path);
     const text = answer.text || JSON.stringify(answer.body);
     expect(text).toContain('Alice Meier');
-    const chart = chartOf({ reference: (await hospital.admit(`Next${i}`)).reference });
+    const chart = hospital.partner.chart({ patient: (await hospital.admit(`Next${i}`)).id });
     await chart.import(Buffer.from(text), { people: [subject.reference.slice(8)] });
     const entry = await entryOf(sent, chart);
     expect(entry.isWithheld).toBe(true);

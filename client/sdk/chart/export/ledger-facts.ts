@@ -8,7 +8,7 @@ import { readableProfile } from '../../people/registration/readable-profile.ts';
 import { hidesEntry } from '../../records/marks/marks.ts';
 import type { RecordsClient } from '../../records/records-client.ts';
 
-/** The entries that are or were kept out of all shares, by hex record id. @internal */
+/** The entries that are or were kept out of all shares, by hex record id. */
 export async function readRestrictions(
   client: RecordsClient,
   patient: Uint8Array,
@@ -29,7 +29,7 @@ export async function readRestrictions(
   return restrictions;
 }
 
-/** The names of the clinicians and guardians whose profiles the reader may open, by hex account id. @internal */
+/** The names of the clinicians and guardians whose profiles the reader may open, by hex account id. */
 export async function readAuthorNames(
   client: RecordsClient,
   authors: Iterable<Pick<Authorship, 'kind' | 'writer'>>,
