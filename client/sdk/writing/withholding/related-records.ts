@@ -213,6 +213,12 @@ export class RelatedRecords {
       records.flatMap(({ hit }) => [hit.previous, hit.amendedBy].flatMap((id) => (id ? toHex(id) : []))),
     );
     const versions = linked.size === 0 ? [] : [...(await this.open((id) => linked.has(id)))];
+    // Only their origins link an imported correction to its entry.
+    const pairOf = ({ origin }: OpenedRecord): string | undefined =>
+      origin?.corrected ?? origin?.correctionOf;
+    for (const record of records.filter(pairOf))
+      for (const other of await this.#candidates(resourceOf(record).resourceType, [record]))
+        if (pairOf(other) === pairOf(record)) versions.push(other);
     const identified = records.filter((one) => versionKeyOf(resourceOf(one)) !== undefined);
     for (const [type, same] of Map.groupBy(identified, (one) => resourceOf(one).resourceType)) {
       if (type === 'Binary') continue;

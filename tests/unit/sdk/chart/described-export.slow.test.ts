@@ -203,6 +203,8 @@ describe('an export', () => {
     expect(await own.import(files.bundle)).toMatchObject({ stored: 0 });
     await expect(doctors.stopWithholding(hers)).rejects.toMatchObject({ reason: 'withheld-by-patient' });
 
+    const together = await own.withhold(await entryWith(own, 'Oxycodone'), { dryRun: true });
+    expect(together.entries).toHaveLength(2);
     const corrections = (await doctors.search()).entries.filter(({ corrects }) => corrects);
     for (const one of corrections)
       await (one.resource.resourceType === 'Observation'
