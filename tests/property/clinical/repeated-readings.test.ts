@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { deviceReadingsOf, findRepeatedReadings } from '#client/clinical';
 import { streamObservation, type StreamObject } from '../../../client/gateway/upload/stream.ts';
+import { fc } from '../../seeded.ts';
 
 const START_MS = Date.UTC(2026, 10, 22);
 const idOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
