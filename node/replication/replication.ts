@@ -156,6 +156,7 @@ export class Replication {
   ): Promise<number> {
     const { cids, records } = await this.#gatherBlocks(patient, headers, { signal });
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
+    if (signal.aborted) throw abortCause(signal);
     const send = () => this.#receiptOf(node, { patient, headers, cids, storedHash }, signal);
     return (await untilAborted(this.#copiesTo(node).run(headers, {}, send), signal)).sent;
   }
