@@ -18,7 +18,6 @@ import { tryParseResource } from '../records/store/resource-record.ts';
 import { parseRecordResource } from '../records/store/versions.ts';
 import { throwUnreachable } from '../network/transport/on-demand.ts';
 import type { ChartClient } from './chart-client.ts';
-import { parseRecordResource } from '../records/store/versions.ts';
 
 export type Upload = (records: readonly UploadRecord[]) => Promise<UploadedRecord[]>;
 
