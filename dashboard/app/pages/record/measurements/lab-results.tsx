@@ -71,8 +71,7 @@ export function LabValue({ result: { value, flags, unchecked, status } }: { resu
           <Literal>{formatPhrase(status)}</Literal>
         </span>
       )}
-      {/* Most tests have no urgent limits. The result's own page says so. */}
-      <UncheckedNote reason={unchecked === 'limits' ? undefined : unchecked} />
+      <UncheckedNote reason={unchecked} />
     </>
   );
 }
