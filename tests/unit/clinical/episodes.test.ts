@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MINUTE_MS } from '#base';
 import {
@@ -16,6 +15,7 @@ import {
   type WriterLimits,
 } from '#client/clinical';
 import { UrgentScreen } from '../../../client/gateway/upload/urgent-screen.ts';
+import { fc } from '../../seeded.ts';
 
 const START_MS = Date.UTC(2026, 10, 22, 8);
 const ADULT: WriterLimits = { limits: {} };

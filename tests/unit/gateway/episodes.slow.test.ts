@@ -241,7 +241,7 @@ describe('the urgent list', () => {
     const doctor = newDevice();
     await doctor.alerts.list({ patient });
     const { lines } = await fixture.maria.audit.whoHasSeen(patient);
-    const opened = new Set(lines.flatMap(({ records = [] }) => records.map((id) => toHex(id))));
+    const opened = new Set(lines.flatMap(({ records }) => records.map((id) => toHex(id))));
     const find = async (...keywords: string[]) =>
       (await fixture.maria.records.search({ patient, categories: ['vital-signs'], keywords })).hits.map(
         ({ recordId }) => toHex(recordId),

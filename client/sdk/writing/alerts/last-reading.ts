@@ -83,7 +83,7 @@ export async function readLastReading(
       ...found,
       timeMs,
       isSpotApp: isSpotApp(records, isCut),
-      earlier: records.flatMap(acknowledgeable),
+      earlier: acknowledgeable(records),
     };
   }
   memory.set(name, found);
@@ -149,12 +149,19 @@ function isSpotApp(records: readonly OpenedRecord[], isCut: boolean): boolean {
 }
 
 /**
- * A record, and the last of those that it replaced. The acknowledgement of an urgent record was about its value, so it does
- * not count.
+ * Each record, and the last of those that it replaced. The acknowledgement of an urgent record was about its value, so it does
+ * not count, even where an older gateway has copied that record into a day.
  */
-function acknowledgeable(record: OpenedRecord): string[] {
-  if (record.keywords.some(({ keyword }) => keyword === ALERT_KEYWORD)) return [];
-  const replaced = objectsOf(at(tryParseResource(record), 'derivedFrom')).at(-1);
-  const id = textOf(at(replaced, 'identifier', 'value')) ?? '';
-  return [toHex(record.hit.recordId), ...(/^[\da-f]{64}$/.test(id) ? [id] : [])];
+function acknowledgeable(records: readonly OpenedRecord[]): string[] {
+  const urgent = new Set(
+    records.flatMap(({ hit, keywords }) =>
+      keywords.some(({ keyword }) => keyword === ALERT_KEYWORD) ? toHex(hit.recordId) : [],
+    ),
+  );
+  return records
+    .flatMap((record) => {
+      const replaced = objectsOf(at(tryParseResource(record), 'derivedFrom')).at(-1);
+      return [toHex(record.hit.recordId), textOf(at(replaced, 'identifier', 'value')) ?? ''];
+    })
+    .filter((id) => /^[\da-f]{64}$/.test(id) && !urgent.has(id));
 }

@@ -111,28 +111,8 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   );
   const wasLabShown = useRef(false);
   wasLabShown.current ||= hasOwnLabLimits;
-  const row = ({ code, ucum }: UrgentMeasure) => (
-    <fieldset key={code} class="limit-row">
-      <legend>{nameOf(code)}</legend>
-      {SIDES.map((side) => {
-        const usual = defaults[code]?.[side] ?? null;
-        return (
-          <TextField
-            key={side}
-            {...bind(fieldOf(code, side))}
-            label={t(`urgent.limits.${side}`)}
-            hint={
-              usual === null
-                ? t('urgent.limits.default.none')
-                : t('urgent.limits.default', { value: numberText(usual) })
-            }
-            inputMode="decimal"
-            width="short"
-            suffix={currentLocale().unit(unitText(ucum))}
-          />
-        );
-      })}
-    </fieldset>
+  const row = (measure: UrgentMeasure) => (
+    <LimitRow key={measure.code} measure={measure} defaults={defaults} form={form} />
   );
   return (
     <DraftForm
@@ -192,6 +172,37 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
         width="short"
       />
     </DraftForm>
+  );
+}
+
+function LimitRow(props: {
+  measure: UrgentMeasure;
+  defaults: PatientLimits;
+  form: Pick<ReturnType<typeof useDraft<Typed>>, 'bind'>;
+}) {
+  const { code, ucum } = props.measure;
+  return (
+    <fieldset class="limit-row">
+      <legend>{nameOf(code)}</legend>
+      {SIDES.map((side) => {
+        const usual = props.defaults[code]?.[side] ?? null;
+        return (
+          <TextField
+            key={side}
+            {...props.form.bind(fieldOf(code, side))}
+            label={t(`urgent.limits.${side}`)}
+            hint={
+              usual === null
+                ? t('urgent.limits.default.none')
+                : t('urgent.limits.default', { value: numberText(usual) })
+            }
+            inputMode="decimal"
+            width="short"
+            suffix={currentLocale().unit(unitText(ucum))}
+          />
+        );
+      })}
+    </fieldset>
   );
 }
 
