@@ -11,7 +11,8 @@ it('a share opens exactly the planted words that its form promises', async () =>
   const chart = new PlantedChart(world);
   const running = await chart.share(chart.preset('opinion'));
   await chart.write();
-  await chart.expectAsPromised(chart.preset('opinion'), running);
+  // A vaccination is filed under its date, and the form warns that older records which arrive later may be left out.
+  await chart.expectAsPromised(chart.preset('opinion'), running, ['zqoldformsvaccineqz']);
   await chart.expectAsPromised(chart.treating());
   await chart.expectAsPromised(chart.longAgo());
   for (const form of chart.randomForms(byTier(2, 30))) await chart.expectAsPromised(form);

@@ -122,15 +122,24 @@ export class PlantedChart {
     return (await issuer.chart().share({ ...input, delegate: await world.id(delegateOf(form)) })).grant;
   }
 
-  /** Requires that the delegate's chart shows every promised word, and that his keys open no forbidden one. */
-  async expectAsPromised(form: ShareValues, running?: Uint8Array): Promise<void> {
+  /**
+   * Requires that the delegate's chart shows every promised word, and that his keys open no forbidden one.
+   * @param late the words that were stored too late for the running share
+   */
+  async expectAsPromised(
+    form: ShareValues,
+    running?: Uint8Array,
+    late: readonly string[] = [],
+  ): Promise<void> {
     const grant = running ?? (await this.share(form));
     const delegate = await this.#world.fresh(delegateOf(form));
     const shown = new Set(wordsIn(await readChart(delegate.chart({ grant }))));
     const opened = new Set(wordsIn(await openEverything(this.#world, delegate, grant)));
     const outcome = {
       leaked: [...opened.difference(new Set(this.#words.allowed(form, this.#world.now)))],
-      lost: this.#words.promised(form, this.#world.now).filter((word) => !shown.has(word)),
+      lost: this.#words
+        .promised(form, this.#world.now)
+        .filter((word) => !shown.has(word) && !late.includes(word)),
       overlookedByThisTest: [...shown.difference(opened)],
     };
     expect.soft(outcome, JSON.stringify(form)).toEqual({ leaked: [], lost: [], overlookedByThisTest: [] });
