@@ -68,9 +68,7 @@ export function PatientTable(props: PatientTableProps) {
   const { observed, onView, latest } = useLatestValues(mayOpenRecords && isUnlocked);
   const failure = [banners, latest].find((one) => one.kind === 'failed');
   const isReadable = (row: ListedPatient): boolean =>
-    row.state === 'in-charge' ||
-    row.shares.some(({ mayTreat }) => mayTreat) ||
-    row.teams.some(({ team, scope }) => clinical.has(team) && scope !== 'summary');
+    isTreated(row) || row.teams.some(({ team, scope }) => clinical.has(team) && scope !== 'summary');
   const hasValues = isWard || (!isSearching && shown.some(isReadable));
   const isLoading = shown.some(({ id }) => read.get(id)?.banner.gap === 'coming');
   const newNames = shown.filter(({ id, person }) => person.name === '' && read.get(id)?.person.name).length;
@@ -151,6 +149,9 @@ export function PatientTable(props: PatientTableProps) {
     </>
   );
 }
+
+const isTreated = ({ state, shares }: ListedPatient): boolean =>
+  state === 'in-charge' || shares.some(({ mayTreat }) => mayTreat);
 
 const isEnding = (row: ListedPatient): boolean => row.teams.some((care) => care.isEnding);
 

@@ -71,28 +71,13 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const calls = useOverviewCalls(chart, !isSummary);
   const isLong = useIsReadingLongLog(state);
-  const kind = (category: string) =>
-    isSummary || categories?.includes(category) === false
+  const kind = (id: string) =>
+    isSummary || categories?.includes(id) === false
       ? []
-      : [
-          {
-            id: category,
-            label: categoryName(category),
-            content: () => <FilteredRecords {...{ chart, category }} />,
-          },
-        ];
-  // The timeline has no marks on lists, so it gets the notice that they replace.
-  const timeline = ({ proof, isGapMarked }: KeyInformationView) => (
-    <>
-      <GapNotice proof={isGapMarked ? proof : null} />
-      <RecordList chart={chart} categories={categories} />
-    </>
-  );
+      : [{ id, label: categoryName(id), content: () => <FilteredRecords chart={chart} category={id} /> }];
+  const timeline = (view: KeyInformationView) => () => <Timeline {...props} view={view} />;
   const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
-  const isExplained = ({ proof, isGapMarked }: KeyInformationView): boolean =>
-    isGapMarked ??
-    (props.isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined);
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <>
@@ -111,7 +96,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
               {isSummary ? null : (
                 <>
                   <GapNotice
-                    proof={isExplained(keyInformation) ? null : keyInformation.proof}
+                    proof={isExplained(keyInformation, props) ? null : keyInformation.proof}
                     keyHelp={
                       chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />
                     }
@@ -148,7 +133,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                       ),
                   },
                   ...kind('laboratory'),
-                  { id: 'timeline', label: t('record.timeline'), content: () => timeline(keyInformation) },
+                  { id: 'timeline', label: t('record.timeline'), content: timeline(keyInformation) },
                   ...kind('document'),
                   ...tabs,
                 ]}
@@ -179,6 +164,24 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
 /** A chart that does not open may still be named by its team's roster. */
 const bannerOf = ({ banner, outage }: KeyInformationView, known: BannerView | undefined): BannerView =>
   outage && known ? { ...known, gap: banner.gap } : banner;
+
+/** Whether the lists' marks or the page's own notices already state the view's gap. */
+const isExplained = (
+  { proof, isGapMarked }: KeyInformationView,
+  { isClosedDuplicate }: PatientChartProps,
+): boolean =>
+  isGapMarked ??
+  (isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined);
+
+/** The timeline has no marks on lists, so it gets the notice that they replace. */
+function Timeline({ chart, categories, view }: PatientChartProps & { view: KeyInformationView }) {
+  return (
+    <>
+      <GapNotice proof={view.isGapMarked ? view.proof : null} />
+      <RecordList chart={chart} categories={categories} />
+    </>
+  );
+}
 
 /** Reads `?tab=`. The parameter is removed once its tab is shown, so that the same link works again. */
 function tabLink(query: URLSearchParams) {
