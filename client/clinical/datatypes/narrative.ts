@@ -1,5 +1,5 @@
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { joinPhrases, type Phrase } from '../wording/phrase.ts';
+import { hasColumns } from '../wording/columns.ts';
 import { nonEmptyText } from './codeable-concept.ts';
 
 const LENGTH_MAX = 4_000;
@@ -40,16 +40,6 @@ export function normalizeLines(text: string): string {
     .replace(/^\n+/, '')
     .trimEnd();
 }
-
-/** Whether a text has several lines, and spaces that may align them. */
-export const hasColumns = (text: string): boolean => text.includes('\n') && /[^.] {2}|\t/.test(text);
-
-export const hasTable = (phrase: Phrase): boolean =>
-  typeof phrase === 'string' ? hasColumns(phrase) : 'length' in phrase && phrase.some(hasTable);
-
-/** Like `joinPhrases`, but a table starts on a line of its own. */
-export const joinTexts = (texts: readonly Phrase[], between?: string): Phrase =>
-  joinPhrases(texts, texts.some(hasTable) ? '\n' : between);
 
 /** A comment on one line, unless it may hold a table. */
 export function commentText(

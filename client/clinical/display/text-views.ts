@@ -5,7 +5,7 @@ import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banne
 import type { DisplayMessages } from '../wording/english.ts';
 import { attributedLinePhrase, buildKeyInformation, sectionLines } from './summary/key-information.ts';
 import { renderDisplayLine, uncheckedPhrase } from './line.ts';
-import { hasTable } from '../datatypes/narrative.ts';
+import { hasTable } from '../wording/columns.ts';
 import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../wording/phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from '../meaning/record-context.ts';

@@ -27,7 +27,7 @@ afterAll(() => server.router.close());
 
 const chartOf = ({ reference } = subject) => hospital.gp.chart({ patient: fromHex(reference.slice(8)) });
 const put = (body) => server.call('PUT', `Condition/${body.id}`, { body });
-const read = async ({ id }) => (await server.get(`Condition/${id}`)).body as any;
+const read = async ({ id }) => (await server.get(`Condition/${id}`)).body;
 const entryOf = async ({ code }, chart = chartOf()) =>
   (await chart.search({ type: 'Condition' })).entries.find(
     ({ resource }) => resource.code.text === code.text,
