@@ -9,7 +9,8 @@ import {
   type EntryDescription,
   type Restriction,
 } from '../identity/entry-description.ts';
-import { claimedAuthorOf, originOf, withOrigin } from '../identity/origin.ts';
+import { originExtension, type ExportNote } from '../identity/entry-origin.ts';
+import { claimedAuthorOf, originOf, withOrigin, type Origin } from '../identity/origin.ts';
 import { at, isObject, objectsOf, type JsonObject, type Resource } from '../resource.ts';
 import { withMember } from '../staff-entry.ts';
 import { hasRestrictingLabel, withholdingOf } from '../withholding.ts';
@@ -60,6 +61,16 @@ function authorOf(resource: Resource, names: LedgerFacts['names']): EntryDescrip
   const { kind = 'device', writer = '', timeMs = 0, isImported } = authorshipOf(resource) ?? {};
   if (kind === 'device') return undefined;
   return { kind, name: names?.get(writer), timeMs, ...(isImported && { isImported }) };
+}
+
+/** The value of `Bundle.entry.extension`. */
+export function entryExtension(
+  { restricted: _, ...origin }: Origin & ExportNote,
+  description: EntryDescription = {},
+): JsonObject[] {
+  // Earlier releases read no description, but withhold an entry for this member.
+  const restricted = restricts(description.restriction) && ({ restricted: 'true' } as const);
+  return [...originExtension({ ...origin, ...restricted }), ...descriptionExtension(description)];
 }
 
 /** Tells the label of a description from one that a source set. */

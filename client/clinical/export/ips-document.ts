@@ -1,11 +1,12 @@
 import { utf8 } from '#crypto';
 import { authorshipExtension } from '../identity/authorship.ts';
 import { restricts, type EntryDescription } from '../identity/entry-description.ts';
-import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
+import { exportDigestOf } from '../identity/entry-origin.ts';
 import { originOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
+import { entryExtension } from './describe-entry.ts';
 import { composeSummary, type SummaryInit } from './ips-composition.ts';
 import { bundleSchema } from '../fhir/schemas/documents.ts';
 
@@ -50,13 +51,8 @@ export function encodeSummary(
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
 }
 
-function describeByOrigin(resource: Resource): EntryDescription {
-  const { restricted, local } = originOf(resource);
-  return {
-    ...(restricted && { restriction: 'other' }),
-    ...(local && { local }),
-  };
-}
+const describeByOrigin = (resource: Resource): EntryDescription =>
+  originOf(resource).restricted ? { restriction: 'other' } : {};
 
 /**
  * The author and origin of a summary's entry. The original full URL is omitted, because references in the
@@ -71,7 +67,7 @@ function envelopeOf(
   const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
   const values = { ...origin, ...copy };
   const extension = [
-    ...(Object.keys({ ...values, ...description }).length === 0 ? [] : originExtension(values, description)),
+    ...(Object.keys({ ...values, ...description }).length === 0 ? [] : entryExtension(values, description)),
     ...authorshipExtension(resource),
   ];
   return extension.length === 0 ? {} : { extension };

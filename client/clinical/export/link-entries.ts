@@ -14,7 +14,7 @@ import { isLimitsResource } from '../laboratory/urgent-limits.ts';
 import { parseResource } from '../parse-bundle.ts';
 import { textOf, type Resource } from '../resource.ts';
 import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
-import { withDescription, withMetaOf } from './describe-entry.ts';
+import { entryExtension, withDescription, withMetaOf } from './describe-entry.ts';
 
 /** The form in which our own resources refer to a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
@@ -79,7 +79,7 @@ export class EntryLinker {
     return {
       bytes,
       ...(fullUrl && { fullUrl }),
-      extension: originExtension({ ...origin, ...note }, description),
+      extension: entryExtension({ ...origin, ...note }, description),
     };
   }
 

@@ -1,15 +1,8 @@
 /**
- * Encodes the origin of a Bundle entry: its full URL, an extension in which our exports store its source, and its
- * description.
+ * Encodes the origin of a Bundle entry: its full URL, plus an extension in which our exports store the other
+ * origin fields.
  */
 import { digest64, digestHex } from './digest-set.ts';
-import {
-  descriptionExtension,
-  originFrom,
-  readDescription,
-  restricts,
-  type EntryDescription,
-} from './entry-description.ts';
 import { compactJson } from '../json-bytes.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { parseOrigin, type Origin } from './origin.ts';
@@ -34,35 +27,24 @@ export interface ExportNote {
 
 export const exportDigestOf = (resource: Uint8Array): string => digestHex(digest64(compactJson(resource)));
 
-/** The value of `Bundle.entry.extension`. */
-export function originExtension(
-  origin: Origin & ExportNote,
-  description: EntryDescription = {},
-): JsonObject[] {
-  const {
-    copy: _copy,
-    duplicate: _duplicate,
-    corrected: _entry,
-    correctionOf: _correction,
-    ...source
-  } = origin;
-  // Earlier releases read no description, but withhold an entry for this member.
-  const restricted = restricts(description.restriction) ? 'true' : undefined;
-  const members = Object.entries({ ...source, restricted }).flatMap(([url, valueString]) =>
+/** The origin's part of `Bundle.entry.extension`. Its other members are in the entry's description. */
+export function originExtension({
+  copy: _copy,
+  duplicate: _duplicate,
+  corrected: _corrected,
+  correctionOf: _correctionOf,
+  ...values
+}: Origin & ExportNote): JsonObject[] {
+  const members = Object.entries(values).flatMap(([url, valueString]) =>
     typeof valueString === 'string' ? [{ url, valueString }] : [],
   );
   return [
     { url: EXTENSION_URL, ...(members.length === 0 ? { valueString: 'unknown' } : { extension: members }) },
-    ...descriptionExtension(description),
   ];
 }
 
 /** Reads a Bundle entry's origin. `note` is present if the entry is from one of our exports. */
-export function readEntryOrigin(entry: JsonObject): {
-  origin: Origin;
-  note?: ExportNote;
-  description?: EntryDescription;
-} {
+export function readEntryOrigin(entry: JsonObject): { origin: Origin; note?: ExportNote } {
   const fullUrl = textOf(entry['fullUrl']);
   const extension = objectsOf(entry['extension']).find(({ url }) => url === EXTENSION_URL);
   if (extension === undefined)
@@ -74,10 +56,8 @@ export function readEntryOrigin(entry: JsonObject): {
     ]),
   );
   const { record, digest, role } = values;
-  const description = readDescription(entry);
   return {
-    origin: { ...parseOrigin({ fullUrl, ...values }), ...(description && originFrom(description)) },
-    ...(description && { description }),
+    origin: parseOrigin({ fullUrl, ...values }),
     note: { ...(record && { record }), ...(digest && { digest }), ...(role && { role }) },
   };
 }

@@ -4,13 +4,7 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from
 import { conceptName, conceptNames, nonEmptyText } from '../../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../../meaning/element.ts';
-import {
-  commentText,
-  joinTexts,
-  narrativeText,
-  normalizeLines,
-  sectionTexts,
-} from '../../datatypes/narrative.ts';
+import { commentText, narrativeText, normalizeLines, sectionTexts } from '../../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -18,6 +12,7 @@ import { statusRuleOf } from '../../meaning/status.ts';
 import { choiceText } from '../../datatypes/value.ts';
 import { attachedText } from '../../datatypes/attached-text.ts';
 import { reportDetails } from '../../meaning/specimen.ts';
+import { joinTexts } from '../../wording/columns.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 
 /** Maximum length of inline text. It fits a letter of a few pages; anything longer is opened as a file. */
