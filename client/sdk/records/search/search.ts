@@ -28,7 +28,7 @@ export interface Hit {
   readonly previous: Uint8Array | null;
   /** The newer version, if there is one. */
   readonly amendedBy: Uint8Array | null;
-  /** The import that supersedes this one. Only lists that have opened both set it; see `isReplaced`. @internal */
+  /** The later import that supersedes this record. The ledger does not know it, so only `alerts.list` and `alerts.toReview` set it. */
   readonly supersededBy?: Uint8Array | undefined;
   /**
    * Set on a clinician's record whose newer versions were all written by the patient or a guardian. The
