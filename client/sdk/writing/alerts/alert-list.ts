@@ -70,8 +70,8 @@ export interface Alert {
   /** When that value was measured. */
   readonly timeMs: number;
   /**
-   * The worst of the `hits`, or of those in the newest episode. If `isReplaced` is true of it, it has since been
-   * corrected or withdrawn, here or by a later import.
+   * The worst of the `hits`, or of those in the newest episode. It has since been corrected or withdrawn if its
+   * `supersededBy` is set, or if its `amendedBy` is set and it is not `upheld`.
    */
   readonly hit: Hit;
   /** All the records that raised the alert, oldest first; pass their ids to `acknowledge`. */
