@@ -10,6 +10,7 @@ import desk from './ar/desk.json' with { type: 'json' };
 import doctor from './ar/doctor.json' with { type: 'json' };
 import entry from './ar/entry.json' with { type: 'json' };
 import errors from './ar/errors.json' with { type: 'json' };
+import firstPages from './ar/first-pages.json' with { type: 'json' };
 import messaging from './ar/messaging.json' with { type: 'json' };
 import movesAndGuardians from './ar/moves-and-guardians.json' with { type: 'json' };
 import network from './ar/network.json' with { type: 'json' };
@@ -47,6 +48,7 @@ export const arabicCatalogue: Catalogue = {
   ...doctor,
   ...entry,
   ...errors,
+  ...firstPages,
   ...messaging,
   ...movesAndGuardians,
   ...network,

@@ -41,12 +41,12 @@ function keysIn(file: string, texts: object): string[] {
   // appears in the file.
   const words = captures(source, /([\w-]+)[':]/g);
   for (const area of captures(source, /`([a-z\d-]+\.)\$\{/g)) names.push(...words.map((word) => area + word));
-  return Object.keys(texts).filter(
-    (key) =>
-      names.includes(key) ||
-      names.includes(key.replace(/\.(title|lead|text)$/, '')) ||
-      prefixes.some((prefix) => key.startsWith(prefix)),
-  );
+  const isNamed = (key: string) =>
+    names.includes(key) ||
+    names.includes(key.replace(/\.(title|lead|text)$/, '')) ||
+    prefixes.some((prefix) => key.startsWith(prefix));
+  // A guardian gets the variant `ward.<key>`.
+  return Object.keys(texts).filter((key) => isNamed(key) || isNamed(key.replace(/^ward\./, '')));
 }
 
 it('only staff routes use the staff translations', () => {
