@@ -64,10 +64,8 @@ function authorOf(resource: Resource, names: LedgerFacts['names']): EntryDescrip
 }
 
 /** The value of `Bundle.entry.extension`. */
-export function entryExtension(
-  { restricted: _, ...origin }: Origin & ExportNote,
-  description: EntryDescription = {},
-): JsonObject[] {
+export function entryExtension(note: Origin & ExportNote, description: EntryDescription = {}): JsonObject[] {
+  const { restricted: _, ...origin } = note;
   // Earlier releases read no description, but withhold an entry for this member.
   const restricted = restricts(description.restriction) && ({ restricted: 'true' } as const);
   return [...originExtension({ ...origin, ...restricted }), ...descriptionExtension(description)];
