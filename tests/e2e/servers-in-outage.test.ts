@@ -83,9 +83,9 @@ it(
     await expect.poll(() => nodes.status('north').reachable, WAIT).toBe(4);
 
     const calls = [];
-    const pager = createServer(async (request, response) =>
-      response.end(void calls.push(await text(request))),
-    );
+    const pager = createServer((request, response) => {
+      void text(request).then((body) => response.end(void calls.push(body)));
+    });
     await once(pager.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => pager.close().closeAllConnections());
     const alertUrl = `http://127.0.0.1:${pager.address().port}/`;
