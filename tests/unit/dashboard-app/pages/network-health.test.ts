@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import {
   healthWhenDisconnected,
   institutionStatus,
@@ -8,7 +8,10 @@ import {
   shortHash,
 } from '../../../../dashboard/app/pages/network/health.ts';
 import { clockText, relativeTimeText, timeText } from '../../../../dashboard/app/i18n/format.ts';
+import { loadDeferredTexts } from '../../../../dashboard/app/i18n/translate.ts';
 import { FakeServices } from '../../dashboard/fake-services.ts';
+
+beforeAll(loadDeferredTexts);
 
 const services = new FakeServices();
 
