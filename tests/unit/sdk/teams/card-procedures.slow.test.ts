@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { stateKeys } from '#consensus/ledger';
-import { ledgerRefusalOf } from '#client/sdk';
+import { ledgerRefusalOf, writeOwnerOnce } from '#client/sdk';
 import { ProvenState } from '../../../../client/sdk/network/ledger/proven-state.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { growList } from '../scale/long-lists.ts';
@@ -204,4 +204,13 @@ describe('the home team of a patient without an account', () => {
     expect(counts[0]).toBeLessThan(300);
     expect(counts[1]).toBe(0);
   });
+});
+
+it('writes no second Patient resource for the doctor who enrolled the patient', async () => {
+  const { network, gp, practice } = await openRegion();
+  const profile = { family: 'Holm', given: 'Nils', birthDate: '1960-01-01', number: 'H-1' };
+  const { patient } = await gp.cards.enrol({ profile, team: practice, emergency: false });
+  const { height } = network;
+  await writeOwnerOnce(gp, patient);
+  expect(network.height).toBe(height);
 });
