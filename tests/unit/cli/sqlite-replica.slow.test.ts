@@ -75,13 +75,14 @@ it('sends only the rows that changed, and leaves no trace of deleted ones', asyn
 
 it('copies a state that the source had, although it is written meanwhile', async () => {
   const states = [original()];
-  let taken = 0;
+  const write = () => {
+    add(`m${states.length}`);
+    states.push(original());
+  };
   await replica.renew(() => {
-    if (taken < 6)
-      void setImmediate().then(() => {
-        add(`m${(taken += 1)}`);
-        states.push(original());
-      });
+    // The writer's thread may finish before a deferred write runs, so the first one is immediate.
+    if (states.length === 1) write();
+    if (states.length < 7) void setImmediate().then(write);
     return true;
   });
   expect(states.indexOf(copied())).toBeGreaterThan(0);
