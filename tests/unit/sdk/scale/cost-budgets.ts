@@ -18,6 +18,8 @@ const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
 
 /** The requests of the step that repairs a shared chart. It follows a command's reading, and every change of a mark. */
 const REPAIR = 20;
+/** The requests with which an import lists the running shares, to report entries that lie outside them. */
+const LATE_ENTRIES = 12;
 
 /**
  * A page call and its budget. Each named caller starts a new session. `then` reuses the previous entry's
@@ -246,7 +248,7 @@ export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
   ['olga', 'share withhold $record', 70 + REPAIR, 5_500],
   ['olga', 'share allow $record', 70 + REPAIR, 5_500],
   ['olga', 'upload letter.txt', 80, 9_000],
-  ['olga', 'import reading.json --yes', 70, 5_500],
+  ['olga', 'import reading.json --yes', 70 + LATE_ENTRIES, 5_500],
 ];
 
 /**
