@@ -10,7 +10,7 @@ import { parseOrigin, type NamedAuthor, type Origin } from './origin.ts';
 export const DESCRIPTION_URL = 'urn:phr-mesh:entry';
 
 const RESTRICTIONS = ['patient', 'other', 'lifted'] as const;
-/** Who keeps an entry out of shares: the patient or a guardian, or else a doctor or its source. `lifted` ends either. */
+/** The origin of a restriction: the patient or a guardian, or else a doctor or the entry's source. `lifted` ends either. */
 export type Restriction = (typeof RESTRICTIONS)[number];
 
 export const restricts = (restriction: Restriction | undefined): boolean =>

@@ -18,7 +18,7 @@ export interface ReadingRecord {
   readonly resource: unknown;
 }
 
-/** What a gateway's record is about: one measure of one source, within one UTC day. */
+/** The subject of a gateway's record: one measure of one source, within one UTC day. */
 export interface DeviceStream {
   readonly day: string;
   /** LOINC. */

@@ -39,7 +39,7 @@ export interface QueueUploaderInit {
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
 }
 
-/** What an anchor does with the lane's provisional records: it joins them, replaces them or makes them permanent. */
+/** An anchor's effect on the lane's provisional records: it joins them, replaces them or makes them permanent. */
 type AnchorMode = 'provisional' | 'replacing' | 'permanent';
 
 /**

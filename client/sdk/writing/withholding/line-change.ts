@@ -1,4 +1,4 @@
-/** What goes with an entry when a person withholds its whole line, or lets it back in. */
+/** The records that go with an entry when a person withholds its whole line, or lets it back in. */
 import { isDocument, lineTypesOf, withholdingOf } from '#client/clinical';
 import { errorFor } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
