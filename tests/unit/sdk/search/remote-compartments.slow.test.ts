@@ -38,7 +38,10 @@ it('finds all months through a node’s index with fixed-size queries, and check
 
 it('is incomplete if the node withholds tags, and rejects tags that do not exist', async () => {
   const { network } = clinic;
-  network.tampering = { tags: (found) => found.fill(0, found.length / 2) };
+  // Tags are sorted by their random values, so the node withholds by number and not by position: all but one.
+  network.tampering = {
+    tags: (bits) => bits.map((byte, i) => (i === bits.findIndex(Boolean) ? byte & -byte : 0)),
+  };
   const { found } = await search();
   expect([found.complete, found.hits.length < 24]).toEqual([false, true]);
   network.tampering = { tags: (bits) => bits.map((byte, i) => (i === 7 ? 255 : byte)) };
