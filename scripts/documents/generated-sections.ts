@@ -17,7 +17,7 @@ const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => 
   'docs/CONCEPTS.md': { rights: rightsTable },
   'docs/ERRORS.md': { codes: errorTables },
   'docs/CONFIGURATION.md': { configuration: settingTable },
-  'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },
+  'docs/reference/NODE.md': { sessions: sessionTable, sizes: sizeTable },
   'docs/SDK-REFERENCE.md': { exports: sdkReference },
 };
 /** This document is generated as a whole. */

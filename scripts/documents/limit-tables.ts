@@ -1,4 +1,4 @@
-/** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
+/** The tables of limits in docs/reference/NODE.md, with the values that the code enforces. */
 import { HOUR_MS, MINUTE_MS } from '#base';
 import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
 import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#client/clinical';

@@ -20,6 +20,7 @@ const DOCUMENTS = [
   '.',
   'client',
   'docs',
+  'docs/reference',
   'docs/security',
   'consensus',
   'consensus/ledger',

@@ -5,9 +5,9 @@ import { parseConfig } from '../../../node/config.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8');
-const text = read('docs/OPERATING.md');
+const text = read('docs/reference/NODE.md');
 
-describe('docs/OPERATING.md', () => {
+describe('the operator’s manual', () => {
   it('shows a configuration that a node accepts', () => {
     const install = read('docs/INSTALL.md');
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(install) ?? [];
