@@ -41,6 +41,11 @@ export interface LogRecord {
   readonly kitSerial: number;
   /** Whether the anchor shows that the record is listed. Parts of files are not, and look like records with few words. */
   readonly isSurelyListed: boolean;
+  /**
+   * The number of its full-length tags. A listed record has one in each of its compartments, so it is in no more
+   * than these. Absent in logs that earlier releases stored.
+   */
+  readonly slotsMax?: number;
   /** For a provisional record, the tag under which the index has it. */
   readonly tag?: Uint8Array;
 }

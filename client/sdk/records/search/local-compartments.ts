@@ -1,5 +1,5 @@
 /** Finds, from the record log on the device, the compartments in which each writer has written. */
-import { equalBytes, type CompartmentName } from '#crypto';
+import { equalBytes } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES, LIST_CATEGORIES } from '#client/clinical';
 import {
@@ -8,12 +8,12 @@ import {
   findLaneMatches,
   LISTING_KEYWORD,
   lookUpTagRows,
-  lookUpTagRowsUpTo,
   selectLaneKeys,
   type LaneMatch,
   type SearchLanes,
 } from './tag-match.ts';
 import type { TagTable } from '#node/api';
+import { LaneIndex, type LaneHistory } from './lane-index.ts';
 import { compartmentText, generationText } from './search-compartments.ts';
 import type { SearchSeed } from '../../keys/keyring/seeds.ts';
 
@@ -29,6 +29,7 @@ const RECENT_PROBES_MAX = 512;
 /** Caches the index keys of seeds and periods, which are the same for all writers. */
 class PeriodKeys {
   readonly #derived = new Map<string, SearchLanes>();
+  size = 0;
 
   of(seeds: readonly SearchSeed[], periods: readonly string[]): SearchLanes {
     const name = [...seeds.map(generationText), ...periods].join();
@@ -42,6 +43,7 @@ class PeriodKeys {
     );
     const derived = { names, keys };
     this.#derived.set(name, derived);
+    this.size += names.length;
     return derived;
   }
 }
@@ -51,28 +53,6 @@ export function periodsOf(year: number): string[] {
   if (Number.isNaN(year)) return ['all'];
   const months = Array.from({ length: 12 }, (_, i) => `${year}-${String(i + 1).padStart(2, '0')}`);
   return [String(year), ...months];
-}
-
-/** When a record was written, according to its anchor. */
-export interface WrittenRecord {
-  readonly timeMs: number;
-  /** The serial of the patient's keyring whose newest keys sealed it. */
-  readonly kitSerial: number;
-}
-
-/** The part of a lane's log that is needed to find its compartments. */
-export interface LaneHistory {
-  readonly writer: Uint8Array;
-  readonly isDevice: boolean;
-  readonly tags: TagTable;
-  readonly records: readonly WrittenRecord[];
-}
-
-interface LaneCompartments {
-  /** Each record before this sequence is either in a known compartment or not listed in any. */
-  through: number;
-  readonly names: CompartmentName[];
-  keys: Int32Array;
 }
 
 interface RecentWindow {
@@ -100,9 +80,9 @@ export class WrittenCompartments {
   readonly #seeds: readonly SearchSeed[];
   readonly #hasOnlyLabels: boolean;
   readonly #isPartial: boolean;
-  readonly #periods = new PeriodKeys();
-  readonly #written = new WeakMap<TagTable, LaneCompartments>();
-  readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
+  #periods = new PeriodKeys();
+  readonly #indexes = new WeakMap<TagTable, LaneIndex>();
+  #laneCount = 0;
   readonly #recent = new WeakMap<TagTable, RecentCompartments>();
   /**
    * For each category, the first generation whose inferred serial was confirmed by a record. Every renewal
@@ -129,16 +109,30 @@ export class WrittenCompartments {
     return this.#seeds.every(({ seed }, i) => seeds[i] !== undefined && equalBytes(seed, seeds[i].seed));
   }
 
-  of(lane: LaneHistory): SearchLanes {
-    const written = this.#written.get(lane.tags) ?? { through: 0, names: [], keys: new Int32Array(0) };
-    this.#written.set(lane.tags, written);
-    const { records, tags } = lane;
-    if (written.through === records.length) return written;
-    const open = new Set<number>();
-    for (let i = written.through; i < records.length; i++) if (records[i] !== undefined) open.add(i);
-    const known = findLaneMatches(written, tags, [[LISTING_KEYWORD]]).filter(({ sequence }) =>
-      open.has(sequence),
-    );
+  /** An upper bound on the number of remembered keys. */
+  get size(): number {
+    return this.#laneCount + this.#periods.size;
+  }
+
+  /** Drops the keys of the months that were tried. */
+  forgetGuesses(): void {
+    this.#periods = new PeriodKeys();
+  }
+
+  /** The writer's compartments, by `compartmentText`. The whole lane must have been fetched. */
+  of(lane: LaneHistory): LaneIndex {
+    const index = this.#indexes.get(lane.tags) ?? new LaneIndex();
+    this.#indexes.set(lane.tags, index);
+    const before = index.lanes.size;
+    index.update(lane, (fresh, known) => {
+      if (fresh.length > 0) this.#discover(lane, index, new Set(fresh), known);
+    });
+    this.#laneCount += index.lanes.size - before;
+    return index;
+  }
+
+  #discover(lane: LaneHistory, written: LaneIndex, open: Set<number>, known: readonly LaneMatch[]): void {
+    const { records } = lane;
     const serialOf = (sequence: number): number => records[sequence]?.kitSerial ?? 0;
     const tried = new Map<number, Set<SearchSeed>>();
     const lookInYear = (seeds: readonly SearchSeed[], year: number): void => {
@@ -153,9 +147,15 @@ export class WrittenCompartments {
       const group = sequences.flatMap((sequence) => records[sequence] ?? []);
       const found = known.filter(({ sequence }) => serialOf(sequence) === serial);
       // A record may also have a label whose lane is not known yet. That lane is in the same month as the
-      // record, so always search that month.
-      const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
-      this.#matchLane(lane, written, seeds, [...new Set(months)], open);
+      // record, so search that month too.
+      const own = new Set([
+        ...monthsAround(group, [0]),
+        ...found.map(({ compartment }) => compartment.period),
+      ]);
+      const near = monthsAround(group).filter((month) => !own.has(month));
+      for (const months of [[...own].filter((month) => month !== 'all'), ['all', ...near]])
+        if (sequences.some((sequence) => written.slotsLeft.has(sequence)))
+          this.#matchLane(lane, written, seeds, months, open);
       for (const { sequence } of found) open.delete(sequence);
       // Devices of releases up to 0.3.0 can seal under an older generation than their anchors name.
       const older = lane.isDevice ? this.#seeds.filter((seed) => (seed.serial ?? serial) < serial) : [];
@@ -168,24 +168,6 @@ export class WrittenCompartments {
       }
     }
     this.#matchOtherGenerations(lane, open, lookInYear);
-    written.through = records.length;
-    return written;
-  }
-
-  /**
-   * The sequences of the records that are not listed under any of the seeds. The whole lane must have been
-   * fetched.
-   */
-  unlisted(lane: LaneHistory): readonly number[] {
-    const { records, tags } = lane;
-    const known = this.#unlisted.get(tags);
-    if (known?.through === records.length) return known.sequences;
-    const listed = new Set(
-      findLaneMatches(this.of(lane), tags, [[LISTING_KEYWORD]]).map(({ sequence }) => sequence),
-    );
-    const sequences = records.flatMap((_, sequence) => (listed.has(sequence) ? [] : [sequence]));
-    this.#unlisted.set(tags, { through: records.length, sequences });
-    return sequences;
   }
 
   /**
@@ -208,9 +190,7 @@ export class WrittenCompartments {
     if (positions === 0) return { matches: [], isWhole };
     // Probing `positions` positions is enough, because a keyword's position never exceeds that of its
     // record's listing tag.
-    const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
-      lookUpTagRowsUpTo(keywordKeys, tags, positions);
-    const matches = findLaneMatches(recent, lane.tags, terms, look).filter(
+    const matches = findLaneMatches(recent, lane.tags, terms, positions).filter(
       ({ sequence }) => sequence >= first,
     );
     return { matches, isWhole };
@@ -295,12 +275,13 @@ export class WrittenCompartments {
 
   #matchLane(
     { writer, tags, records }: LaneHistory,
-    written: LaneCompartments,
+    written: LaneIndex,
     seeds: readonly SearchSeed[],
     periods: readonly string[],
     open: Set<number>,
     keyword = LISTING_KEYWORD,
   ): void {
+    if (periods.length === 0) return;
     const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
     const keys = laneIndexKeysOf(indexKeys, writer);
     const rows = lookUpTagRows(keywordKeysOf(keys, keyword), tags);
@@ -310,23 +291,18 @@ export class WrittenCompartments {
     const listed = new Set([...rows.values()].flat());
     for (const sequence of [...lookUpTagRows(markers, tags).values()].flat())
       if (!listed.has(sequence)) open.delete(sequence);
-    const isKnown = new Set(written.names.map(compartmentText));
-    const fresh = [...rows.keys()].filter((lane) => {
+    for (const [lane, row] of rows) {
       const seed = seeds[Math.floor(lane / periods.length)];
-      for (const sequence of rows.get(lane) ?? []) {
+      for (const sequence of row) {
         // A record that is found under a label is also in a category, and its hit should name that category.
         if (seed && (RECORD_CATEGORIES.has(seed.category) || this.#hasOnlyLabels)) open.delete(sequence);
         if (seed && seed.serial === records[sequence]?.kitSerial) this.#noteSteady(seed);
       }
       const name = names[lane];
-      return name !== undefined && !isKnown.has(compartmentText(name));
-    });
-    if (fresh.length === 0) return;
-    written.names.push(...fresh.flatMap((lane) => names[lane] ?? []));
-    const all = new Int32Array(written.keys.length + fresh.length * LANE_KEY_WORDS);
-    all.set(written.keys);
-    all.set(selectLaneKeys(keys, fresh), written.keys.length);
-    written.keys = all;
+      if (name === undefined) continue;
+      const key = selectLaneKeys(keys, [lane]);
+      written.add(compartmentText(name), { name, key, tags, listed: keyword === LISTING_KEYWORD ? row : [] });
+    }
   }
 
   /**
@@ -343,10 +319,10 @@ export class WrittenCompartments {
 export const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
 /** The months in which the records were anchored, the adjacent months, and `all` for undated records. */
-function monthsAround(records: readonly { readonly timeMs: number }[]): string[] {
+function monthsAround(records: readonly { readonly timeMs: number }[], offsets = [-1, 0, 1]): string[] {
   const months = records.flatMap(({ timeMs }) => {
     const [year, month] = [new Date(timeMs).getUTCFullYear(), new Date(timeMs).getUTCMonth()];
-    return [-1, 0, 1].map((apart) => new Date(Date.UTC(year, month + apart)).toISOString().slice(0, 7));
+    return offsets.map((apart) => new Date(Date.UTC(year, month + apart)).toISOString().slice(0, 7));
   });
   return ['all', ...new Set(months.toSorted())];
 }

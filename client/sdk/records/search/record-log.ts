@@ -234,6 +234,7 @@ export class PatientLogCache {
       timeMs,
       kitSerial,
       isSurelyListed: record.tags.length > TAG_PADDING,
+      slotsMax: record.tags.filter(isWholeTag).length,
       ...(provisional ? wholeTagOf(record) : {}),
     }));
     lane.take(
@@ -246,8 +247,10 @@ export class PatientLogCache {
   }
 }
 
+const isWholeTag = ({ length }: Uint8Array): boolean => length === SEARCH_TAG_BYTES;
+
 function wholeTagOf({ tags }: AnchoredRecord): Pick<LogRecord, 'tag'> {
-  const tag = tags.find(({ length }) => length === SEARCH_TAG_BYTES);
+  const tag = tags.find(isWholeTag);
   return tag === undefined ? {} : { tag };
 }
 

@@ -104,6 +104,11 @@ export interface SearchInit {
   /** For a delegate: whether a record in the log may be in a compartment that the grant does not include. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
   /**
+   * For a delegate: the patient's first committed generation. From there on, an anchor names the generation of its records.
+   * @internal
+   */
+  readonly firstCommitted?: number | undefined;
+  /**
    * Keywords that must all match. Text is split by `searchTermsOf`. `*` lists everything, and `8867-4>=100`
    * is a range.
    */
@@ -146,6 +151,7 @@ export interface SearchTask extends Pick<
   | 'isFiledNow'
   | 'matching'
 > {
+  readonly firstCommitted?: number | undefined;
   readonly sinceMs?: number;
   /** A term matches if any of its keywords does. */
   readonly terms: readonly (readonly string[])[];

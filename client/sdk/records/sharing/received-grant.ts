@@ -2,6 +2,7 @@
 import { checkRekey, equalBytes, openTerms, toHex, type CompartmentName, type GrantTerms } from '#crypto';
 import {
   nextExtensionOf,
+  readGenerations,
   readGrant,
   readKitSerial,
   readKitSince,
@@ -10,6 +11,7 @@ import {
   readSignKeysAt,
   STATE,
   stateKeys,
+  type Get,
   type Grant,
   type RunningGrant,
 } from '#consensus/ledger';
@@ -37,10 +39,18 @@ export interface ReceivedGrant extends GrantPart {
   readonly isRunning: boolean;
 }
 
+interface SearchableGrant extends ReceivedGrant {
+  readonly mayMissRecords: () => Promise<boolean>;
+  /** See `SearchInit.firstCommitted`. */
+  readonly firstCommitted: number | undefined;
+}
+
 export class ReceivedGrants {
   readonly #connection: Connection;
   /** Opened grants and extensions, by id (hex). Their terms never change. */
   readonly #opened = new Map<string, GrantPart>();
+  /** By patient (hex). It never changes once it is set, and a search without it is only slower. */
+  readonly #firstCommitted = new Map<string, number>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -52,10 +62,7 @@ export class ReceivedGrants {
   }
 
   /** Like `open`, and also checks whether its categories and months may have records that it cannot open. */
-  async openToSearch(
-    id: Uint8Array,
-    options: CallOptions,
-  ): Promise<ReceivedGrant & { mayMissRecords: () => Promise<boolean> }> {
+  async openToSearch(id: Uint8Array, options: CallOptions): Promise<SearchableGrant> {
     const { received, running, isWhole } = await this.#open(id, options);
     const mayMissRecords = async (): Promise<boolean> => {
       const lacksKeys = received.parts.some(({ terms }) => terms.keywords.includes(LACKS_KEYS));
@@ -69,7 +76,11 @@ export class ReceivedGrants {
         (await isWrittenSince(this.#connection, received.grant.patient, since, options))
       );
     };
-    return { ...received, mayMissRecords };
+    return {
+      ...received,
+      mayMissRecords,
+      firstCommitted: this.#firstCommitted.get(toHex(received.grant.patient)),
+    };
   }
 
   /** Whether a device may have filled a compartment that the grant omitted as empty. */
@@ -144,12 +155,22 @@ export class ReceivedGrants {
   }
 
   async #part(grant: Grant, options: CallOptions): Promise<GrantPart> {
-    const name = toHex(grant.id);
-    const part = this.#opened.get(name) ?? {
-      grant,
-      terms: await openGrantTerms(this.#connection, grant, options),
-    };
-    this.#opened.set(name, part);
+    const known = this.#opened.get(toHex(grant.id));
+    if (known) return known;
+    const { issuer, patient } = grant;
+    const { get } = await this.#connection.state.read(
+      [
+        stateKeys.person(issuer),
+        stateKeys.keyHistory(issuer),
+        stateKeys.person(patient),
+        stateKeys.generations(patient),
+      ],
+      options,
+    );
+    const part = { grant, terms: await openGrantTerms(this.#connection, grant, get, options) };
+    const generations = readGenerations(get, patient);
+    if (generations) this.#firstCommitted.set(toHex(patient), generations.firstSerial);
+    this.#opened.set(toHex(grant.id), part);
     return part;
   }
 }
@@ -180,16 +201,14 @@ function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound
 
 /** Fetches, decrypts and verifies the terms of a grant to the caller; see `Sharing.open`. */
 async function openGrantTerms(
-  connection: Connection,
+  { backend, keys, blocks }: Connection,
   grant: Grant,
+  get: Get,
   options: CallOptions,
 ): Promise<GrantTerms> {
-  const { backend, keys, blocks, state } = connection;
-  const issuerKeys = [stateKeys.person(grant.issuer), stateKeys.keyHistory(grant.issuer)];
-  const proven = await state.read([...issuerKeys, stateKeys.person(grant.patient)], options);
-  if (readPerson(proven.get, grant.patient)?.status === 'revoked') throw errorFor('account-erased');
+  if (readPerson(get, grant.patient)?.status === 'revoked') throw errorFor('account-erased');
   // The issuer's keys may have changed since, so use those that were valid in the grant's block.
-  const signKeys = readSignKeysAt(proven.get, grant.issuer, grant.height);
+  const signKeys = readSignKeysAt(get, grant.issuer, grant.height);
   if (signKeys.length === 0) throw new ClientError('not-found', { what: 'issuer' });
   const box = await blocks.get(grant.terms, options);
   let terms: ReturnType<typeof openTerms>;

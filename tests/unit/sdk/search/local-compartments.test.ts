@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { deriveCompartment, keywordKey, laneIndexKey, nobleBackend, searchTag, sha256, utf8 } from '#crypto';
 import { wordsOf } from '#crypto/words';
 import { TagTable } from '../../../../node/api/formats/tag-table.ts';
-import { findLaneMatches } from '../../../../client/sdk/records/search/tag-match.ts';
 import { WrittenCompartments } from '../../../../client/sdk/records/search/local-compartments.ts';
 
 const WRITER = sha256(utf8('writer'));
@@ -63,8 +62,10 @@ describe('records in a category that the first release skipped in some key renew
         tags.add(wordsOf(searchTag(keywordKey(laneIndexKey(ix, WRITER), '*'), n)), 0, sequence);
       }
       const written = records.map(({ kitSerial }) => ({ kitSerial, timeMs: WRITTEN_MS }));
-      const lanes = new WrittenCompartments(seeds).of({ writer: WRITER, tags, records: written });
-      const found = findLaneMatches(lanes, tags, [['*']]).toSorted((a, b) => a.sequence - b.sequence);
+      const lane = { writer: WRITER, isDevice: false, tags, records: written };
+      const found = [...new WrittenCompartments(seeds).of(lane).lanes.values()]
+        .flatMap(({ name, listed }) => listed.map((sequence) => ({ compartment: name, sequence })))
+        .toSorted((a, b) => a.sequence - b.sequence);
       expect(found.map(({ sequence }) => sequence)).toEqual([0, 1, 2, 3]);
       expect(found.map(({ compartment }) => compartment.period)).toEqual(records.map(({ period }) => period));
     },

@@ -1,0 +1,123 @@
+/**
+ * The search keys and answers that a connection remembers. All of it follows from the keys and the verified log, which every
+ * search brings up to date first, so forgetting any of it costs only time. A restart of the network replaces the connection.
+ */
+import { toHex } from '#crypto';
+import type { Connection } from '../../network/connection.ts';
+import { Answers } from './answers.ts';
+import { WrittenCompartments } from './local-compartments.ts';
+import { NamedCompartments } from './named-compartments.ts';
+import type { PatientLog } from './patient-log.ts';
+import { generationText } from './search-compartments.ts';
+import type { SearchTask } from './search.ts';
+
+/** Maximum number of remembered keys and answers, over all charts. Each takes at most about 300 bytes. */
+export const REMEMBERED_MAX = 200_000;
+
+/** The memory for one patient and one set of seeds, which is empty for a delegate. */
+export class ChartMemory {
+  readonly written: WrittenCompartments;
+  readonly answers = new Answers();
+  named = new NamedCompartments();
+  #erasures = 0;
+
+  constructor(written: WrittenCompartments) {
+    this.written = written;
+  }
+
+  get size(): number {
+    return 1 + this.written.size + this.named.size + this.answers.size;
+  }
+
+  /** Drops the answers after an erasure, because they say which words the erased record had. */
+  follow({ erased }: PatientLog): void {
+    if (erased.length !== this.#erasures) this.answers.clear();
+    this.#erasures = erased.length;
+  }
+
+  /** Keeps only the compartments that have records, which are in proportion to the log. */
+  shrink(): void {
+    this.written.forgetGuesses();
+    this.answers.clear();
+    this.named = new NamedCompartments();
+  }
+}
+
+interface Entry {
+  readonly memory: ChartMemory;
+  readonly patient: string;
+  /** Whether it was built for all the searcher's seeds. */
+  readonly isWhole: boolean;
+  /** The size after the last search. */
+  size: number;
+}
+
+const memories = new WeakMap<Connection, SearchMemory>();
+
+export function searchMemoryFor(connection: Connection): SearchMemory {
+  const known = memories.get(connection) ?? new SearchMemory();
+  memories.set(connection, known);
+  return known;
+}
+
+export class SearchMemory {
+  readonly #sizeMax: number;
+  /** Least recently used first. */
+  readonly #entries = new Map<string, Entry>();
+  #size = 0;
+
+  constructor(sizeMax = REMEMBERED_MAX) {
+    this.#sizeMax = sizeMax;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Runs one look at a log with the memory for the task's keys, and then enforces the bound. */
+  use<T>(task: Pick<SearchTask, 'seeds' | 'held'>, log: PatientLog, look: (memory: ChartMemory) => T): T {
+    const { seeds = [], held = seeds } = task;
+    const [patient, isWhole] = [toHex(log.patient), task.held !== undefined];
+    const name = [patient, ...held.map((seed) => `${generationText(seed)}.${seed.serial}`)].join('/');
+    let entry = this.#entries.get(name);
+    if (!entry?.memory.written.isFor(held)) {
+      // The patient's keys have changed.
+      if (isWhole) this.#drop((one) => one.patient === patient && one.isWhole);
+      entry = { memory: new ChartMemory(new WrittenCompartments(held, !isWhole)), patient, isWhole, size: 0 };
+    }
+    this.#delete(name);
+    const { memory } = entry;
+    memory.follow(log);
+    const result = look(memory);
+    // An erased patient has no lanes left.
+    if (log.lanes.size === 0) this.forget(log.patient);
+    else this.#keep(name, entry);
+    return result;
+  }
+
+  /** Forgets one patient, or else all. */
+  forget(patient?: Uint8Array): void {
+    const name = patient && toHex(patient);
+    this.#drop((one) => one.patient === (name ?? one.patient));
+  }
+
+  #keep(name: string, entry: Entry): void {
+    if (entry.memory.size > this.#sizeMax) entry.memory.shrink();
+    entry.size = entry.memory.size;
+    for (const oldest of this.#entries.keys()) {
+      if (this.#size + entry.size <= this.#sizeMax) break;
+      this.#delete(oldest);
+    }
+    this.#entries.set(name, entry);
+    this.#size += entry.size;
+  }
+
+  #drop(isUnwanted: (entry: Entry) => boolean): void {
+    for (const [name, entry] of this.#entries) if (isUnwanted(entry)) this.#delete(name);
+  }
+
+  #delete(name: string): void {
+    this.#size -= this.#entries.get(name)?.size ?? 0;
+    this.#entries.delete(name);
+  }
+}
