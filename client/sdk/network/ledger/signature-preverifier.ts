@@ -7,6 +7,8 @@ import { goodSignatures, type SignatureCheck } from '#crypto/words';
  * before its head is verified.
  */
 const REMEMBERED_MAX = 65_536;
+/** A verified message is remembered only if it is a digest, since a longer one may be plaintext. */
+const DIGEST_BYTES = 32;
 
 /**
  * Verifies signatures ahead of time with the platform's implementation, because in JavaScript each costs a
@@ -17,7 +19,7 @@ export class SignaturePreverifier {
   readonly backend: Backend;
   /** False for a backend whose own verification is fast. */
   readonly isEnabled: boolean;
-  /** Cache keys of valid signatures, the newest last. */
+  /** Cache keys of valid signatures, the newest last. A receipt, for one, checks the proxies' answers again. */
   readonly #valid = new BoundedSet<string>(REMEMBERED_MAX);
 
   constructor(backend: Backend) {
@@ -27,9 +29,14 @@ export class SignaturePreverifier {
       ...backend,
       signatures: {
         ...signatures,
-        verify: (signature, message, publicKey) =>
-          (this.isEnabled && this.#valid.has(cacheKey({ signature, message, publicKey }))) ||
-          signatures.verify(signature, message, publicKey),
+        verify: (signature, message, publicKey) => {
+          if (!this.isEnabled) return signatures.verify(signature, message, publicKey);
+          const name = cacheKey({ signature, message, publicKey });
+          if (this.#valid.has(name)) return true;
+          const isValid = signatures.verify(signature, message, publicKey);
+          if (isValid && message.length === DIGEST_BYTES) this.#valid.add(name);
+          return isValid;
+        },
       },
     };
   }
@@ -38,7 +45,8 @@ export class SignaturePreverifier {
     if (!this.isEnabled) return;
     const open = new Map(checks.map((check) => [cacheKey(check), check]));
     for (const name of open.keys()) if (this.#valid.has(name)) open.delete(name);
-    for (const one of await goodSignatures([...open.values()])) this.#valid.add(cacheKey(one));
+    const good = new Set(await goodSignatures([...open.values()]));
+    for (const [name, check] of open) if (good.has(check)) this.#valid.add(name);
   }
 }
 
