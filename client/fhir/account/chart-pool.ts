@@ -52,10 +52,14 @@ export class ChartPool {
     if (this.#withKeys.size > (this.#init.patientsMax ?? Number.POSITIVE_INFINITY)) this.drop(oldest);
   }
 
-  /** Evicts the records of all other patients. */
+  /** Evicts the records and searches of all other patients. */
   keepOnly(patients: readonly string[]): void {
     const kept = new Set(patients);
-    for (const patient of this.#charts.keys()) if (!kept.has(patient)) this.#charts.delete(patient);
+    for (const patient of this.#withKeys) {
+      if (kept.has(patient)) continue;
+      this.#charts.delete(patient);
+      this.#client.records.forgetSearches(fromHex(patient));
+    }
   }
 
   /** Forgets a patient's records and keys. */

@@ -1,14 +1,14 @@
 /** Chooses the compartments in which a search looks for each writer's records. */
-import type { CompartmentName } from '#crypto';
+import { toHex, type CompartmentName } from '#crypto';
 import type { CompartmentLane, LaneHistory } from './lane-index.ts';
 import { RECORD_CATEGORIES } from './local-compartments.ts';
 import { NamedScope, searchLanesOf, type GenerationGuess } from './named-compartments.ts';
 import { compartmentText, generationText } from './search-compartments.ts';
 import type { ChartMemory } from './search-memory.ts';
-import type { SearchTask } from './search.ts';
+import type { SearchCompartment, SearchTask } from './search.ts';
 import type { SearchLanes } from './tag-match.ts';
 
-type Task = Pick<SearchTask, 'compartments' | 'seeds' | 'held' | 'firstCommitted'>;
+type Task = Pick<SearchTask, 'compartments' | 'seeds' | 'held' | 'share'>;
 
 const everyGeneration: GenerationGuess = () => undefined;
 const anchored: GenerationGuess = (records) => records.map(({ kitSerial }) => kitSerial);
@@ -18,19 +18,19 @@ const anchoredOrBefore: GenerationGuess = (records) =>
 
 export class LaneChoice {
   readonly #task: Task;
-  readonly #wanted: ReadonlySet<string>;
+  /** The position of each of the task's compartments or seeds, by its text. */
+  readonly #ranks: ReadonlyMap<string, number>;
   #scope: NamedScope | undefined;
 
   constructor(task: Task) {
     const { compartments, seeds = [] } = (this.#task = task);
-    this.#wanted = new Set(
-      compartments?.map(({ name }) => compartmentText(name)) ?? seeds.map(generationText),
-    );
+    const texts = compartments?.map(({ name }) => compartmentText(name)) ?? seeds.map(generationText);
+    this.#ranks = new Map(texts.map((text, i) => [text, i]));
   }
 
-  /** Whether the task searches this compartment. */
-  has(name: CompartmentName): boolean {
-    return this.#wanted.has(this.#task.compartments ? compartmentText(name) : generationText(name));
+  /** The position at which the task names a compartment or its seed. Undefined if it does not search it. */
+  rankOf(name: CompartmentName): number | undefined {
+    return this.#ranks.get(this.#task.compartments ? compartmentText(name) : generationText(name));
   }
 
   inWholeLane(lane: LaneHistory, { written, named }: ChartMemory): CompartmentLane[] {
@@ -43,7 +43,7 @@ export class LaneChoice {
       );
     const { lanes, unlisted, slotsLeft } = written.of(lane);
     if (compartments === undefined || slotsLeft.size === 0)
-      return [...lanes.values()].filter(({ name }) => this.has(name));
+      return [...lanes.values()].filter(({ name }) => this.rankOf(name) !== undefined);
     // A record may be in further months. If it was found, so was its generation, since it has only one.
     const found: GenerationGuess = () => [...lanes.values()].map(({ name }) => name.generation);
     return named.of(lane, this.#named(), [unlisted.size === 0 ? found : everyGeneration]);
@@ -65,12 +65,16 @@ export class LaneChoice {
 
   #named(): NamedScope {
     if (this.#scope) return this.#scope;
-    const { compartments = [], held = [], firstCommitted = Number.POSITIVE_INFINITY } = this.#task;
+    const { compartments = [], held = [], share } = this.#task;
+    const firstCommitted = share?.firstCommitted ?? Number.POSITIVE_INFINITY;
     const committed = new Set(held.filter(({ isCommitted }) => isCommitted).map(generationText));
     // Labels count their own generations.
     const isCommitted = (name: CompartmentName): boolean =>
       committed.has(generationText(name)) ||
       (name.generation >= firstCommitted && RECORD_CATEGORIES.has(name.category));
-    return (this.#scope = new NamedScope(compartments, isCommitted));
+    // The held seeds determine the key of a name. Without them, two searches may give one name to different keys.
+    const idOf = (one: SearchCompartment): string =>
+      compartmentText(one.name) + (held.length > 0 ? '' : `/${toHex(one.ix)}`);
+    return (this.#scope = new NamedScope(compartments, idOf, isCommitted));
   }
 }

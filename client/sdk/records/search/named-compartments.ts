@@ -1,15 +1,14 @@
 /** Finds the writers' lanes in compartments that a search names, for a reader who may have no seeds. */
-import { concatBytes, toHex, type CompartmentName } from '#crypto';
+import { concatBytes, type CompartmentName } from '#crypto';
 import { keywordKeysOf, laneIndexKeysOf, wordsOf } from '#crypto/words';
 import type { TagTable } from '#node/api';
 import { LaneIndex, type CompartmentLane, type LaneHistory } from './lane-index.ts';
-import { compartmentText } from './search-compartments.ts';
 import type { SearchCompartment } from './search.ts';
 import { LISTING_KEYWORD, lookUpTagRows, selectLaneKeys, type SearchLanes } from './tag-match.ts';
 
-/** A compartment with an id that covers its key, because two grants may give one name to different keys. */
-interface Candidate extends SearchCompartment {
+interface Candidate {
   readonly id: string;
+  readonly compartment: SearchCompartment;
 }
 
 /** The compartments of one search, grouped by committed generation. */
@@ -18,14 +17,17 @@ export class NamedScope {
   readonly #ids: ReadonlySet<string>;
   readonly #groups: ReadonlyMap<number | undefined, readonly Candidate[]>;
 
-  constructor(compartments: readonly SearchCompartment[], isCommitted: (name: CompartmentName) => boolean) {
-    this.#all = compartments.map(({ name, ix }) => ({
-      name,
-      ix,
-      id: `${compartmentText(name)}/${toHex(ix)}`,
-    }));
+  /** @param idOf must differ for different keys, among all searches that share a `NamedCompartments` */
+  constructor(
+    compartments: readonly SearchCompartment[],
+    idOf: (compartment: SearchCompartment) => string,
+    isCommitted: (name: CompartmentName) => boolean,
+  ) {
+    this.#all = compartments.map((compartment) => ({ id: idOf(compartment), compartment }));
     this.#ids = new Set(this.#all.map(({ id }) => id));
-    this.#groups = Map.groupBy(this.#all, ({ name }) => (isCommitted(name) ? name.generation : undefined));
+    this.#groups = Map.groupBy(this.#all, ({ compartment: { name } }) =>
+      isCommitted(name) ? name.generation : undefined,
+    );
   }
 
   has(id: string): boolean {
@@ -42,12 +44,9 @@ export class NamedScope {
 /** Given the records that may be in further compartments, the generations to try. Undefined stands for all. */
 export type GenerationGuess = (records: LaneHistory['records']) => readonly number[] | undefined;
 
-export const searchLanesOf = (
-  writer: Uint8Array,
-  compartments: readonly SearchCompartment[],
-): SearchLanes => ({
-  names: compartments.map(({ name }) => name),
-  keys: laneIndexKeysOf(wordsOf(concatBytes(...compartments.map(({ ix }) => ix))), writer),
+export const searchLanesOf = (writer: Uint8Array, candidates: readonly Candidate[]): SearchLanes => ({
+  names: candidates.map(({ compartment }) => compartment.name),
+  keys: laneIndexKeysOf(wordsOf(concatBytes(...candidates.map(({ compartment }) => compartment.ix))), writer),
 });
 
 /** Probes each compartment once for each writer, and stops when all slots of the writer's records are found. */
@@ -79,7 +78,13 @@ export class NamedCompartments {
     if (untried.length === 0) return;
     const { keys } = searchLanesOf(writer, untried);
     const rows = lookUpTagRows(keywordKeysOf(keys, LISTING_KEYWORD), tags);
-    for (const [i, { id, name }] of untried.entries())
+    for (const [
+      i,
+      {
+        id,
+        compartment: { name },
+      },
+    ] of untried.entries())
       index.add(id, { name, key: selectLaneKeys(keys, [i]), tags, listed: rows.get(i) ?? [] });
     this.size += untried.length;
   }

@@ -19,6 +19,11 @@ import { LogStore } from './log-store.ts';
 import { PatientLog } from './patient-log.ts';
 import { LogBatcher } from './log-batcher.ts';
 
+/** The logs of one connection take about this many kilobytes at most. The least recently read are dropped. */
+const KILOBYTES_MAX = 200_000;
+/** A record with its tags takes about one kilobyte, and the smallest table of tags twelve. */
+const kilobytesOf = (log: PatientLog): number => 1 + log.size + 12 * log.lanes.size;
+
 interface LogCacheEntry {
   readonly log: PatientLog;
   /** Lanes are counted one call at a time, because an older count would overwrite a newer one. */
@@ -27,6 +32,8 @@ interface LogCacheEntry {
   next: { sinceMs: number; readonly done: Promise<void> } | undefined;
   /** The request for anchors that is in flight. */
   answer: Promise<void> | undefined;
+  /** The log's size when it was last used. */
+  kilobytes: number;
 }
 
 /** One cache for each connection, so that all of a person's calls share the fetched anchors. */
@@ -48,12 +55,16 @@ export const isLogUnavailable = (error: unknown): boolean =>
  */
 export class PatientLogCache {
   readonly #connection: Connection;
+  /** Least recently used first. */
   readonly #readings = new Map<string, LogCacheEntry>();
   readonly #batcher: LogBatcher;
   readonly #counter: LaneCounter;
   readonly #store: LogStore;
+  readonly #kilobytesMax: number;
+  #kilobytes = 0;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, kilobytesMax = KILOBYTES_MAX) {
+    this.#kilobytesMax = kilobytesMax;
     this.#connection = connection;
     this.#batcher = new LogBatcher(connection.api);
     this.#counter = new LaneCounter(connection.state);
@@ -79,6 +90,7 @@ export class PatientLogCache {
     while (isMissing(lanes(), reach) || log.erasures.missing().length > 0)
       await this.#fetch(reading, lanes(), reach, options);
     void this.#store.save(log);
+    this.#noteUse(reading);
     return look(log);
   }
 
@@ -107,6 +119,7 @@ export class PatientLogCache {
       return done;
     };
     while (!(await isDone(join(), options)));
+    this.#noteUse(reading);
   }
 
   /**
@@ -125,6 +138,7 @@ export class PatientLogCache {
     const from = isLong ? Math.min(lane.provisionalFrom ?? lane.length, await firstOf()) : 0;
     const reach = { ...WHOLE_LOG, from };
     while (isMissing([lane], reach)) await this.#fetch(reading, [lane], reach, options);
+    this.#noteUse(reading);
     return lane;
   }
 
@@ -134,7 +148,23 @@ export class PatientLogCache {
   }
 
   forget(patient: Uint8Array): void {
-    this.#readings.delete(toHex(patient));
+    const name = toHex(patient);
+    this.#kilobytes -= this.#readings.get(name)?.kilobytes ?? 0;
+    this.#readings.delete(name);
+  }
+
+  /** Makes a log the most recently used, and drops others if all are too large. A call that is reading one keeps it. */
+  #noteUse(reading: LogCacheEntry): void {
+    const { log } = reading;
+    if (this.peek(log.patient) !== log) return;
+    this.forget(log.patient);
+    reading.kilobytes = kilobytesOf(log);
+    for (const oldest of this.#readings.values()) {
+      if (this.#kilobytes + reading.kilobytes <= this.#kilobytesMax) break;
+      this.forget(oldest.log.patient);
+    }
+    this.#readings.set(toHex(log.patient), reading);
+    this.#kilobytes += reading.kilobytes;
   }
 
   #readingOf(patient: Uint8Array): LogCacheEntry {
@@ -145,6 +175,7 @@ export class PatientLogCache {
       counts: new SerialQueue(),
       next: undefined,
       answer: undefined,
+      kilobytes: 0,
     };
     this.#readings.set(name, reading);
     return reading;

@@ -4,6 +4,7 @@
  */
 import { toHex } from '#crypto';
 import type { Connection } from '../../network/connection.ts';
+import type { SearchSeed } from '../../keys/keyring/seeds.ts';
 import { Answers } from './answers.ts';
 import { WrittenCompartments } from './local-compartments.ts';
 import { NamedCompartments } from './named-compartments.ts';
@@ -14,7 +15,7 @@ import type { SearchTask } from './search.ts';
 /** Maximum number of remembered keys and answers, over all charts. Each takes at most about 300 bytes. */
 export const REMEMBERED_MAX = 200_000;
 
-/** The memory for one patient and one set of seeds, which is empty for a delegate. */
+/** The memory for one patient and one set of seeds, or for one grant. */
 export class ChartMemory {
   readonly written: WrittenCompartments;
   readonly answers = new Answers();
@@ -46,11 +47,13 @@ export class ChartMemory {
 interface Entry {
   readonly memory: ChartMemory;
   readonly patient: string;
-  /** Whether it was built for all the searcher's seeds. */
-  readonly isWhole: boolean;
+  /** The newest serial of its seeds; undefined without seeds. */
+  readonly serial: number | undefined;
   /** The size after the last search. */
   size: number;
 }
+
+const seedText = (seed: SearchSeed): string => `${generationText(seed)}.${seed.serial}`;
 
 const memories = new WeakMap<Connection, SearchMemory>();
 
@@ -75,15 +78,22 @@ export class SearchMemory {
   }
 
   /** Runs one look at a log with the memory for the task's keys, and then enforces the bound. */
-  use<T>(task: Pick<SearchTask, 'seeds' | 'held'>, log: PatientLog, look: (memory: ChartMemory) => T): T {
-    const { seeds = [], held = seeds } = task;
-    const [patient, isWhole] = [toHex(log.patient), task.held !== undefined];
-    const name = [patient, ...held.map((seed) => `${generationText(seed)}.${seed.serial}`)].join('/');
+  use<T>(
+    task: Pick<SearchTask, 'seeds' | 'held' | 'share'>,
+    log: PatientLog,
+    look: (memory: ChartMemory) => T,
+  ): T {
+    const { seeds = [], held = seeds, share } = task;
+    const patient = toHex(log.patient);
+    // A grant's id is a hash, and so differs from every patient's.
+    const name = share ? toHex(share.grant) : [patient, ...held.map(seedText)].join('/');
     let entry = this.#entries.get(name);
     if (!entry?.memory.written.isFor(held)) {
-      // The patient's keys have changed.
-      if (isWhole) this.#drop((one) => one.patient === patient && one.isWhole);
-      entry = { memory: new ChartMemory(new WrittenCompartments(held, !isWhole)), patient, isWhole, size: 0 };
+      const serial = held.length === 0 ? undefined : Math.max(...held.map((seed) => seed.serial ?? 0));
+      // A renewal of the keys ends the use of what was remembered under the earlier ones.
+      this.#drop((one) => one.patient === patient && (one.serial ?? Infinity) < (serial ?? 0));
+      const written = new WrittenCompartments(held, task.held === undefined);
+      entry = { memory: new ChartMemory(written), patient, serial, size: 0 };
     }
     this.#delete(name);
     const { memory } = entry;
@@ -91,7 +101,7 @@ export class SearchMemory {
     const result = look(memory);
     // An erased patient has no lanes left.
     if (log.lanes.size === 0) this.forget(log.patient);
-    else this.#keep(name, entry);
+    else if (!share?.isOver) this.#keep(name, entry);
     return result;
   }
 
@@ -99,6 +109,10 @@ export class SearchMemory {
   forget(patient?: Uint8Array): void {
     const name = patient && toHex(patient);
     this.#drop((one) => one.patient === (name ?? one.patient));
+  }
+
+  forgetGrant(grant: Uint8Array): void {
+    this.#delete(toHex(grant));
   }
 
   #keep(name: string, entry: Entry): void {

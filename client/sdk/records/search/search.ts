@@ -86,6 +86,15 @@ export interface SearchResult {
 /** The part of a compartment that a search needs. */
 export type SearchCompartment = Pick<DelegateCompartment, 'name' | 'ix'>;
 
+/** The grant whose compartments a delegate searches. */
+export interface SearchedShare {
+  readonly grant: Uint8Array;
+  /** Whether it is revoked or has expired. Nothing is then remembered for it. */
+  readonly isOver: boolean;
+  /** The patient's first committed generation. From there on, an anchor names the generation of its records. */
+  readonly firstCommitted: number | undefined;
+}
+
 export interface SearchInit {
   readonly patient: Uint8Array;
   /**
@@ -103,11 +112,8 @@ export interface SearchInit {
   readonly completeFromHeight?: number;
   /** For a delegate: whether a record in the log may be in a compartment that the grant does not include. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
-  /**
-   * For a delegate: the patient's first committed generation. From there on, an anchor names the generation of its records.
-   * @internal
-   */
-  readonly firstCommitted?: number | undefined;
+  /** For a delegate. @internal */
+  readonly share?: SearchedShare;
   /**
    * Keywords that must all match. Text is split by `searchTermsOf`. `*` lists everything, and `8867-4>=100`
    * is a range.
@@ -151,7 +157,7 @@ export interface SearchTask extends Pick<
   | 'isFiledNow'
   | 'matching'
 > {
-  readonly firstCommitted?: number | undefined;
+  readonly share?: SearchedShare;
   readonly sinceMs?: number;
   /** A term matches if any of its keywords does. */
   readonly terms: readonly (readonly string[])[];
@@ -176,7 +182,8 @@ export async function search(
   const task = { ...init, terms: parseTerms(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
   const found = await searchFor(connection, task, options);
   const { erased } = connection;
-  const hits = found.hits.filter(({ recordId }) => erased.has(toHex(recordId)) === (init.isErased === true));
+  const isErased = ({ recordId }: Hit): boolean => erased.size > 0 && erased.has(toHex(recordId));
+  const hits = found.hits.filter((hit) => isErased(hit) === (init.isErased === true));
   if (init.isErased) return { ...found, hits };
   const isLocal = (task.matching ?? connection.matching) === 'device';
   const log = isLocal ? patientLogCacheFor(connection).peek(init.patient) : undefined;

@@ -4,17 +4,19 @@
  * an erasure, so readers who create the parts of one grant at different times, with or without a log, get the
  * same result.
  */
-import { concatBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
+import { concatBytes, keywordKey, laneIndexKey, searchTag } from '#crypto';
 import { keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf, wordsOf } from '#crypto/words';
 import { readWriters, stateKeys } from '#consensus/ledger';
 import { LIST_CATEGORIES } from '#client/clinical';
-import type { TagTable } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import type { LaneHistory, LaneIndex } from '../search/lane-index.ts';
 import { RECORD_CATEGORIES } from '../search/local-compartments.ts';
+import type { PatientLog } from '../search/patient-log.ts';
 import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
-import { searchSeedsFor } from '../search/search-compartments.ts';
-import { search, type SearchCompartment } from '../search/search.ts';
+import { compartmentText, searchSeedsFor } from '../search/search-compartments.ts';
+import { searchMemoryFor } from '../search/search-memory.ts';
+import type { SearchCompartment } from '../search/search.ts';
 import { EXTRACT_KEYWORD, LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
@@ -29,9 +31,7 @@ interface FilledCompartments {
   readonly height: number;
 }
 
-interface LogSnapshot {
-  readonly height: number;
-  readonly lanes: readonly { writer: Uint8Array; tags: TagTable; generations: Set<number> }[];
+interface LogSnapshot extends FilledCompartments {
   /** Writers whose tags are not on this device. */
   readonly others: readonly Uint8Array[];
 }
@@ -42,62 +42,65 @@ export async function findFilledCompartments(
   query: FilledQuery,
   options: CallOptions,
 ): Promise<FilledCompartments> {
-  const { patient, compartments } = query;
-  const { height, lanes, others } =
-    (await readLog(connection, keyrings, patient, options)) ??
-    (await listWritersOnly(connection, patient, options));
-  const firstCommitted = keyrings.remembered(patient).committed?.firstSerial ?? Infinity;
-  const filled = new Set(await proveFilled(connection, query, others, options));
-  for (const { writer, tags, generations } of lanes) {
-    // Labels, and categories before the first committed generation, each count their own generations.
-    const possible = compartments.filter(
-      ({ name: { category, generation } }) =>
-        generations.has(generation) || generation < firstCommitted || !RECORD_CATEGORIES.has(category),
-    );
-    const laneKeys = laneIndexKeysOf(wordsOf(concatBytes(...possible.map(({ ix }) => ix))), writer);
-    for (const keyword of [LISTING_KEYWORD, EXTRACT_KEYWORD]) {
-      const firstTags = searchTagsOf(keywordKeysOf(laneKeys, keyword), 0);
-      for (const [i, compartment] of possible.entries())
-        if (tags.find(firstTags, i * LANE_KEY_WORDS) >= 0) filled.add(compartment);
-    }
-  }
-  return { filled, height };
+  const { height, filled, others } =
+    (await findInLog(connection, keyrings, query, options)) ??
+    (await listWritersOnly(connection, query.patient, options));
+  return { filled: new Set([...filled, ...(await proveFilled(connection, query, others, options))]), height };
 }
 
-/** The verified log, with the generations that each writer used. Undefined if this device or its node keeps no log. */
-async function readLog(
+/** Undefined if this device or its node keeps no log. */
+async function findInLog(
   connection: Connection,
   keyrings: Keyrings,
-  patient: Uint8Array,
+  { patient, compartments }: FilledQuery,
   options: CallOptions,
 ): Promise<LogSnapshot | undefined> {
   if (connection.matching !== 'device') return undefined;
-  let log: LogSnapshot;
+  const keyring = keyrings.remembered(patient);
+  const categories = keyring.seeds.map(({ category }) => category);
+  const held = searchSeedsFor(keyring, categories, keyrings.kitSerial(patient));
+  const firstCommitted = keyring.committed?.firstSerial ?? Infinity;
+  const look = (log: PatientLog): LogSnapshot => {
+    const indexes = searchMemoryFor(connection).use({ held }, log, ({ written }) =>
+      Array.from(log.lanes.values(), (lane) => [lane, written.of(lane)] as const),
+    );
+    const found = new Set(indexes.flatMap(([, { lanes }]) => [...lanes.keys()]));
+    const filled = new Set(compartments.filter(({ name }) => found.has(compartmentText(name))));
+    for (const [lane, index] of indexes.filter(([, { slotsLeft }]) => slotsLeft.size > 0)) {
+      const generations = generationsOf(lane, index);
+      // Labels, and categories before the first committed generation, each count their own generations.
+      const isPossible = ({ name: { category, generation } }: SearchCompartment): boolean =>
+        generations.has(generation) || generation < firstCommitted || !RECORD_CATEGORIES.has(category);
+      const possible = compartments.filter((one) => isPossible(one) && !filled.has(one));
+      for (const one of probe(lane, possible)) filled.add(one);
+    }
+    return { height: log.height, filled, others: log.streams };
+  };
   try {
-    log = await patientLogCacheFor(connection).read(patient, options, ({ height, lanes, streams }) => ({
-      height,
-      others: streams,
-      lanes: [...lanes.values()].map(({ writer, tags, records }) => ({
-        writer,
-        tags,
-        generations: new Set(records.map(({ kitSerial }) => kitSerial)),
-      })),
-    }));
+    return await patientLogCacheFor(connection).read(patient, options, look);
   } catch (error) {
     if (isLogUnavailable(error)) return undefined;
     throw error;
   }
-  // A record may be encrypted under a different generation than its anchor states, so run a search to find
-  // the actual one.
-  const keyring = keyrings.remembered(patient);
-  const categories = keyring.seeds.map(({ category }) => category);
-  const seeds = searchSeedsFor(keyring, categories, keyrings.kitSerial(patient));
-  const listing = { patient, seeds, held: seeds, keywords: LISTING_KEYWORD, isByPeople: true };
-  const { hits } = await search(connection, listing, options);
-  const lanes = new Map(log.lanes.map((lane) => [toHex(lane.writer), lane]));
-  for (const { writer, compartment } of hits)
-    lanes.get(toHex(writer))?.generations.add(compartment.generation);
-  return log;
+}
+
+/** A record may be sealed under another generation than its anchor states. */
+const generationsOf = ({ records }: LaneHistory, { lanes }: LaneIndex): Set<number> =>
+  new Set([
+    ...records.flatMap(({ kitSerial }) => kitSerial),
+    ...Array.from(lanes.values(), ({ name }) => name.generation),
+  ]);
+
+/** The compartments in which a writer has a first listing or extract tag. */
+function probe(
+  { writer, tags }: LaneHistory,
+  compartments: readonly SearchCompartment[],
+): SearchCompartment[] {
+  const laneKeys = laneIndexKeysOf(wordsOf(concatBytes(...compartments.map(({ ix }) => ix))), writer);
+  return [LISTING_KEYWORD, EXTRACT_KEYWORD].flatMap((keyword) => {
+    const firstTags = searchTagsOf(keywordKeysOf(laneKeys, keyword), 0);
+    return compartments.filter((_, i) => tags.find(firstTags, i * LANE_KEY_WORDS) >= 0);
+  });
 }
 
 async function listWritersOnly(
@@ -106,7 +109,7 @@ async function listWritersOnly(
   options: CallOptions,
 ): Promise<LogSnapshot> {
   const { get, height } = await state.read([stateKeys.writers(patient)], options);
-  return { height, lanes: [], others: readWriters(get, patient) };
+  return { height, filled: new Set(), others: readWriters(get, patient) };
 }
 
 /** Proves the first keys of the ledger's index for each compartment and writer. */

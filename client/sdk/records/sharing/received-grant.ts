@@ -23,6 +23,9 @@ import { mayHaveFallenBack } from '../../keys/keyring/device-fallback.ts';
 import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage, parseRoundSize } from './grant-compartments.ts';
 import { tryEachKey } from '../../network/vault/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
+import { searchMemoryFor } from '../search/search-memory.ts';
+import type { SearchedShare } from '../search/search.ts';
+import { hasLiveGrants } from './given-shares.ts';
 import { isWrittenSince } from '../../network/ledger/written-since.ts';
 
 /** One grant on the ledger with its decrypted terms. */
@@ -41,8 +44,7 @@ export interface ReceivedGrant extends GrantPart {
 
 interface SearchableGrant extends ReceivedGrant {
   readonly mayMissRecords: () => Promise<boolean>;
-  /** See `SearchInit.firstCommitted`. */
-  readonly firstCommitted: number | undefined;
+  readonly share: SearchedShare;
 }
 
 export class ReceivedGrants {
@@ -76,11 +78,13 @@ export class ReceivedGrants {
         (await isWrittenSince(this.#connection, received.grant.patient, since, options))
       );
     };
-    return {
-      ...received,
-      mayMissRecords,
-      firstCommitted: this.#firstCommitted.get(toHex(received.grant.patient)),
-    };
+    const { grant } = received;
+    const firstCommitted = this.#firstCommitted.get(toHex(grant.patient));
+    return { ...received, mayMissRecords, share: { grant: id, isOver: this.#isOver(grant), firstCommitted } };
+  }
+
+  #isOver(grant: Grant): boolean {
+    return !hasLiveGrants([grant], this.#connection.clock.now());
   }
 
   /** Whether a device may have filled a compartment that the grant omitted as empty. */
@@ -122,6 +126,7 @@ export class ReceivedGrants {
     );
     const [grant, running] = [readGrant(get, id), readRunningGrant(get, id)];
     if (!grant) throw new ClientError('not-found', { what: 'grant', id: toHex(id) });
+    if (this.#isOver(grant)) searchMemoryFor(this.#connection).forgetGrant(id);
     const [{ terms: own }, extensions] = await Promise.all([
       this.#part(grant, options),
       this.#extensions(running?.extensions ?? [], options),
