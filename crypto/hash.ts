@@ -5,6 +5,7 @@ import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
 import { utf8 } from './bytes.ts';
 import { digest } from './digest.ts';
 import type { DomainTag } from './domain-tags.ts';
+import { hmacs } from './hmac-count.ts';
 import { nonzeroScalar, reduceWide, scalarToBytes } from './scalar.ts';
 
 /** 32 bytes. */
@@ -78,6 +79,7 @@ export function hash(tag: DomainTag, ...parts: readonly Uint8Array[]): Hash {
 
 /** The PRF of SCHEME 1: HMAC-SHA-256 (RFC 2104) under `key` over the framed tag and parts. 32 bytes. Never throws. */
 export function prf(tag: DomainTag, key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
+  hmacs.count += 1;
   return withFrame(tag, parts, (message) => hmac(nobleSha256, key, message));
 }
 

@@ -1,6 +1,7 @@
 import { utf8 } from './bytes.ts';
 import type { DomainTag } from './domain-tags.ts';
 import { frame } from './hash.ts';
+import { hmacs } from './hmac-count.ts';
 import { compressWords, scheduleWords, SHA256_INITIAL } from './sha256-words.ts';
 
 const KEY_WORDS = 8;
@@ -23,6 +24,7 @@ const outer = new Int32Array(KEY_WORDS);
 export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly Uint8Array[]): Int32Array {
   const message = messageOf(frame(utf8(tag), ...parts));
   const results = new Int32Array(keys.length);
+  hmacs.count += keys.length / KEY_WORDS;
   for (let at = 0; at < keys.length; at += KEY_WORDS) {
     startWith(inner, keys, at, INNER_PAD);
     for (const schedule of message) compressWords(inner, schedule);

@@ -8,6 +8,8 @@ const SUBTLE_CALLS = ['decrypt', 'deriveBits', 'digest', 'encrypt', 'importKey',
 
 /** Follows short timers, Web Crypto and the loading of modules until it is disposed of. */
 export class LocalWork implements Disposable {
+  /** The number of signatures that Web Crypto has been given to check. */
+  signatureChecks = 0;
   readonly #pending = new Set<Promise<unknown>>();
   readonly #setTimeout = globalThis.setTimeout;
 
@@ -24,6 +26,7 @@ export class LocalWork implements Disposable {
     for (const name of SUBTLE_CALLS) {
       const call = crypto.subtle[name].bind(crypto.subtle) as (...given: unknown[]) => Promise<unknown>;
       Reflect.set(crypto.subtle, name, (...given: unknown[]) => {
+        if (name === 'verify') this.signatureChecks += 1;
         const result = call(...given);
         this.#follow(result);
         return result;

@@ -60,7 +60,17 @@ describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
     async function* jobs(): MeasuredJobs {
       yield [
         'large',
-        { requests: 2, bytes: 1001, transactions: 0, clientMs: 0, roundTrips: 2, commits: 2, marks: {} },
+        {
+          requests: 2,
+          bytes: 1001,
+          transactions: 0,
+          clientMs: 0,
+          hmacs: 0,
+          signatureChecks: 0,
+          roundTrips: 2,
+          commits: 2,
+          marks: {},
+        },
       ];
     }
     const budget = [

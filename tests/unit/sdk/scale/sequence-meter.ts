@@ -3,9 +3,10 @@
  * then answered together as one round trip, so the counts do not depend on the machine.
  */
 import { setTimeout } from 'node:timers/promises';
-import { fromBase64Url } from '#crypto';
+import { fromBase64Url, type Backend } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { API_PREFIX } from '#client/sdk';
+import { hmacs } from '../../../../crypto/hmac-count.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 import { LocalWork } from './local-work.ts';
 import { describeCallers, describeContents, isTracing, startTrace } from './request-trace.ts';
@@ -21,14 +22,21 @@ export interface Sequence {
   readonly commits: number;
 }
 
+/** The client's work, without that of the in-memory nodes. */
+interface Work {
+  /** Processor time. */
+  readonly clientMs: number;
+  readonly hmacs: number;
+  /** Checks by Web Crypto, and by a backend from `SequenceMeter.counting`. */
+  readonly signatureChecks: number;
+}
+
 /** The sequence ends when the job returns. The other figures include its background work. */
-export interface JobCost extends Sequence {
+export interface JobCost extends Sequence, Work {
   /** The uncompressed size of all request and response bodies. */
   readonly bytes: number;
   readonly requests: number;
   readonly transactions: number;
-  /** CPU time of the client, excluding the in-memory nodes. */
-  readonly clientMs: number;
   /** The sequence up to the first `mark` of each name. */
   readonly marks: Readonly<Record<string, Sequence>>;
 }
@@ -53,9 +61,19 @@ export class SequenceMeter {
   readonly #held = new Set<HeldRequest>();
   #now: Sequence = { roundTrips: 0, commits: 0 };
   #spent: { bytes: number; requests: number; transactions: number } | undefined;
+  #signatureChecks = 0;
 
   constructor(wire: typeof fetch) {
     this.#wire = wire;
+  }
+
+  /** The backend for the measured client, whose signature checks then count. */
+  counting(backend: Backend): Backend {
+    const verify: Backend['signatures']['verify'] = (...given) => {
+      this.#signatureChecks += 1;
+      return backend.signatures.verify(...given);
+    };
+    return { ...backend, signatures: { ...backend.signatures, verify } };
   }
 
   /** The `fetch` for the measured client. Long polls, and requests outside a job, pass uncounted. */
@@ -104,32 +122,41 @@ export class SequenceMeter {
     const startMs = performance.now();
     performance.now = () => startMs + ROUND_TRIP_MS * this.#now.roundTrips;
     const marks: Record<string, Sequence> = {};
-    let [clientMs, isRunning] = [-cpuMs(), true];
+    this.#signatureChecks = 0;
+    let [clientMs, startHmacs, isRunning] = [-cpuMs(), hmacs.count, true];
     const ended = job((name) => void (marks[name] ??= this.#now)).then(() => this.#now);
     void Promise.allSettled([ended.then(finish)]).then(() => (isRunning = false));
     for (let isQuiet = false; ;) {
       await local.settled();
       if (this.#held.size === 0 && isQuiet) break;
       isQuiet = this.#held.size === 0 && !isRunning;
-      if (this.#held.size > 0) clientMs -= await this.#answerNext();
-      else await setTimeout(isQuiet ? QUIET_MS : 2);
+      if (this.#held.size > 0) {
+        const nodes = await this.#answerNext();
+        clientMs -= nodes.ms;
+        startHmacs += nodes.hmacs;
+      } else await setTimeout(isQuiet ? QUIET_MS : 2);
     }
     this.#spent = undefined;
     Reflect.deleteProperty(performance, 'now');
-    return { ...spent, ...(await ended), marks, clientMs: clientMs + cpuMs() };
+    const work: Work = {
+      clientMs: clientMs + cpuMs(),
+      hmacs: hmacs.count - startHmacs,
+      signatureChecks: this.#signatureChecks + local.signatureChecks,
+    };
+    return { ...spent, ...(await ended), ...work, marks };
   }
 
-  /** Answers the held requests, and returns the nodes' CPU time. */
-  async #answerNext(): Promise<number> {
+  /** Answers the held requests, and returns the nodes' work. */
+  async #answerNext(): Promise<{ ms: number; hmacs: number }> {
     const next = [...this.#held];
     this.#held.clear();
-    const startMs = cpuMs();
+    const [startMs, startHmacs] = [cpuMs(), hmacs.count];
     const deliveries = await Promise.all(next.map((one) => one.serve()));
     this.#now = {
       roundTrips: this.#now.roundTrips + 1,
       commits: Math.max(this.#now.commits, ...next.map(({ due }) => due.commits)),
     };
     for (const deliver of deliveries) deliver();
-    return cpuMs() - startMs;
+    return { ms: cpuMs() - startMs, hmacs: hmacs.count - startHmacs };
   }
 }
