@@ -13,7 +13,7 @@ import { generationText } from './search-compartments.ts';
 import type { SearchTask } from './search.ts';
 
 /** Maximum number of remembered keys and answers, over all charts. Each takes at most about 300 bytes. */
-export const REMEMBERED_MAX = 200_000;
+const REMEMBERED_MAX = 200_000;
 
 /** The memory for one patient and one set of seeds, or for one grant. */
 export class ChartMemory {

@@ -87,7 +87,7 @@ export async function bringInEntries(run: RepairRun, shares: readonly RepairedSh
   );
   // The key records are opened for every share, so that the downloads do not show which lists it has.
   const key = (await run.keyRecords()).map(({ hit }) => hit);
-  const warnings = new Set((await run.find({ anyOf: WARNING_KEYWORDS })).map(idOf));
+  const warnings = await run.matching(key, WARNING_KEYWORDS);
   const candidates = [
     ...unshared,
     ...(await findUndated(run)),
@@ -144,8 +144,7 @@ const findUndated = (run: RepairRun): Promise<readonly Hit[]> =>
   run.find({ categories: CLINICAL_CATEGORIES, months: [PERIOD_ALL] });
 
 async function openEntries(run: RepairRun, hits: readonly Hit[]): Promise<readonly OpenedRecord[]> {
-  if (hits.length === 0) return [];
-  const skipped = new Set((await run.find({ anyOf: SKIPPED_KEYWORDS })).map(idOf));
+  const skipped = await run.matching(hits, SKIPPED_KEYWORDS);
   return await run.open(uniqueBy(hits, idOf).filter((hit) => !hit.refiled && !skipped.has(idOf(hit))));
 }
 

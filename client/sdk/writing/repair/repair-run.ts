@@ -8,7 +8,7 @@ import type { RecordQuery } from '../../reading/entries/source.ts';
 import { findKeyRecords } from '../../reading/checkpoint/key-records.ts';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { placed, type Placement } from '../../records/store/placement.ts';
+import { distinct, placed, type Placement } from '../../records/store/placement.ts';
 import { entryIdOf, originalOf, readRefiled } from '../../records/store/refiled.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
 import { isLabel, type QueuedRecord } from '../../records/store/seal-and-upload.ts';
@@ -152,6 +152,12 @@ export class RepairRun {
       (await this.#finder.find({ ...query, isByPeople: true, withRefiled: true }));
     this.#searches.set(name, hits);
     return hits;
+  }
+
+  /** The hex ids of the records that have any of these keywords, among those in the categories of these hits. */
+  async matching(hits: readonly Hit[], anyOf: readonly string[]): Promise<ReadonlySet<string>> {
+    const categories = distinct(hits.map(({ compartment }) => compartment.category)).toSorted();
+    return new Set(hits.length === 0 ? [] : (await this.find({ categories, anyOf })).map(idOf));
   }
 
   /** See `CopyFinder.open`. */
