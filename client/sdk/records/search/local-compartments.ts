@@ -111,7 +111,7 @@ export class WrittenCompartments {
 
   /** An upper bound on the number of remembered keys. */
   get size(): number {
-    return this.#laneCount + this.#periods.size;
+    return this.#seeds.length + this.#laneCount + this.#periods.size;
   }
 
   /** Drops the keys of the months that were tried. */

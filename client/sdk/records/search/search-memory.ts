@@ -20,7 +20,6 @@ export class ChartMemory {
   readonly written: WrittenCompartments;
   readonly answers = new Answers();
   named = new NamedCompartments();
-  #erasures = 0;
 
   constructor(written: WrittenCompartments) {
     this.written = written;
@@ -28,12 +27,6 @@ export class ChartMemory {
 
   get size(): number {
     return 1 + this.written.size + this.named.size + this.answers.size;
-  }
-
-  /** Drops the answers after an erasure, because they say which words the erased record had. */
-  follow({ erased }: PatientLog): void {
-    if (erased.length !== this.#erasures) this.answers.clear();
-    this.#erasures = erased.length;
   }
 
   /** Keeps only the compartments that have records, which are in proportion to the log. */
@@ -49,6 +42,8 @@ interface Entry {
   readonly patient: string;
   /** The newest serial of its seeds; undefined without seeds. */
   readonly serial: number | undefined;
+  /** The number of the patient's records that were erased when it began. */
+  readonly erasures: number;
   /** The size after the last search. */
   size: number;
 }
@@ -87,21 +82,22 @@ export class SearchMemory {
     const patient = toHex(log.patient);
     // A grant's id is a hash, and so differs from every patient's.
     const name = share ? toHex(share.grant) : [patient, ...held.map(seedText)].join('/');
+    const erasures = log.erased.length;
     let entry = this.#entries.get(name);
-    if (!entry?.memory.written.isFor(held)) {
+    if (entry?.erasures !== erasures || !entry.memory.written.isFor(held)) {
       const serial = held.length === 0 ? undefined : Math.max(...held.map((seed) => seed.serial ?? 0));
-      // A renewal of the keys ends the use of what was remembered under the earlier ones.
-      this.#drop((one) => one.patient === patient && (one.serial ?? Infinity) < (serial ?? 0));
+      // An answer says which words an erased record had and renewed keys get a memory of their own.
+      const isPast = (one: Entry): boolean =>
+        one.erasures < erasures || (one.serial ?? Infinity) < (serial ?? 0);
+      this.#drop((one) => one.patient === patient && isPast(one));
       const written = new WrittenCompartments(held, task.held === undefined);
-      entry = { memory: new ChartMemory(written), patient, serial, size: 0 };
+      entry = { memory: new ChartMemory(written), patient, serial, erasures, size: 0 };
     }
     this.#delete(name);
-    const { memory } = entry;
-    memory.follow(log);
-    const result = look(memory);
+    const result = look(entry.memory);
+    if (log.lanes.size > 0 && !share?.isOver) this.#keep(name, entry);
     // An erased patient has no lanes left.
-    if (log.lanes.size === 0) this.forget(log.patient);
-    else if (!share?.isOver) this.#keep(name, entry);
+    if (log.lanes.size === 0 && log.countedFromMs === 0) this.forget(log.patient);
     return result;
   }
 
