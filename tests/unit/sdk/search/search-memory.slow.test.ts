@@ -152,6 +152,23 @@ describe('the cost of a search', () => {
     }
   });
 
+  it('does not depend on the unchanged records in a repair that follows a write', async () => {
+    const costs: number[] = [];
+    for (const { maria, alice, patient, share } of [await setUp(), await openFilled()]) {
+      await share();
+      const chart = alice.chart({ patient });
+      const repairAfterWrite = async (): Promise<number> => {
+        await maria.records.upload({ patient, records: [entry('condition', NOVEMBER, 'birch')] });
+        return await hmacsOf(async () => expect(await chart.repairShares()).toBe(true));
+      };
+      await repairAfterWrite();
+      costs.push(await repairAfterWrite());
+    }
+    expect(costs[0]).toBeGreaterThan(0);
+    // Each of the writer's compartments is asked once whether it has grown.
+    expect(costs[1] - costs[0]).toBeLessThanOrEqual(2 * FILLED);
+  });
+
   it('is paid for every search under a share that has ended', async () => {
     const { maria, bob, share } = await openFilled();
     const grant = await share();
