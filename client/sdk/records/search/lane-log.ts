@@ -1,4 +1,4 @@
-import { concatBytes, type CID } from '#crypto';
+import type { CID } from '#crypto';
 import { searchTagsOf, wordsOf } from '#crypto/words';
 import type { Provisional } from '#consensus/ledger';
 import { assertProof, TagTable, type LaneRange } from '#node/api';
@@ -215,13 +215,7 @@ export class LaneLog {
     if (replaced > 0) this.#skipped.push({ from: first, to: start });
     for (const [i, record] of records.entries()) {
       this.records[record.sequence] = record;
-      const own = tags[i] ?? [];
-      const words = wordsOf(concatBytes(...own));
-      let at = 0;
-      for (const { length } of own) {
-        this.#tags.add(words, at, record.sequence);
-        at += length / 4;
-      }
+      for (const tag of tags[i] ?? []) this.tags.add(wordsOf(tag), 0, record.sequence);
     }
     range.to = first;
     if (range.from === first) this.#missing = this.#missing.filter((one) => one !== range);

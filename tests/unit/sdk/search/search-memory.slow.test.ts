@@ -1,5 +1,4 @@
 /** A client remembers where each writer wrote and what matched there. That may change a search's cost, but never its result. */
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import type { PhrClient, SearchResult } from '#client/sdk';
@@ -8,6 +7,7 @@ import { Connection } from '../../../../client/sdk/network/connection.ts';
 import { QUESTIONS_MAX } from '../../../../client/sdk/records/search/answers.ts';
 import { PatientLogCache } from '../../../../client/sdk/records/search/record-log.ts';
 import { SearchMemory } from '../../../../client/sdk/records/search/search-memory.ts';
+import { fc } from '../../../seeded.ts';
 import { byTier } from '../../../tier.ts';
 import { NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { DAY_MS } from '../support/region.ts';
@@ -101,12 +101,14 @@ it('finds exactly the matching records after every write, renewal and erasure', 
       }
     },
   );
-  await fc.assert(property, { seed: 7, numRuns: byTier(3, 40), endOnFailure: true });
+  await fc.assert(property, { numRuns: byTier(3, 40), endOnFailure: true });
 });
 
 describe('the cost of a search', () => {
   /** Maria has one record in each of 24 months, and a search of them costs at least two HMACs each. */
   const FILLED = 24;
+  /** Every search of a key holder first checks her keys. */
+  const KEY_CHECK = 1;
 
   async function openFilled() {
     const scene = await setUp();
@@ -116,18 +118,18 @@ describe('the cost of a search', () => {
     );
     const records = months.map((month) => entry('laboratory', month, 'apple'));
     const uploaded = await maria.records.upload({ patient, records });
-    const ask = (keywords = 'apple', client: PhrClient = alice): Promise<number> =>
-      hmacsOf(() => client.records.search({ patient, categories: CATEGORIES, keywords }));
+    const ask = async (keywords = 'apple', scope = {}): Promise<number> =>
+      (await hmacsOf(() => alice.records.search({ patient, categories: CATEGORIES, keywords, ...scope }))) -
+      KEY_CHECK;
     await ask();
     return { ...scene, uploaded, ask };
   }
 
   it('is nothing for a repeated question or a listing, and small after a write to one compartment', async () => {
-    const { maria, alice, patient, ask } = await openFilled();
+    const { maria, patient, ask } = await openFilled();
     expect(await ask()).toBe(0);
     expect(await ask('*')).toBe(0);
-    const inMonths = { patient, categories: CATEGORIES, months: MONTHS, keywords: 'apple' };
-    expect(await hmacsOf(() => alice.records.search(inMonths))).toBe(0);
+    expect(await ask('apple', { months: MONTHS })).toBe(0);
     await maria.records.upload({ patient, records: [entry('laboratory', NOVEMBER, 'apple')] });
     await ask('*');
     expect(await ask()).toBeLessThan(5);

@@ -112,7 +112,10 @@ describe('an honest writer’s record reaches every colleague after three renewa
 
 describe('a writer whose anchor misstates the generation of her record', () => {
   /** Carl, who has written nothing else, seals under one generation and states another. Both count back from the newest. */
-  async function misstate(lags: { sealed: number; stated: number }, isCorrection = false) {
+  async function misstate(
+    lags: { sealed: number; stated: number },
+    { isCorrection = false, text = 'Misstated' } = {},
+  ) {
     const scene = await setUp();
     const { world, patient } = scene;
     await world.assign('carl');
@@ -128,7 +131,7 @@ describe('a writer whose anchor misstates the generation of her record', () => {
       return writerKit(carl.backend, compartment, carl.keys.id, generation);
     };
     const record: UploadRecord = {
-      ...resourceRecord(allergy('Misstated')),
+      ...resourceRecord(allergy(text)),
       ...(isCorrection && { amends: hits[0] }),
     };
     const keys = { serial: newest - lags.stated, kit };
@@ -140,25 +143,34 @@ describe('a writer whose anchor misstates the generation of her record', () => {
     { what: 'one older', sealed: 1, stated: 0, count: 2 },
     { what: 'two older', sealed: 2, stated: 0, count: 1 },
     { what: 'one newer', sealed: 0, stated: 1, count: 1 },
+  ])('leaves a delegate $count of 2 entries if it is $what', async ({ count, ...lags }) => {
+    using scene = await misstate(lags);
+    const { world, grant } = scene;
+    for (const bob of [await world.as('bob'), await world.fresh('bob')])
+      expect(await searchShare(bob, grant)).toEqual({ count, complete: true });
+    // Release 0.5.0 tries every generation, which shows that the share covers the record.
+    expect((await searchShare(await releasedClient('0.5.0', world, 'bob'), grant)).count).toBe(2);
+  });
+
+  it.each([
+    { tags: 'eight', text: 'Misstated', gap: undefined },
+    { tags: 'more', text: 'apple birch cedar damson elder fig grape hazel', gap: 'keys-missing' },
   ])(
-    'leaves a delegate $count of 2 entries if it is $what, and hides nothing from a key holder',
-    async ({ count, ...lags }) => {
-      using scene = await misstate(lags);
-      const { world, patient, grant } = scene;
-      for (const bob of [await world.as('bob'), await world.fresh('bob')])
-        expect(await searchShare(bob, grant)).toEqual({ count, complete: true });
-      // Release 0.5.0 tries every generation, which shows that the share covers the record.
-      expect((await searchShare(await releasedClient('0.5.0', world, 'bob'), grant)).count).toBe(2);
-      for (const scope of [{}, { months: ['2027-03', 'all'] }]) {
-        const query = { patient, categories: ['allergy'], keywords: '*', ...scope };
-        const { hits, complete } = await (await world.fresh('pat')).records.search(query);
-        expect([hits.length, complete]).toEqual([2, true]);
+    'hides a record with $tags tags from a key holder only in a search of all months',
+    async ({ text, gap }) => {
+      using scene = await misstate({ sealed: 2, stated: 0 }, { text });
+      const { world, patient } = scene;
+      for (const maria of [await world.fresh('pat'), await releasedClient('0.5.0', world, 'pat')]) {
+        const query = { patient, categories: ['allergy'], keywords: '*' };
+        const all = await maria.records.search(query);
+        expect([all.hits.length, all.gap]).toEqual([1, gap]);
+        expect((await maria.records.search({ ...query, months: ['2027-03', 'all'] })).hits).toHaveLength(2);
       }
     },
   );
 
   it('cannot hide that she has corrected somebody else’s entry', async () => {
-    using scene = await misstate({ sealed: 2, stated: 0 }, true);
+    using scene = await misstate({ sealed: 2, stated: 0 }, { isCorrection: true });
     const { complete, missing } = await (
       await scene.world.fresh('bob')
     )
