@@ -1,7 +1,7 @@
 /**
  * What the pages cost for realistic patients and doctors, on the in-memory network:
  *
- *   npm run bench:pages -- [chart] [ward] [practice] [imported] [hl7] [wearable]
+ *   npm run bench:pages -- [chart] [share] [search] [morning] [patient] [ward] [practice] [imported] [hl7] [wearable]
  *     [--years 1,10] [--ward 30] [--practice 200,2000]
  *     [--delay 50] [--blocks 4] [--people 20] [--trace]
  *
@@ -23,6 +23,8 @@ import {
   wardJobs,
   type MeasuredJobs,
 } from '../../unit/sdk/scale/page-jobs.ts';
+import { LONG_CHART_JOBS } from '../../unit/sdk/scale/long-chart-jobs.ts';
+import { MeteredBrowser } from '../../unit/sdk/scale/metered-browser.ts';
 import type { RealisticWorld } from '../../unit/sdk/scale/realistic-world.ts';
 import { openGrownChart, openPractice, openWard } from '../../unit/sdk/scale/saved-worlds.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
@@ -76,6 +78,14 @@ const TABLES: Record<string, Table> = {
   },
 };
 
+for (const [name, jobs] of Object.entries(LONG_CHART_JOBS))
+  TABLES[name] = {
+    sizes: values.years,
+    title: inYears,
+    open: (years) => openWard({ patients: 1, years }),
+    jobs: (world) => jobs(world, (user) => new MeteredBrowser(world.network, user)),
+  };
+
 for (const [kind, { size, unit, word }] of Object.entries(GROWN_CHARTS))
   TABLES[kind] = {
     sizes: `${size}`,
@@ -98,7 +108,7 @@ async function measure(table: Table, size: number): Promise<Row[]> {
   let startMs = Date.now();
   for await (const [
     job,
-    { bytes, clientMs, requests, transactions, roundTrips, commits, marks },
+    { bytes, clientMs, hmacs, signatureChecks, requests, transactions, roundTrips, commits, marks },
   ] of table.jobs(world)) {
     if (values.trace) console.log(`= ${job}\n`);
     // Wait for the samples taken during the job to arrive.
@@ -110,6 +120,8 @@ async function measure(table: Table, size: number): Promise<Row[]> {
       job,
       rounded(bytes / 1000),
       rounded(units),
+      rounded(hmacs),
+      rounded(signatureChecks),
       requests.toLocaleString('en-GB'),
       `${transactions}`,
       [roundTrips, ...Object.entries(marks).map(([name, at]) => `${name}: ${at.roundTrips}`)].join('; '),
@@ -139,6 +151,8 @@ async function printTable(name: string, table: Table): Promise<void> {
   const heads = sizes.flatMap((size) => [
     `${table.title(size)}: kB`,
     'units',
+    'HMACs',
+    'signature checks',
     'requests',
     'transactions',
     'round trips',

@@ -1,6 +1,6 @@
 /** Runs the worker's handlers with the browser's cryptography and stores, and counts what they cost. */
-import { toHex } from '#crypto';
-import { API_PREFIX, createClient, flushCachedViews, type PhrClient } from '#client/sdk';
+import { nobleBackend, toHex } from '#crypto';
+import { createClient, flushCachedViews, type PhrClient } from '#client/sdk';
 import { loadFastGroup, workerBackend } from '../../../../dashboard/app/worker/account/worker-backend.ts';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
@@ -14,8 +14,8 @@ import {
 import { endScreens, runCall } from '../../../../dashboard/app/worker/rpc/screen-views.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
-import { fetchUrl } from '../support/fake-responses.ts';
 import { useBrowserStorage, type BrowserStorage } from './browser-storage.ts';
+import { fetchForPages } from './page-routes.ts';
 import { CLINICIANS, type Clinician } from './realistic-world.ts';
 import { SequenceMeter, type JobCost, type Mark } from './sequence-meter.ts';
 
@@ -26,27 +26,44 @@ export type WorkerCall = <N extends CallName>(
 ) => Promise<OutputOf<N>>;
 
 /** A person by her name in `FakeNetwork.person`, and the node that she uses. */
-interface User {
+export interface User {
   readonly name: string;
   readonly role: string;
   readonly node: number;
 }
 
+/** One person's browser, which reports the cost of each job. */
+export interface Browser<Cost> {
+  signIn(): Promise<Cost>;
+  /** Signs in first if necessary, which does not count. */
+  measure(job: (call: WorkerCall) => Promise<unknown>): Promise<Cost>;
+  /** Drops everything that is only in memory. */
+  lock(): void;
+}
+
+export const userOf = (user: Clinician | User): User =>
+  typeof user === 'string' ? { name: user, ...CLINICIANS[user] } : user;
+
 const handlers = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
-/** Stands in for the nodes' cache of account views, because the in-memory network has no routes for it. */
-const cachedViews = new WeakMap<FakeNetwork, Map<string, string>>();
 
 /** One person's browser, with initially empty storage. */
-export class MeteredBrowser {
+export class MeteredBrowser implements Browser<JobCost> {
   readonly #network: FakeNetwork;
   readonly #user: User;
   readonly #storage: BrowserStorage = new Map();
-  readonly #meter = new SequenceMeter((input, init = {}) => this.#serve(fetchUrl(input), init));
+  readonly #meter: SequenceMeter;
   #client: PhrClient | undefined;
 
   constructor(network: FakeNetwork, user: Clinician | User) {
     this.#network = network;
-    this.#user = typeof user === 'string' ? { name: user, ...CLINICIANS[user] } : user;
+    this.#user = userOf(user);
+    this.#meter = new SequenceMeter(fetchForPages(network, this.#user.node));
+  }
+
+  /** Opens a session with keys that are already unlocked. */
+  async signIn(): Promise<JobCost> {
+    using _ = useBrowserStorage(this.#storage);
+    return await this.#meter.measure(async () => (this.#client = await this.#signIn()));
   }
 
   /** Drops everything that is only in memory. The next job signs in again. */
@@ -80,12 +97,14 @@ export class MeteredBrowser {
   async #signIn(): Promise<PhrClient> {
     const network = this.#network;
     const keys = network.person(this.#user.name);
-    await loadFastGroup();
+    // As in worker.ts, only clinicians get the fast cryptography.
+    const isFast = ['doctor', 'staff'].includes(this.#user.role);
+    if (isFast) await loadFastGroup();
     const client = createClient({
       baseUrl: 'http://node.test',
       genesis: network.genesisBytes,
       nodeId: toHex(network.nodes[this.#user.node]!.id),
-      backend: workerBackend,
+      backend: this.#meter.counting(isFast ? workerBackend : nobleBackend),
       keys,
       fetch: this.#meter.fetch,
       keptKeyrings: () => Promise.resolve(browserKeyringCache(keys)),
@@ -93,17 +112,5 @@ export class MeteredBrowser {
     });
     await client.signIn();
     return client;
-  }
-
-  async #serve(url: string, init: RequestInit): Promise<Response> {
-    const path = new URL(url).pathname.slice(API_PREFIX.length);
-    const network = this.#network;
-    if (!path.startsWith('/views')) return await network.fetchOf(this.#user.node)(url, init);
-    const views = cachedViews.get(network) ?? new Map<string, string>();
-    cachedViews.set(network, views);
-    if (path !== '/views') return Response.json({ box: views.get(path.slice('/views/'.length)) ?? null });
-    const { view, box } = JSON.parse(init.body as string) as { view: string; box: string };
-    views.set(view, box);
-    return new Response(null, { status: 204 });
   }
 }

@@ -5,14 +5,20 @@
 import assert from 'node:assert/strict';
 import { fromHex, toHex } from '#crypto';
 import { checkPatientKeys } from '#client/sdk';
-import {
-  presetScope,
-  toShareInput,
-  type PresetName,
-} from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import type { PresetName } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { administratorsAt, DAY_MS, wait } from '../support/region.ts';
-import { MeteredBrowser, type WorkerCall } from './metered-browser.ts';
+import { MeteredBrowser } from './metered-browser.ts';
 import { useNetworkDate } from './network-date.ts';
+import {
+  assertAllergy,
+  countIn,
+  giveShare,
+  refreshTasks,
+  showChart,
+  showHome,
+  showPatients,
+  showShare,
+} from './page-calls.ts';
 import { ALLERGEN, CLINICIANS, FAMILY_NAME, type RealisticWorld } from './realistic-world.ts';
 import { stayRecord } from './stay-records.ts';
 import type { JobCost } from './sequence-meter.ts';
@@ -20,11 +26,7 @@ import type { JobCost } from './sequence-meter.ts';
 /** The fraction of a practice's patients who get a new record in a day. */
 const ACTIVE_SHARE = 0.01;
 
-export type MeasuredJobs = AsyncGenerator<[job: string, cost: JobCost]>;
-
-const countIn = (view: unknown, text: string): number => JSON.stringify(view).split(text).length - 1;
-const assertAllergy = (view: unknown): void =>
-  assert.ok(countIn(view, ALLERGEN) > 0, 'the allergy is missing');
+export type MeasuredJobs<Cost = JobCost> = AsyncGenerator<[job: string, cost: Cost]>;
 
 /** Jobs on the chart of a ward's first patient. */
 export async function* chartJobs({ network, patients }: RealisticWorld): MeasuredJobs {
@@ -71,19 +73,12 @@ async function* shareJobs(network: RealisticWorld['network'], patient: string): 
   let grant = '';
   const share = (preset: PresetName): Promise<JobCost> =>
     new MeteredBrowser(network, 'gp').measure(async (call) => {
-      const delegate = toHex(network.person('colleague').id);
-      const values = { ...presetScope(preset, Date.now()), delegate, message: '' };
-      ({ grant } = await call('doctor.share', {
-        patient,
-        ...toShareInput(values, undefined, Date.now()),
-        submission: preset,
-      }));
+      grant = await giveShare(call, { patient, delegate: toHex(network.person('colleague').id), preset });
     });
   const openShare = (): Promise<JobCost> =>
-    new MeteredBrowser(network, 'colleague').measure(async (call, _client, mark) => {
-      await call('doctor.getSharedGrant', { grant });
-      await showOverview(call, { patient, grant }, () => mark('first allergy'));
-    });
+    new MeteredBrowser(network, 'colleague').measure((call, _client, mark) =>
+      showShare(call, { patient, grant }, () => mark('first allergy')),
+    );
   yield ['default share', await share('opinion')];
   yield ['the colleague opens the default share', await openShare()];
   yield ['share everything', await share('everything')];
@@ -160,66 +155,3 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   wait(network, 1000);
   yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];
 }
-
-/** The calls that pages/doctor/patients.tsx makes until a ward's rows are shown. */
-async function showPatients(call: WorkerCall): Promise<{ id: string }[]> {
-  const [rows] = await Promise.all([
-    call('doctor.listPatients'),
-    call('doctor.listSharedWithMe'),
-    call('doctor.listRunningEmergencies'),
-    call('team.listOwnTeams'),
-  ]);
-  await call('team.listReferrals');
-  return rows;
-}
-
-/** The calls that pages/doctor/patient-record.tsx makes. */
-async function showChart(call: WorkerCall, patient: string): Promise<void> {
-  await Promise.all([
-    call('doctor.getPatientBanner', { patient }),
-    call('team.getCare', { patient }),
-    showOverview(call, { patient }),
-  ]);
-}
-
-/** The calls that pages/record/patient-chart.tsx makes until its first tab is shown. */
-async function showOverview(
-  call: WorkerCall,
-  chart: { patient: string; grant?: string },
-  onAllergy?: () => void,
-): Promise<void> {
-  const show = (view: unknown): void => void (countIn(view, ALLERGEN) > 0 && onAllergy?.());
-  const showKeyInformation = async (): Promise<void> => {
-    const view = await call('record.getKeyInformation', chart, show);
-    assertAllergy(view);
-    show(view);
-    await Promise.all([
-      call('alerts.areLimitsMissing', chart),
-      view.lastNote && call('record.recordView', { ...chart, record: view.lastNote }),
-    ]);
-  };
-  await Promise.all([
-    showKeyInformation(),
-    call('record.getLatestMeasurements', chart),
-    chart.grant === undefined ? call('contact.listUpcomingAppointments', chart) : undefined,
-    chart.grant === undefined ? call('share.listLateEntries', { ...chart, limit: 5 }) : undefined,
-  ]);
-}
-
-/** The calls that pages/doctor/home.tsx makes alongside the first refresh. */
-const showHome = (call: WorkerCall): Promise<unknown> =>
-  Promise.all([
-    call('team.listOwnTeams'),
-    call('doctor.getDoctorHome'),
-    call('news.list', {}),
-    call('team.listPendingActs'),
-    refreshTasks(call),
-  ]);
-
-/** The calls that state/watch-tasks.ts makes after a sign-in and after each change. */
-const refreshTasks = (call: WorkerCall): Promise<unknown> =>
-  Promise.all([
-    call('alerts.getWorklist'),
-    call('doctor.countProfessionalTasks'),
-    call('account.pendingAlertKinds'),
-  ]);
