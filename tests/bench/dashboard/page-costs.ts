@@ -1,7 +1,7 @@
 /**
  * What the pages cost for realistic patients and doctors, on the in-memory network:
  *
- *   npm run bench:pages -- [chart] [share] [search] [morning] [patient] [ward] [practice] [imported] [hl7] [wearable]
+ *   npm run bench:pages -- [chart] [share] [search] [cover] [morning] [patient] [ward] [practice] [imported] [hl7] [wearable]
  *     [--years 1,10] [--ward 30] [--practice 200,2000]
  *     [--delay 50] [--blocks 4] [--people 20] [--trace]
  *

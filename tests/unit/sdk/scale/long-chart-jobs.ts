@@ -29,7 +29,8 @@ export type OpenBrowser<Cost> = (user: Clinician | User) => Browser<Cost>;
 /** Each group expects a ward that no other job has used. */
 export const LONG_CHART_JOBS = {
   share: runningShareJobs,
-  search: colleagueSearchJobs,
+  search: colleagueSearchJobs('default', 'opinion'),
+  cover: colleagueSearchJobs('cover', 'cover'),
   morning: morningJobs,
   patient: patientJobs,
 };
@@ -58,27 +59,20 @@ async function* runningShareJobs<Cost>(world: RealisticWorld, open: OpenBrowser<
   yield [
     'note and reload while a share runs',
     await gp.measure(async (call) => {
-      await call('doctor.addNote', { patient, title: 'Review', text: 'Eats well.' });
+      await call('doctor.addNote', { patient, title: 'Review', text: 'Eats well.', submission: 'review' });
       await showChart(call, patient);
     }),
   ];
   yield ['the same chart on a new device', await open('gp').measure((call) => showChart(call, patient))];
 }
 
-/** A colleague searches under a default share, and then under a cover share. The second word has no hits. */
-async function* colleagueSearchJobs<Cost>(
-  world: RealisticWorld,
-  open: OpenBrowser<Cost>,
-): MeasuredJobs<Cost> {
-  using _ = useNetworkDate(world.network);
-  const gp = open('gp');
-  for (const [name, preset] of [
-    ['default', 'opinion'],
-    ['cover', 'cover'],
-  ] as const) {
+/** A colleague searches a share on a new device. The second word has no hits. */
+function colleagueSearchJobs(name: string, preset: ShareChoice['preset']) {
+  return async function* <Cost>(world: RealisticWorld, open: OpenBrowser<Cost>): MeasuredJobs<Cost> {
+    using _ = useNetworkDate(world.network);
     const [colleague, choice] = [open('colleague'), choiceOf(world, preset)];
     let grant = '';
-    await gp.measure(async (call) => (grant = await giveShare(call, choice)));
+    await open('gp').measure(async (call) => (grant = await giveShare(call, choice)));
     const search = (word: string, isFound: boolean): Promise<Cost> =>
       colleague.measure(async (call) => {
         const input = { patient: choice.patient, grant, keywords: [word], count: 60 };
@@ -86,7 +80,7 @@ async function* colleagueSearchJobs<Cost>(
       });
     yield [`first search word under a ${name} share`, await search('penicillin', true)];
     yield [`next search word under a ${name} share`, await search('warfarin', false)];
-  }
+  };
 }
 
 /** The ward's patients have been at home for weeks, and one of them records her pulse on two mornings. */

@@ -94,12 +94,22 @@ export interface ShareChoice {
 const shareInputOf = ({ preset, delegate }: ShareChoice) =>
   toShareInput({ ...presetScope(preset, Date.now()), delegate, message: '' }, undefined, Date.now());
 
-/** The calls that pages/sharing/share-limits.tsx makes while the form of a share is open. */
+/** The calls that pages/doctor/delegate.tsx and its form make. */
 export async function showShareForm(call: WorkerCall, choice: ShareChoice): Promise<void> {
-  const [{ patient }, { categories, months }] = [choice, shareInputOf(choice)];
+  const {
+    categories,
+    months,
+    includeEarlier = false,
+    includeCurrent = false,
+    purpose,
+  } = shareInputOf(choice);
+  const { patient } = choice;
+  const scope = { patient, categories, ...(months && { months }), includeEarlier, includeCurrent };
+  await call('doctor.getPatientBanner', { patient });
   await Promise.all([
     call('share.listWithheldCategories', { patient }),
-    call('share.previewShare', { patient, categories, months, includeEarlier: false, includeCurrent: true }),
+    call('share.previewShare', scope),
+    call('share.listLeftOut', { ...scope, purpose }),
   ]);
 }
 
