@@ -44,6 +44,7 @@ export interface RealisticWorld {
 export async function buildWard(
   size: { readonly patients: number; readonly years: number },
   founding: Founding = {},
+  recordOf = stayRecord,
 ): Promise<RealisticWorld> {
   const { network, ward, register } = await openInstitutions(founding);
   using _ = useNetworkDate(network);
@@ -75,7 +76,7 @@ export async function buildWard(
     for (const { card } of charts) await lead.carePeriods.admit({ card, team: ward });
     for (const [i, { keys }] of staff.entries()) {
       const first = (stay * WRITERS_A_STAY + i) * RECORDS_A_WRITER;
-      await writeShift(new DirectWriter(network, keys, lead), patients, first);
+      await writeShift(new DirectWriter(network, keys, lead), patients, first, recordOf);
     }
     network.requests.length = 0;
   }
@@ -107,10 +108,11 @@ async function writeShift(
   writer: DirectWriter,
   patients: readonly Uint8Array[],
   first: number,
+  recordOf: typeof stayRecord,
 ): Promise<void> {
   for (let n = first; n < first + RECORDS_A_WRITER; n += RECORDS_AN_UPLOAD) {
     const recordsOf = (patient: Uint8Array): UploadRecord[] =>
-      Array.from({ length: RECORDS_AN_UPLOAD }, (_, i) => stayRecord(patient, n + i, Date.now()));
+      Array.from({ length: RECORDS_AN_UPLOAD }, (_, i) => recordOf(patient, n + i, Date.now()));
     await writer.write(patients.map((patient) => ({ patient, records: recordsOf(patient) })));
   }
 }

@@ -11,6 +11,7 @@ import { createNativeBackend } from '#crypto/native';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { buildGrownChart, type GrownChart } from './grown-charts.ts';
 import { buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
+import { historyRecord } from './stay-records.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = join(ROOT, 'node_modules/.cache/worlds');
@@ -28,6 +29,10 @@ interface SavedWorld extends Omit<RealisticWorld, 'network'> {
 
 export const openWard = (size: Parameters<typeof buildWard>[0]): Promise<RealisticWorld> =>
   openWorld(`ward-${size.patients}-patients-${size.years}-years`, () => buildWard(size));
+
+/** One ward patient whose chart has the letters and old results of `historyRecord`. */
+export const openHistory = (years: number): Promise<RealisticWorld> =>
+  openWorld(`history-${years}-years`, () => buildWard({ patients: 1, years }, {}, historyRecord));
 
 export const openPractice = (size: Parameters<typeof buildPractice>[0]): Promise<RealisticWorld> =>
   openWorld(`practice-${size.patients}-patients`, () => buildPractice(size));

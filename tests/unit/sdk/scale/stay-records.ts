@@ -20,20 +20,16 @@ function observation(category: string, code: string, display: string, unit: stri
 const pulse = observation('vital-signs', '8867-4', 'Heart rate', '/min', 64);
 const sodium = observation('laboratory', '2951-2', 'Sodium', 'mmol/L', 137);
 
-const note: Entry = (n, time) => ({
-  resourceType: 'DocumentReference',
-  status: 'current',
-  date: time,
-  content: [
-    {
-      attachment: {
-        contentType: 'text/plain',
-        title: 'Round',
-        data: btoa(`Slept well and walked ${n} steps.`),
-      },
-    },
-  ],
-});
+function document(title: string, textOf: (n: number) => string): Entry {
+  return (n, time) => ({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    date: time,
+    content: [{ attachment: { contentType: 'text/plain', title, data: btoa(textOf(n)) } }],
+  });
+}
+
+const note = document('Round', (n) => `Slept well and walked ${n} steps.`);
 
 const prescription: Entry = (n, time) => ({
   resourceType: 'MedicationRequest',
@@ -78,11 +74,61 @@ const MIX = [
   visit,
 ];
 
+const entryAt = (n: number): Entry => MIX[(n * 7) % MIX.length]!;
+
+function recordOf(entry: Entry, patient: Uint8Array, n: number, timeMs: number): UploadRecord {
+  const resource = entry(n, new Date(timeMs).toISOString());
+  return resourceRecord({ ...resource, id: `r${n}`, subject: { reference: `Patient/${toHex(patient)}` } });
+}
+
 /**
  * A patient's record number `n`. Any twenty consecutive records contain the full mix of types, in scattered
  * order.
  */
-export function stayRecord(patient: Uint8Array, n: number, timeMs: number): UploadRecord {
-  const entry = MIX[(n * 7) % MIX.length]!(n, new Date(timeMs).toISOString());
-  return resourceRecord({ ...entry, id: `r${n}`, subject: { reference: `Patient/${toHex(patient)}` } });
+export const stayRecord = (patient: Uint8Array, n: number, timeMs: number): UploadRecord =>
+  recordOf(entryAt(n), patient, n, timeMs);
+
+const SENTENCES = [
+  'Thank you for referring this retired teacher, whom I saw in the clinic together with her daughter.',
+  'She describes several weeks of tiredness, a dry cough at night and some breathlessness on the stairs.',
+  'There has been no chest pain, fever, palpitation or fainting, and her appetite remains good.',
+  'She lives alone in a flat on the second floor and manages her shopping and cooking without help.',
+  'She stopped smoking twenty years ago and drinks a glass of wine at weekends.',
+  'On examination she looked comfortable at rest, with warm hands and a regular pulse.',
+  'The heart sounds were normal, and a few fine crackles could be heard at the base of the left lung.',
+  'Her abdomen was soft and not tender, and neither the liver nor the spleen was enlarged.',
+  'Both ankles were slightly swollen, but the calves were soft and the pulses of the feet were present.',
+  'The wound on her right shin is clean and smaller than last month, with healthy tissue at its edges.',
+  'A radiograph of the chest showed no consolidation, effusion or change from the previous film.',
+  'Her blood count, liver tests and markers of inflammation were within their reference ranges.',
+  'The physiotherapist found her steady with a stick and taught her exercises for balance and strength.',
+  'We discussed the benefits and risks of further investigation, and she would prefer to wait for now.',
+  'I have made no change to her regular medicines, and the pharmacist has checked her inhaler technique.',
+  'The district nurse will visit twice a week to renew the dressing and to weigh her.',
+  'Please repeat her blood tests in a fortnight, and let us know if her symptoms return or worsen.',
+];
+
+/** Words that stand only in the last sentence of one of the two oldest letters, by record number. */
+export const RARE_WORDS: ReadonlyMap<number, string> = new Map([
+  [2, 'sarcoidosis'],
+  [5, 'haemochromatosis'],
+]);
+
+/** A letter of about 300 to 900 words. */
+const letter = document('Letter', (n) => {
+  const sentences = Array.from({ length: 19 + (n % 37) }, (_, i) => SENTENCES[(n + i) % SENTENCES.length]);
+  return [...sentences, `Her brother has ${RARE_WORDS.get(n) ?? 'asthma'}.`].join(' ');
+});
+
+/** Results of the first stay that are never repeated, by record number. */
+export const OLD_RESULTS: ReadonlyMap<number, { code: string; entry: Entry }> = new Map([
+  [0, { code: '62238-1', entry: observation('laboratory', '62238-1', 'eGFR', 'mL/min/{1.73_m2}', 64) }],
+  [1, { code: '29463-7', entry: observation('vital-signs', '29463-7', 'Body weight', 'kg', 70) }],
+  [3, { code: '3016-3', entry: observation('laboratory', '3016-3', 'Thyrotropin', 'm[IU]/L', 1) }],
+]);
+
+/** Like `stayRecord`, but each note is a letter, and the chart begins with `OLD_RESULTS`. */
+export function historyRecord(patient: Uint8Array, n: number, timeMs: number): UploadRecord {
+  const entry = OLD_RESULTS.get(n)?.entry ?? (entryAt(n) === note ? letter : entryAt(n));
+  return recordOf(entry, patient, n, timeMs);
 }
