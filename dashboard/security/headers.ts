@@ -52,7 +52,7 @@ const POLICIES: Readonly<Record<ResponseKind, string>> = {
     'phr',
   ),
   asset: policy(["script-src 'self'", "connect-src 'self'"]),
-  // A worker follows the policy of its own script. Only this one may compile WebAssembly, for libsodium.
+  // A worker follows the policy of its own script. Only this one may compile WebAssembly, for libsodium and Argon2id.
   'key-worker': policy(["script-src 'self' 'wasm-unsafe-eval'", "connect-src 'self'"]),
   // The service worker may fetch only from this node.
   'service-worker': policy(["connect-src 'self'"]),

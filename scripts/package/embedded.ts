@@ -34,6 +34,20 @@ export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
     notice: 'Copyright (c) 2010-2014 Emscripten authors\nCopyright (c) Rich Felker, et al.',
   },
   {
+    name: 'Go Argon2',
+    licence: 'BSD-3-Clause',
+    host: 'hash-wasm',
+    description: 'Translated to C and compiled to WebAssembly in hash-wasm',
+    notice: 'Copyright The Go Authors',
+  },
+  {
+    name: 'BLAKE2 reference implementation',
+    licence: 'Apache-2.0',
+    host: 'hash-wasm',
+    description: 'Compiled to WebAssembly in hash-wasm',
+    notice: 'Copyright 2012, Samuel Neves <sneves@dei.uc.pt>',
+  },
+  {
     name: 'base-x',
     purl: 'pkg:npm/base-x',
     licence: 'MIT',

@@ -61,7 +61,7 @@ const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'
 /** Licence texts for components that do not bring their own, by SPDX identifier. */
 const STANDARD_TEXTS = new Map([
   ['Apache-2.0', readText(new URL('../../LICENSE', import.meta.url))],
-  ...['ISC', 'MIT', 'WTFPL'].map((id): [string, string] => [
+  ...['BSD-3-Clause', 'ISC', 'MIT', 'WTFPL'].map((id): [string, string] => [
     id,
     readText(new URL(`licences/${id}.txt`, import.meta.url)),
   ]),

@@ -131,7 +131,8 @@ describe('code that runs in a browser', () => {
   it.each(BROWSER_ENTRIES)('%s imports no builtin and no server package, even indirectly', (entry) => {
     const { packages } = reachableModules(entry, read);
     // The key worker loads this WebAssembly on demand. The SDK must work without it.
-    if (entry.startsWith('dashboard/app/')) packages.delete('libsodium-wrappers-sumo');
+    if (entry.startsWith('dashboard/app/'))
+      for (const name of ['libsodium-wrappers-sumo', 'hash-wasm']) packages.delete(name);
     expect([...packages].filter((name) => isBuiltin(name) || !BROWSER_PACKAGES.test(name))).toEqual([]);
   });
 

@@ -24,6 +24,7 @@ import { auditPrinting } from './print-audit.ts';
 import { namePrintedPages } from './print-name.ts';
 import { followClient } from '../state/live.ts';
 import { currentPath } from '../router/location.ts';
+import { loadFastCryptoWhenIdle } from '../state/fast-crypto.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
 import { menuOf } from '../router/menu.ts';
 import { timeZoneName } from '../i18n/format.ts';
@@ -94,6 +95,7 @@ export function Shell() {
       stopClient?.();
     };
   }, [person]);
+  useEffect(() => (person === undefined ? undefined : loadFastCryptoWhenIdle()), [person]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
   const ward = role === 'patient' && isActive ? actingFor.value : '';

@@ -2,6 +2,7 @@ import { effect, signal } from '@preact/signals';
 import { call } from '../worker/rpc/call.ts';
 import type { CallError } from '../worker/rpc/call-error.ts';
 import { endSession, watchSessionEnd, WRAPPED_ACCOUNT } from './end-session.ts';
+import { loadFastCryptoIfCheap } from './fast-crypto.ts';
 import { connectionState } from './network.ts';
 import { session } from './session.ts';
 
@@ -34,6 +35,7 @@ async function resumeSession(): Promise<void> {
   if (Date.now() - lastActivityAcrossTabs(0) >= IDLE_MAX_MS) return endSession('lock');
   // A locked page stays behind the lock screen until its keys are restored.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
+  loadFastCryptoIfCheap();
   await call('account.restoreSession', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(
     ({ code }: CallError) => {
       // Keep the wrapped account for other tabs if the node is slow or down. Delete it if the node rejects

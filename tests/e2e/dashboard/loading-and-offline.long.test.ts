@@ -5,6 +5,7 @@ import { builtPages, eventually, startTestDashboard } from '../../unit/dashboard
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import {
+  BACKGROUND_SOURCES,
   BundleGraph,
   HOME_BYTES_MAX,
   HOME_LATER_SOURCES,
@@ -38,6 +39,20 @@ function appFiles(received: ReadonlyMap<string, number>): [string, number][] {
 const bytesOf = (received: ReadonlyMap<string, number>): number =>
   appFiles(received).reduce((sum, [, length]) => sum + length, 0);
 
+/** The paths that only these sources need, beyond those of the first load. */
+function filesAdded(sources: readonly string[]): string[] {
+  const graph = new BundleGraph();
+  const first = graph.filesFor(HOME_SOURCES);
+  return [...graph.filesFor(sources)].flatMap((name) => (first.has(name) ? [] : `/${name}`));
+}
+
+async function setLineSpeed(page: Page, bytesPerSecond: number): Promise<void> {
+  const session = await page.context().newCDPSession(page);
+  await session.send('Network.enable');
+  const speeds = { downloadThroughput: bytesPerSecond, uploadThroughput: bytesPerSecond };
+  await session.send('Network.emulateNetworkConditions', { offline: false, latency: 0, ...speeds });
+}
+
 describe('page loading', () => {
   it('shows the start page while the worker is still loading', async () => {
     const { page, context } = await all.fixture.window();
@@ -53,6 +68,14 @@ describe('page loading', () => {
   it("loads exactly the budgeted files for the patient's home, and stays within the budget", async () => {
     const { page, context } = await all.fixture.window();
     const received = countTransfers(page);
+    await setLineSpeed(page, 200_000);
+    // On this slow line the WebAssembly comes last, and outside the budget.
+    const background = filesAdded(BACKGROUND_SOURCES);
+    const wasHomeComplete: Promise<boolean>[] = [];
+    page.on('request', (request) => {
+      if (background.includes(new URL(request.url()).pathname))
+        wasHomeComplete.push(page.getByText(uiText('clinical.ahead.none')).isVisible());
+    });
     // If the record were unchanged, its cached view would be shown without reading it.
     await all.page.goto('about:blank');
     const patient = all.maria.keys.id;
@@ -61,20 +84,47 @@ describe('page loading', () => {
     await page.getByText(uiText('clinical.ahead.none')).waitFor();
     // The list includes the worker and everything that it loads, however late.
     const expected = [...new BundleGraph().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
-    await eventually(() => Promise.resolve(expected.filter((name) => !received.has(name)))).toEqual([]);
+    const missing = (): string[] => [...expected, ...background].filter((name) => !received.has(name));
+    await eventually(() => Promise.resolve(missing())).toEqual([]);
+    expect(new Set(await Promise.all(wasHomeComplete))).toEqual(new Set([true]));
     const files = appFiles(received);
     expect(files.filter(([, length]) => length === 0)).toEqual([]);
     const got = files.map(([name]) => name);
     // Files that load after the first paint do not count towards the size budget.
-    const later = [...new BundleGraph().filesFor(HOME_LATER_SOURCES)]
-      .map((name) => `/${name}`)
-      .filter((name) => !expected.includes(name));
+    const later = [...filesAdded(HOME_LATER_SOURCES), ...background];
     expect(got.filter((name) => /\.(js|css)$/.test(name) && ![...expected, ...later].includes(name))).toEqual(
       [],
     );
     expect(bytesOf(new Map([...received].filter(([name]) => !later.includes(name))))).toBeLessThanOrEqual(
       HOME_BYTES_MAX,
     );
+    await context.close();
+  });
+
+  it.each(['arrives', 'fails', 'never arrives'])('signs in if the WebAssembly %s', async (outcome) => {
+    const { page, context } = await all.fixture.window({ serviceWorkers: 'block' });
+    // A browser that has had the WebAssembly asks for it before the sign-in, whatever the line's speed.
+    const worker = [...new BundleGraph().filesFor(HOME_SOURCES)].find((name) => name.includes('/worker.'));
+    await page.addInitScript((url) => localStorage.setItem('phr-wasm', url), `/${worker}`);
+    const background = filesAdded(BACKGROUND_SOURCES);
+    let asked = 0;
+    await context.route(
+      ({ pathname }) => background.includes(pathname),
+      async (route) => {
+        asked += 1;
+        if (outcome === 'arrives') await route.continue();
+        if (outcome === 'fails') await route.fulfill({ status: 404 });
+      },
+    );
+    await page.goto('/');
+    // The second script is requested once the first has been loaded, or has failed.
+    await eventually(() => Promise.resolve(asked)).toBeGreaterThanOrEqual(
+      outcome === 'never arrives' ? 1 : 2,
+    );
+    await page.getByLabel(uiText('public.sign-in.name')).fill('maria');
+    await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
+    await page.keyboard.press('Enter');
+    await page.getByText(uiText('clinical.ahead.none')).waitFor();
     await context.close();
   });
 });

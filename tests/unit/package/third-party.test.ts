@@ -44,7 +44,7 @@ it('takes the copyright holders from the manifest and the sources when there is 
 
 it.each([
   [{ license: undefined }, 'declares no licence'],
-  [{ license: 'BSD-3-Clause' }, 'ships no text for BSD-3-Clause'],
+  [{ license: 'BSD-2-Clause' }, 'ships no text for BSD-2-Clause'],
   [{ license: 'MIT AND Zlib' }, 'ships no text for MIT AND Zlib'],
   [{ author: undefined }, 'names no copyright holder'],
 ])('fails and names the package when a notice would be incomplete: %o', (manifest, reason) => {

@@ -11,6 +11,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { loadFastCryptoIfCheap } from '../../state/fast-crypto.ts';
 import { call, startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
@@ -57,6 +58,7 @@ export function UnlockForm(props: UnlockFormProps) {
 
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void startWorker(), []);
+  useEffect(loadFastCryptoIfCheap, []);
   useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => undefined), []);
   return (
     <Form onSubmit={submit} problems={problems}>

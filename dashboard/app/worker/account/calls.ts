@@ -18,6 +18,7 @@ import { getServingNode } from './serving-node.ts';
 import { restoreSession, wrapSession } from './resume-session.ts';
 import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery-request.ts';
+import { loadFastCrypto } from './worker-backend.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
 export const accountCalls = {
@@ -45,6 +46,9 @@ export const accountCalls = {
     const { validators } = await cachedNodeStatus(signal);
     return { grantThresholdMin: grantThresholdLeast(genesis, validators.length) };
   },
+
+  /** state/fast-crypto.ts decides when. */
+  'account.loadFastCrypto': loadFastCrypto,
 
   /** The salt for a passkey's PRF. */
   'account.nodePasskeySalt': nodePasskeySalt,

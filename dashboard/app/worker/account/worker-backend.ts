@@ -1,5 +1,5 @@
 /** The worker's cryptography. It starts in JavaScript, so that signing in needs no further download. */
-import { nobleBackend, type Backend } from '#crypto';
+import { nobleBackend, usePrimitives, type Backend } from '#crypto';
 
 let { group } = nobleBackend;
 
@@ -14,15 +14,21 @@ export const workerBackend: Backend = {
   },
 };
 
-/**
- * Switches to the WebAssembly group implementation that nodes use. The download is worthwhile when opening or
- * importing many records.
- */
-export async function loadFastGroup(): Promise<void> {
+/** Switches to the WebAssembly group implementation that nodes use, and says whether it could. */
+export async function loadFastGroup(): Promise<boolean> {
   try {
     const { createLibsodiumGroup } = await import('#crypto/wasm');
     group = await createLibsodiumGroup();
+    return true;
   } catch {
     // The browser is offline or has WebAssembly turned off. JavaScript gives the same results.
+    return false;
   }
+}
+
+/** Loads all the WebAssembly, and says whether it could. Argon2id comes first: it is small, and a sign-in needs it. */
+export async function loadFastCrypto(): Promise<boolean> {
+  const argon2 = await import('#crypto/wasm-argon2').catch(() => undefined);
+  usePrimitives({ ...workerBackend, argon2id: argon2?.wasmArgon2id });
+  return (await loadFastGroup()) && argon2 !== undefined;
 }

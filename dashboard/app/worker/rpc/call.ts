@@ -7,6 +7,8 @@ import type { FromWorker, ProgressStep, ToWorker } from './protocol.ts';
 // oxlint-disable-next-line import/default
 import workerUrl from '../worker.ts?worker&url';
 
+export { workerUrl };
+
 export interface CallInit<T = never> {
   signal?: AbortSignal;
   onProgress?: (step: ProgressStep) => void;
@@ -15,6 +17,7 @@ export interface CallInit<T = never> {
 }
 
 interface PendingCall {
+  name: CallName;
   resolve: (output: unknown) => void;
   reject: (error: CallError) => void;
   onProgress: ((step: ProgressStep) => void) | undefined;
@@ -37,13 +40,22 @@ export function call<N extends CallName>(
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const id = ++lastId;
   if (init.signal?.aborted === true) return Promise.reject(new CallError({ code: 'aborted', facts: {} }));
-  pendingCalls.set(id, { resolve, reject, onProgress: init.onProgress, onPart: init.onPart });
+  pendingCalls.set(id, { name, resolve, reject, onProgress: init.onProgress, onPart: init.onPart });
   init.signal?.addEventListener('abort', () => send({ kind: 'abort', id }), { once: true });
   send({ kind: 'call', id, name, input });
   return promise as Promise<OutputOf<N>>;
 }
 
-export const hasPendingCalls = (): boolean => pendingCalls.size > 0;
+/** The calls for whose end no page waits. */
+const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
+  'account.loadFastCrypto',
+  'doctor.watchOpenings',
+  'live.follow',
+  'live.watchChart',
+]);
+
+export const hasPendingCalls = (): boolean =>
+  [...pendingCalls.values()].some(({ name }) => !BACKGROUND_CALLS.has(name));
 
 /** Starts the worker unless it is running. The first call does this too, but then has to wait for the script. */
 export function startWorker(): Worker {

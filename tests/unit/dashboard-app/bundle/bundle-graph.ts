@@ -5,8 +5,8 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
 
 /**
  * The load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker
- * included. It catches a heavy feature that is imported statically by mistake. docs/BENCHMARKS.md has the
- * current figure.
+ * included, on a slow line. It leaves out `HOME_LATER_SOURCES` and `BACKGROUND_SOURCES`, and catches a heavy feature
+ * that is imported statically by mistake. docs/BENCHMARKS.md has the current figure.
  */
 export const HOME_BYTES_MAX = 450_000;
 
@@ -28,6 +28,13 @@ export const HOME_LATER_SOURCES = [
   'client/sdk/teamwork/news/list.ts',
   'client/sdk/lifecycle/live/watcher.ts',
 ];
+
+/**
+ * The WebAssembly that every user gets, but that no page waits for. On a slow line it is fetched after the home page
+ * is complete; on a fast one, while the person types.
+ */
+export const BACKGROUND_SOURCES = ['crypto/backend/wasm-argon2.ts', 'crypto/backend/libsodium-group.ts'];
+export const BACKGROUND_BYTES_MAX = 175_000;
 
 /** The scripts and styles of the built app, and which of them a browser fetches. */
 export class BundleGraph {

@@ -1,6 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
 import {
+  BACKGROUND_BYTES_MAX,
+  BACKGROUND_SOURCES,
   BundleGraph,
   HOME_BYTES_MAX,
   HOME_LATER_SOURCES,
@@ -26,6 +28,11 @@ describe('the first load', () => {
     expect(bytesFor([...HOME_SOURCES, PASSWORD_LIST])).toBeGreaterThan(HOME_BYTES_MAX);
   });
 
+  it('is followed by the WebAssembly, which has a budget of its own', () => {
+    const added = bytesFor([...HOME_SOURCES, ...BACKGROUND_SOURCES]) - bytesFor(HOME_SOURCES);
+    expect(added).toBeLessThanOrEqual(BACKGROUND_BYTES_MAX);
+  });
+
   it('includes no cryptography on the start page', () => {
     const sources = [...path.sourcesIn(path.filesFor(START_SOURCES))];
     expect(sources.filter((source) => source.includes('@noble/'))).toEqual([]);
@@ -34,6 +41,7 @@ describe('the first load', () => {
   it.each([
     PASSWORD_LIST,
     ...HOME_LATER_SOURCES,
+    ...BACKGROUND_SOURCES,
     'dashboard/app/design/plot/plot-canvas.tsx',
     'dashboard/app/i18n/catalogue-ar.ts',
     'dashboard/app/i18n/pseudo-locale.ts',
@@ -47,7 +55,6 @@ describe('the first load', () => {
     'client/sdk/records/sharing/grant-issuer.ts',
     'client/sdk/reading/checkpoint/upkeep.ts',
     'client/sdk/reading/emergency/summary-composer.ts',
-    'crypto/backend/libsodium-group.ts',
     'client/clinical/import/open-records.ts',
     'node_modules/lean-qr/index.mjs',
   ])('leaves out %s, which is loaded on demand', (source) => {
