@@ -6,12 +6,15 @@ import {
   readChartHead,
   readPerson,
   readRecord,
+  readRecordCounts,
   writersSince,
   type Get,
 } from '#consensus/ledger';
 
 /** The audit log is read backwards, as far as one of these numbers of lines. */
-const AUDIT_DEPTHS = [2, 16, 96];
+const AUDIT_DEPTHS = [2, 16, 96, 192, 384, 768, 1536];
+/** Beyond this depth, lines are read only while they are fewer than the records that a search would read instead. */
+const CHEAP_DEPTH_MAX = 96;
 
 export interface Traces {
   /** Whether another person may have written. */
@@ -44,6 +47,7 @@ function oldestAcknowledged(
 ): number | undefined {
   const count = readAuditCount(get, patient);
   for (const depth of AUDIT_DEPTHS) {
+    if (depth > CHEAP_DEPTH_MAX && depth > (readRecordCounts(get, patient)?.byPeople ?? 0)) break;
     const lines = Array.from({ length: Math.min(depth, count) }, (_, i) =>
       readAudit(get, patient, count - 1 - i),
     );
