@@ -5,7 +5,7 @@ import { ErrorMessage, Loading } from '../design/index.ts';
 import { NotFound, SignInRequired, WrongRole } from '../shell/fallback-pages.tsx';
 import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { ALERTS_PATH, lockedUpdates, totalTaskCount } from '../state/tasks.ts';
+import { ALERTS_PATH, incompletePaths, lockedUpdates, totalTaskCount } from '../state/tasks.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import { language, loadDeferredTexts, loadStaffTexts, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
@@ -139,11 +139,12 @@ function tabMark(path: string): string {
 const named = signal('');
 effect(() => {
   const count = totalTaskCount();
+  const more = incompletePaths.value.length > 0 ? '+' : '';
   const updates = lockedUpdates.value;
   if (typeof updates === 'object' && updates.patients > 0)
     document.title = `● ${t(updates.hasUrgent ? 'shell.locked.urgent' : 'shell.locked.new')} · ${t('shell.name')}`;
   else if (named.value !== '')
-    document.title = `${count === 0 ? '' : `(${count}) `}${named.value}${tabMark(currentPath.value)} · ${t('shell.name')}`;
+    document.title = `${count === 0 ? '' : `(${count}${more}) `}${named.value}${tabMark(currentPath.value)} · ${t('shell.name')}`;
 });
 
 function setDocumentTitle(title: string): void {

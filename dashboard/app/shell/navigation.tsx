@@ -1,17 +1,12 @@
 import { Icon } from '../design/index.ts';
 import { currentPath } from '../router/location.ts';
 import { sectionOf, type MenuSection } from '../router/menu.ts';
-import { taskCounts } from '../state/tasks.ts';
+import { incompletePaths, taskCounts } from '../state/tasks.ts';
 import { t } from '../i18n/translate.ts';
 
 /** The main menu: part of the top bar, or a bar at the bottom of a phone. */
 export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
   const current = sectionOf(currentPath.value, menu);
-  const countOf = (section: MenuSection): number =>
-    Object.entries(taskCounts.value).reduce(
-      (sum, [path, count]) => (sectionOf(path, menu) === section ? sum + count : sum),
-      0,
-    );
   return (
     <nav class="menu" aria-label={t('shell.menu')}>
       {menu.map((section) => (
@@ -22,7 +17,7 @@ export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
         >
           <Icon name={section.icon} />
           <span>{t(section.label)}</span>
-          <Count count={countOf(section)} />
+          <Count covers={(path) => sectionOf(path, menu) === section} />
         </a>
       ))}
     </nav>
@@ -40,29 +35,32 @@ export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
   // Tasks on a page without its own link are reached from the section's first page.
   const pageOf = (path: string): string =>
     section.pages.some((page) => page.path === path) ? path : section.pages[0].path;
-  const countOf = (page: string): number =>
-    Object.entries(taskCounts.value).reduce(
-      (sum, [path, count]) =>
-        sectionOf(path, menu) === section && pageOf(path) === page ? sum + count : sum,
-      0,
-    );
   return (
     <nav class="section-menu" aria-label={t(section.label)}>
       {section.pages.map(({ path, label }) => (
         <a key={path} href={path} aria-current={path === here ? 'page' : undefined}>
           {t(label)}
-          <Count count={countOf(path)} />
+          <Count covers={(other) => sectionOf(other, menu) === section && pageOf(other) === path} />
         </a>
       ))}
     </nav>
   );
 }
 
-function Count({ count }: { count: number }) {
-  return count === 0 ? null : (
+/** The number of tasks on the pages that one link covers. */
+function Count({ covers }: { covers: (path: string) => boolean }) {
+  const count = Object.entries(taskCounts.value).reduce(
+    (sum, [path, n]) => (covers(path) ? sum + n : sum),
+    0,
+  );
+  const isIncomplete = incompletePaths.value.some(covers);
+  if (count === 0 && !isIncomplete) return null;
+  const mark = count === 0 ? '…' : `${count}+`;
+  const texts = [count > 0 && t('shell.waiting', { count }), isIncomplete && t('shell.still-counting')];
+  return (
     <span class="count">
-      <span aria-hidden="true">{count}</span>
-      <span class="hidden">{t('shell.waiting', { count })}</span>
+      <span aria-hidden="true">{isIncomplete ? mark : count}</span>
+      <span class="hidden">{texts.filter(Boolean).join('. ')}</span>
     </span>
   );
 }

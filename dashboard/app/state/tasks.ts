@@ -15,8 +15,20 @@ export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
   [WORKLIST_PATH]: urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0),
 }));
 
-/** Whether tasks have been counted yet. Until then, no page may say that there are none. */
-export const areTasksCounted = (): boolean => Object.keys(countedTasks.value).length > 0;
+/** Whether `countedTasks` has only what was found so far, while older records are being searched. */
+export const areCountsPartial = signal(false);
+
+/** The pages whose counts come from searching the patients' records. */
+const SEARCHED_PATHS = [WORKLIST_PATH, '/doctor/messages', '/doctor/corrections', '/doctor/referrals'];
+
+/** The pages whose counts may still rise, because older records are being searched. */
+export const incompletePaths = computed((): readonly string[] =>
+  areCountsPartial.value || worklist.value?.remaining !== undefined ? SEARCHED_PATHS : [],
+);
+
+/** Whether all tasks have been counted. Until then, no page may say that there are none. */
+export const areTasksCounted = (): boolean =>
+  Object.keys(countedTasks.value).length > 0 && incompletePaths.value.length === 0;
 
 export const totalTaskCount = (): number =>
   Object.values(taskCounts.value).reduce((sum, count) => sum + count, 0);

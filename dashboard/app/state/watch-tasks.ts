@@ -2,7 +2,14 @@ import { call } from '../worker/rpc/call.ts';
 import { onClientEvent } from './live.ts';
 import { consultRevision } from './network.ts';
 import { session } from './session.ts';
-import { alertKinds, ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevision } from './tasks.ts';
+import {
+  alertKinds,
+  ALERTS_PATH,
+  areCountsPartial,
+  countedTasks,
+  NOTIFY_STORAGE_KEY,
+  tasksRevision,
+} from './tasks.ts';
 import { showNotification } from './notifications.ts';
 import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
@@ -27,9 +34,27 @@ export async function refreshTaskCounts(): Promise<void> {
   // Skip counting while the page is hidden and notifications are off.
   if (document.hidden && localStorage.getItem(NOTIFY_STORAGE_KEY) !== 'on') return;
   const turn = (begun += 1);
+  let alerts: typeof alertKinds.value | undefined;
+  const take = (tasks: Record<string, number> | undefined, isPart: boolean): void => {
+    if ((tasks === undefined && !alerts?.length) || session.peek() !== now || turn < taken) return;
+    const [before, isFirst] = [countedTasks.peek(), person !== now.person.id];
+    const last = isFirst ? {} : before;
+    const counted = tasks && !isPart ? tasks : { ...last, ...tasks };
+    const found = { ...counted, [ALERTS_PATH]: alerts?.length ?? last[ALERTS_PATH] ?? 0 };
+    // The tasks in older records are not new, so finding them is worth no notification.
+    const isSilent = isFirst || isPart || areCountsPartial.peek();
+    [taken, person] = [turn, now.person.id];
+    if (alerts !== undefined) alertKinds.value = alerts;
+    if (tasks !== undefined) areCountsPartial.value = isPart;
+    if (JSON.stringify(before) === JSON.stringify(found)) return;
+    countedTasks.value = found;
+    if (!isFirst) tasksRevision.value += 1;
+    if (!isSilent && Object.entries(found).some(([page, many]) => many > (before[page] ?? 0)))
+      showNotification();
+  };
   // If one count fails, it keeps its last value and the other still updates: an unreadable record must not
   // hide an alert.
-  const [tasks, alerts] = await Promise.all([
+  const [tasks] = await Promise.all([
     role === 'researcher'
       ? {}
       : call(
@@ -37,22 +62,15 @@ export async function refreshTaskCounts(): Promise<void> {
             ? 'patient.countPatientTasks'
             : `${role === 'staff' ? 'doctor' : role}.countProfessionalTasks`,
           undefined,
+          { onPart: (part) => take(part, true) },
         ).catch(() => undefined),
-    call('account.pendingAlertKinds', undefined).catch(() => undefined),
+    call('account.pendingAlertKinds', undefined).then(
+      (kinds) => (alerts = kinds),
+      () => undefined,
+    ),
   ]);
   if (tasks === undefined || alerts === undefined) retryLater();
-  if ((tasks === undefined && !alerts?.length) || session.peek() !== now || turn < taken) return;
-  const last = person === now.person.id ? countedTasks.peek() : {};
-  const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts?.length ?? last[ALERTS_PATH] ?? 0 };
-  taken = turn;
-  if (alerts !== undefined) alertKinds.value = alerts;
-  const [before, isFirst] = [countedTasks.peek(), person !== now.person.id];
-  person = now.person.id;
-  if (JSON.stringify(before) === JSON.stringify(found)) return;
-  countedTasks.value = found;
-  if (isFirst) return;
-  tasksRevision.value += 1;
-  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) showNotification();
+  take(tasks, false);
 }
 
 let [timer, retryTimer] = [0, 0];
@@ -111,7 +129,7 @@ export function watchTasks(): void {
   session.subscribe(({ kind }) => {
     // Clear patient names and values as soon as the keys are gone.
     if (kind !== 'signed-in') worklist.value = undefined;
-    if (kind === 'signed-out') countedTasks.value = {};
+    if (kind === 'signed-out') [countedTasks.value, areCountsPartial.value] = [{}, false];
     else soon();
   });
 }

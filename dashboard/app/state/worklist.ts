@@ -5,7 +5,7 @@ import { call } from '../worker/rpc/call.ts';
 import { session } from './session.ts';
 
 /** The signed-in doctor's worklist. `isStale`: the last attempt to refresh it failed. */
-export const worklist = signal<(WorklistView & { isStale?: true }) | undefined>(undefined);
+export const worklist = signal<(WorklistView & { isStale?: boolean }) | undefined>(undefined);
 
 export interface ChartAlert {
   chart: ChartWork;
@@ -73,7 +73,13 @@ async function refreshOnce(): Promise<void> {
     if (session.peek() === now) worklist.value = list;
   };
   const onPart = (part: WorklistView): void =>
-    show({ ...worklist.peek(), ...part, isWhole: worklist.peek()?.isWhole ?? false });
+    show({
+      ...worklist.peek(),
+      ...part,
+      isWhole: part.remaining === undefined && worklist.peek()?.isWhole === true,
+      // A long search must not keep showing the failure that came before it.
+      ...(part.remaining !== undefined && { isStale: false }),
+    });
   try {
     show(await call('alerts.getWorklist', undefined, { onPart }));
   } catch {

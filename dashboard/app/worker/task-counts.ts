@@ -1,4 +1,5 @@
 import { toHex } from '#crypto';
+import type { WorkItem } from '#client/sdk';
 import { ownInstitution } from './administrator/people.ts';
 import { firstApplicants } from './administrator/person-rows.ts';
 import type { WorkerContext } from './rpc/context.ts';
@@ -8,14 +9,15 @@ import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts'
 import { newShares } from './doctor/new-shares.ts';
 import { countHomeNotices } from './desk/home-notices.ts';
 import { countPendingActs } from './team/pending-acts.ts';
+import { listWorkInParts } from './worklist-parts.ts';
 
-/** A professional's pending tasks, by page. */
+/** A professional's pending tasks, by page. A part has the counts so far, while older records are being searched. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
   switch (context.signedIn().person.role) {
     case 'doctor':
       return await forDoctor(context);
     case 'staff':
-      return { '/doctor/referrals': (await countWorklist(context))['/doctor/referrals'] };
+      return await listWorkInParts(context, ['referral'], countReferrals, context.part);
     case 'administrator':
       return await forAdministrator(context);
     case 'auditor':
@@ -26,27 +28,37 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 }
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
-  const [waiting, shares, acts, notices] = await Promise.all([
-    countWorklist(context),
-    underShares(context),
-    countPendingActs(context),
-    countHomeNotices(context),
+  const others: Record<string, number> = {};
+  const countOthers = async (): Promise<void> => {
+    const [shares, acts, notices] = await Promise.all([
+      underShares(context),
+      countPendingActs(context),
+      countHomeNotices(context),
+    ]);
+    // The menu shows a count without a page under Home, whose path is the longest prefix that matches.
+    Object.assign(others, shares, { '/doctor/pending': acts, '/doctor/card-patients': notices });
+  };
+  const kinds = ['message', 'request', 'correction', 'referral'] as const;
+  const [waiting] = await Promise.all([
+    listWorkInParts(context, kinds, countWorklist, (some) => context.part({ ...others, ...some })),
+    countOthers(),
   ]);
-  // The menu shows a count without a page under Home, whose path is the longest prefix that matches.
-  return { ...shares, ...waiting, '/doctor/pending': acts, '/doctor/card-patients': notices };
+  return { ...others, ...waiting };
 }
 
-async function countWorklist({ signedIn, signal }: WorkerContext) {
-  const kinds = ['message', 'request', 'correction', 'referral'] as const;
-  const { items } = await signedIn().client.worklist.list({ kinds }, { signal });
-  const count = (kind: (typeof kinds)[number]): number => items.filter((item) => item.kind === kind).length;
-  return {
-    '/doctor/messages': items.flatMap((item) => (item.kind === 'message' ? item.records : [])).length,
-    '/doctor/requests': count('request'),
-    '/doctor/corrections': count('correction'),
-    '/doctor/referrals': count('referral'),
-  };
-}
+const countOf = (items: readonly WorkItem[], kind: WorkItem['kind']): number =>
+  items.filter((item) => item.kind === kind).length;
+
+const countReferrals = (items: readonly WorkItem[]): Record<string, number> => ({
+  '/doctor/referrals': countOf(items, 'referral'),
+});
+
+const countWorklist = (items: readonly WorkItem[]): Record<string, number> => ({
+  '/doctor/messages': items.flatMap((item) => (item.kind === 'message' ? item.records : [])).length,
+  '/doctor/requests': countOf(items, 'request'),
+  '/doctor/corrections': countOf(items, 'correction'),
+  ...countReferrals(items),
+});
 
 /** Counts the doctor's new shares, and the unread notes under received or given shares. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {

@@ -24,6 +24,8 @@ const running = new Map<number, AbortController>();
 const LONG_WORK: ReadonlySet<string> = new Set<CallName>([
   'account.restoreSession',
   'account.refresh',
+  'alerts.getWorklist',
+  'doctor.countProfessionalTasks',
   'patient.uploadDocument',
   'patient.importFile',
   'record.saveStoredFile',

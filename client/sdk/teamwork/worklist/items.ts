@@ -112,6 +112,8 @@ export interface Worklist {
   /** The patients who may have further items. */
   readonly unchecked: readonly UncheckedPatient[];
   readonly complete: boolean;
+  /** Set in a list for `onPartial`: the number of patients whose older records have yet to be searched. */
+  readonly remaining?: number;
   /** Set for a new member of a team: appointments that were booked before this time may be missing. */
   readonly appointmentsSinceMs?: number;
 }

@@ -10,9 +10,11 @@ import type { Candidate } from './watched-charts.ts';
 export interface FoundWork extends Pick<Worklist, 'items' | 'unchecked'> {
   /** Open work that may be a colleague's item, or become one. The team's check does not pass it either. */
   readonly pending?: readonly Pick<WorkItem, 'patient' | 'timeMs'>[];
+  /** The hex ids of the patients whose history is left for a later round; see backlog.ts. */
+  readonly postponed?: readonly string[];
 }
 
-/** One refresh of the worklist. */
+/** One round of a refresh of the worklist. */
 export interface WorkRun {
   readonly client: TeamworkClient;
   readonly index: CareIndex;
@@ -20,6 +22,7 @@ export interface WorkRun {
   readonly options: CallOptions;
   /** The hex id of the only patient who is wanted. Her whole history is then searched. */
   readonly patient?: string | undefined;
+  readonly isFirstRound: boolean;
   /** Announces that the result can change at this time, even if nothing is committed. */
   readonly wakeAt: (timeMs: number) => void;
   readonly onPartial?: ((found: FoundWork) => void) | undefined;
@@ -27,7 +30,7 @@ export interface WorkRun {
 
 /**
  * A source sends no request while the charts' facts are unchanged. Whatever it stores is only a cache, so a new device
- * finds the same items. One patient's failure goes into `unchecked`.
+ * finds the same items. One patient's failure goes into `unchecked`. It is run again until it postpones nobody.
  */
 export interface WorkSource {
   readonly kinds: readonly WorkItem['kind'][];

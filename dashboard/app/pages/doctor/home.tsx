@@ -11,17 +11,21 @@ import {
   SilentDevicesPanel,
   UrgentPanel,
 } from '../alerts/worklist-panels.tsx';
+import { IncompleteNotice } from '../alerts/incomplete-notice.tsx';
 import { NewsPanel } from '../common/news-panel.tsx';
 import { ReferralsPanel } from '../team/referrals-panel.tsx';
 import { MissingKeys } from './missing-keys.tsx';
 import { TaskPanels } from './task-panels.tsx';
 import { isStaff } from '../../state/session.ts';
+import { refreshWorklist, worklist } from '../../state/worklist.ts';
 
 /** The number of further charts that one click searches for changes. */
 const MORE_CHARTS = 24;
 
 /** The worklist, with the most urgent items first. */
 export function Page() {
+  // The shell starts the worklist only after a page has loaded. Here, urgent values must not wait for the other panels.
+  useEffect(() => void (worklist.peek() ?? refreshWorklist()), []);
   return isStaff() ? <StaffWorklist /> : <DoctorWorklist />;
 }
 
@@ -41,6 +45,7 @@ function StaffWorklist() {
       }
     >
       <UrgentPanel />
+      <IncompleteNotice />
       <ReferralsPanel />
       <ClinicalPanels />
       <AppointmentsPanel />
@@ -69,6 +74,7 @@ function DoctorWorklist() {
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
       <UrgentPanel />
+      <IncompleteNotice />
       <ReferralsPanel />
       <div class="worklist-columns">
         <ClinicalPanels />

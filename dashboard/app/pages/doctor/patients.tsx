@@ -9,6 +9,7 @@ import {
   PageLayout,
   TextField,
 } from '../../design/index.ts';
+import { IncompleteNotice } from '../alerts/incomplete-notice.tsx';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { isReceptionist, isStaff } from '../../state/session.ts';
@@ -61,6 +62,7 @@ export function Page() {
   return (
     <PageLayout title={t('doctor.patients.title')} isWide>
       <CommitNotice height={height} />
+      <IncompleteNotice />
       {address.has('handed-over') ? <Notice tone="good" text={t('team.refer.handed-over')} /> : null}
       {teams.length === 0 ? null : <KeyRenewal />}
       {rows.some(({ state }) => state === 'waiting') ? <KeyChangeTasks /> : null}

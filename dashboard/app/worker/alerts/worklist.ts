@@ -36,7 +36,6 @@ export type HiddenAlert = ListedChart & Pick<ItemOf<'hidden-value'>, 'timeMs' | 
 export interface WorklistView {
   /** Only the charts that have something to show. */
   charts: ChartWork[];
-  /** Set only once the list is complete. */
   hidden?: HiddenAlert[];
   /** The patients whose last care ends soon. */
   ending?: (ListedChart & { untilMs: number })[];
@@ -46,13 +45,26 @@ export interface WorklistView {
   withoutKeys?: ListedChart[];
   /** Appointments that were booked for team patients before this time may be missing. */
   appointmentsSinceMs?: number | undefined;
+  /** The number of patients whose older records are being searched in the background. */
+  remaining?: number;
   /** False while charts are still being searched. */
   isWhole: boolean;
 }
 
 export async function getWorklist({ signedIn, signal, part }: WorkerContext): Promise<WorklistView> {
-  const onPartial = (found: Worklist): void => part({ charts: workByChart(found), isWhole: false });
-  const list = await signedIn().client.worklist.list({}, { signal, onPartial });
+  const onPartial = (found: Worklist): void => {
+    const { remaining } = found;
+    // The first part of an ordinary refresh has only the charts, and must not clear the other panels.
+    part(
+      remaining === undefined
+        ? { charts: workByChart(found), isWhole: false }
+        : { ...viewOf(found), remaining, isWhole: false },
+    );
+  };
+  return { ...viewOf(await signedIn().client.worklist.list({}, { signal, onPartial })), isWhole: true };
+}
+
+function viewOf(list: Worklist): Omit<WorklistView, 'isWhole'> {
   return {
     charts: workByChart(list),
     hidden: list.items
@@ -65,7 +77,6 @@ export async function getWorklist({ signedIn, signal, part }: WorkerContext): Pr
     merges: list.items.filter(({ kind }) => kind === 'merge').map(listedChart),
     withoutKeys: list.unchecked.filter(({ reason }) => reason === 'no-keys').map(listedChart),
     appointmentsSinceMs: list.appointmentsSinceMs,
-    isWhole: true,
   };
 }
 

@@ -1,7 +1,8 @@
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
-import { isInCharge, loadNames, personOf, savedCareIndex } from '#client/sdk';
+import { isInCharge, loadNames, personOf, savedCareIndex, type WorkItem } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { listWorkInParts } from '../worklist-parts.ts';
 
 const RECENT_MS = 62 * DAY_MS;
 
@@ -39,11 +40,8 @@ export async function listContacts(context: WorkerContext): Promise<ContactRow[]
     .toSorted((a, b) => b.unread - a.unread || (b.newestMs ?? 0) - (a.newestMs ?? 0));
 }
 
-/** The conversations on the doctor's worklist, longest-waiting first. */
-export async function listUnreadConversations(context: WorkerContext) {
-  const { client, options } = callerOf(context);
-  const { items } = await client.worklist.list({ kinds: ['message'] }, options);
-  return items
+const unreadRows = (items: readonly WorkItem[]) =>
+  items
     .filter((item) => item.kind === 'message')
     .map(({ patient, person: { name }, records, timeMs }) => ({
       id: toHex(patient),
@@ -51,13 +49,9 @@ export async function listUnreadConversations(context: WorkerContext) {
       unread: records.length,
       timeMs,
     }));
-}
 
-/** The patients' corrections on the doctor's worklist, longest-waiting first. */
-export async function listCorrections(context: WorkerContext) {
-  const { client, options } = callerOf(context);
-  const { items } = await client.worklist.list({ kinds: ['correction'] }, options);
-  return items
+const correctionRows = (items: readonly WorkItem[]) =>
+  items
     .filter((item) => item.kind === 'correction')
     .map(({ patient, person: { name }, record, category, timeMs }) => ({
       patient: toHex(patient),
@@ -66,4 +60,11 @@ export async function listCorrections(context: WorkerContext) {
       category,
       timeMs,
     }));
-}
+
+/** The conversations on the doctor's worklist, longest-waiting first. */
+export const listUnreadConversations = (context: WorkerContext) =>
+  listWorkInParts(context, ['message'], unreadRows, context.part);
+
+/** The patients' corrections on the doctor's worklist, longest-waiting first. */
+export const listCorrections = (context: WorkerContext) =>
+  listWorkInParts(context, ['correction'], correctionRows, context.part);

@@ -1,9 +1,18 @@
-import { personOf, savedCareIndex, storedReferral, type PatientName, type StoredReferral } from '#client/sdk';
+import {
+  personOf,
+  savedCareIndex,
+  storedReferral,
+  type CareIndex,
+  type PatientName,
+  type StoredReferral,
+  type WorkItem,
+} from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { readingContext, requireInCharge } from '../record/chart-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import type { ReferralKind } from './care.ts';
 import { careIndex } from '../care-index.ts';
+import { listWorkInParts } from '../worklist-parts.ts';
 
 export interface ReferralRow extends StoredReferral {
   person: PatientName;
@@ -21,15 +30,17 @@ const idsOf = ({ patient, team }: ReferralInput) => ({
 
 /** The referrals on the user's worklist, followed by those that her teams have accepted. */
 export async function listReferrals(context: WorkerContext): Promise<ReferralRow[]> {
-  const { client, options } = callerOf(context);
-  const saved = await savedCareIndex(client);
+  const saved = await savedCareIndex(context.signedIn().client);
   const index = saved.timeMs === 0 ? await careIndex(context) : saved;
   // The worklist keeps the index current. A list of patients must not search every chart to find no referral.
   const mayHaveAny = index.patients.some(
     ({ tasks, facts }) => tasks?.referrals ?? facts.periods.some(({ referral }) => referral),
   );
   if (!mayHaveAny) return [];
-  const { items } = await client.worklist.list({ kinds: ['referral'] }, options);
+  return await listWorkInParts(context, ['referral'], (items) => referralRows(index, items), context.part);
+}
+
+function referralRows(index: CareIndex, items: readonly WorkItem[]): ReferralRow[] {
   const accepted = index.patients.flatMap((patient) =>
     (patient.tasks?.referrals ?? []).flatMap((one) =>
       one.status === 'accepted' ? { ...one, person: personOf(patient) } : [],

@@ -7,6 +7,7 @@ import type { ChartRecords } from '../../../reading/entries/chart-records.ts';
 import { LETTER_LEAD_MS } from '../../referrals/read-referrals.ts';
 import { mapConcurrently } from '../../../network/transport/concurrency.ts';
 import { tolerateFailure } from '../../../network/transport/tolerate-failure.ts';
+import { postponedOf, RECENT_MS } from '../backlog.ts';
 import { isInCharge, type CareIndex, type CarePatient } from '../care-index.ts';
 import { readCheckStarts } from '../check-start.ts';
 import type { WorkRun, WorkSource } from '../source.ts';
@@ -46,10 +47,13 @@ export const chartTasks: WorkSource = {
     );
     const startOf = await readCheckStarts(index);
     const starts = new Map(run.charts.map((one) => [one.entry, run.patient ? 0 : startOf(one).firstMs]));
-    const due = entries.flatMap((entry) => {
+    const planned = entries.flatMap((entry) => {
       const sinceMs = plan(run, entry, starts.get(entry));
       return sinceMs === undefined ? [] : { entry, sinceMs };
     });
+    const backlog = planned.flatMap(({ entry, sinceMs }) => (isBacklog(run, entry, sinceMs) ? entry : []));
+    const postponed = new Set(postponedOf(backlog, run.isFirstRound));
+    const due = planned.filter(({ entry }) => !postponed.has(entry));
     await mapConcurrently(due, ({ entry, sinceMs }) => check(run, entry, sinceMs), SEARCHES_CONCURRENT);
     await nameSubjects(
       run,
@@ -65,6 +69,7 @@ export const chartTasks: WorkSource = {
       pending: entries.flatMap(({ id, tasks }) =>
         tasks?.isOpen ? { patient: fromHex(id), timeMs: tasks.sinceMs } : [],
       ),
+      postponed: [...postponed].map(({ id }) => id),
     };
   },
 };
@@ -85,6 +90,17 @@ const tokenOf = (
   { revision, erasures, hasTeams, writtenMs, written }: CarePatient['facts'],
   isOpen: boolean,
 ): string => (isOpen ? revision : [erasures, hasTeams ? writtenMs : written].join());
+
+const isReferred = (index: CareIndex, entry: CarePatient): boolean =>
+  clinicalPeriods(index, entry).some(({ referral, untilMs }) => referral && untilMs !== null);
+
+/** Whether a search is the first of a chart's history, and can wait. A referral may be urgent. */
+const isBacklog = ({ client, index, patient }: WorkRun, entry: CarePatient, sinceMs: number): boolean =>
+  patient === undefined &&
+  sinceMs < nowOf(client) - RECENT_MS &&
+  entry.tasks?.tie !== tieOf(index, entry) &&
+  entry.tasks?.isOpen !== true &&
+  !isReferred(index, entry);
 
 /**
  * Returns the time from which to search a chart, or undefined if it needs no search.
@@ -114,10 +130,9 @@ function plan(
   if (last) return Math.min(firstMs, last.sinceMs);
   const mayHaveAny =
     facts.hasTeams ?? (byHerSide > 0 || (byDoctor > 0 && facts.writtenMs > nowMs - UNREAD_WINDOW_MS));
-  const isReferred = periods.some(({ referral, untilMs }) => referral && untilMs !== null);
   // Without a referral, a team with the summary scope unlocks her only once something is written during its care.
   const quietMs = teamMs === undefined ? careMs + LETTER_LEAD_MS : Math.max(firstMs, 1);
-  return isReferred || (mayHaveAny && facts.writtenMs >= quietMs) ? firstMs : undefined;
+  return isReferred(index, entry) || (mayHaveAny && facts.writtenMs >= quietMs) ? firstMs : undefined;
 }
 
 async function check(run: WorkRun, entry: CarePatient, sinceMs: number): Promise<void> {
