@@ -1,9 +1,35 @@
 import { equalBytes, toHex } from '#crypto';
-import { readNextSequence, readPerson, readWriters } from '#consensus/ledger';
-import { followState, tolerateFailure, type PhrClient } from '#client/sdk';
+import { readNextSequence, readPerson, readWriters, type Get } from '#consensus/ledger';
+import {
+  followState,
+  loadCachedView,
+  messagesStartMs,
+  saveCachedView,
+  tolerateFailure,
+  type CallOptions,
+  type Hit,
+  type PhrClient,
+} from '#client/sdk';
 import { isClinicianKind } from '#client/clinical';
 import { loadReadMarks, saveReadMarks, type ReadMarks } from '../browser-store/read-marks.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+
+/**
+ * For each conversation, by the patient's hex id, the block time before which no message is unread. The node keeps it
+ * too, so that a new device searches only what was written since the last count.
+ */
+const STARTS_VIEW = 'unread 1';
+
+/** One map for each sign-in, because a guardian's conversations are counted at the same time. */
+const knownStarts = new WeakMap<PhrClient, Promise<Map<string, number>>>();
+
+interface Counted {
+  readonly unread: number;
+  /** No record of an unread message is older. */
+  readonly oldestMs: number;
+  /** False if the reader lacks the keys to some of the records. */
+  readonly isComplete: boolean;
+}
 
 /** The number of clinicians' messages that the patient, or this guardian of hers, has not read. */
 export async function unreadMessages(
@@ -12,53 +38,92 @@ export async function unreadMessages(
 ): Promise<number> {
   const { client } = signedIn();
   const patient = ward ?? client.keys.id;
-  const [marks, records] = await Promise.all([
+  const id = toHex(patient);
+  const [marks, starts, { records, timeMs }] = await Promise.all([
     loadReadMarks(client),
-    followState(
-      client,
-      (get) =>
-        readWriters(get, patient)
-          .map(
-            (id) => readNextSequence(get, patient, id) * Number(isClinicianKind(readPerson(get, id)?.role)),
-          )
-          .reduce((sum, count) => sum + count, 0),
-      { signal },
-    ),
+    loadStarts(client),
+    followState(client, (get, block) => ({ ...block, records: countByClinicians(get, patient) }), { signal }),
   ]);
-  const last = marks.get(toHex(patient)) ?? { height: 0, records: 0, unread: 0 };
+  const last = marks.get(id) ?? { height: 0, records: 0, unread: 0 };
   if (last.records === records) return last.unread;
-  const unread = await countUnread(client, patient, marks, signal).catch(tolerateFailure({ signal }));
-  if (unread !== undefined)
-    await saveReadMarks(client, new Map([[toHex(patient), { ...last, records, unread }]]));
-  return unread ?? last.unread;
+  const count = async (): Promise<Counted | undefined> => {
+    const sinceMs = starts.get(id) ?? (await firstStartMs(client, patient, last.height, { signal }));
+    return await countUnread(client, { patient, marks, sinceMs }, signal);
+  };
+  const counted = await count().catch(tolerateFailure({ signal }));
+  if (counted === undefined) return last.unread;
+  const { unread, oldestMs, isComplete } = counted;
+  await saveReadMarks(client, new Map([[id, { ...last, records, unread }]]));
+  if (isComplete) {
+    starts.set(id, Math.min(oldestMs, timeMs));
+    saveCachedView(client, STARTS_VIEW, [...starts], { isOnDevice: true });
+  }
+  return unread;
+}
+
+function loadStarts(client: PhrClient): Promise<Map<string, number>> {
+  const starts =
+    knownStarts.get(client) ??
+    loadCachedView<[string, number][]>(client, STARTS_VIEW).then(
+      (saved) => new Map(saved),
+      () => new Map<string, number>(),
+    );
+  knownStarts.set(client, starts);
+  return starts;
+}
+
+const countByClinicians = (get: Get, patient: Uint8Array): number =>
+  readWriters(get, patient)
+    .map((id) => readNextSequence(get, patient, id) * Number(isClinicianKind(readPerson(get, id)?.role)))
+    .reduce((sum, count) => sum + count, 0);
+
+/** Without an earlier count, the search starts where the user stopped reading, or where the chart's messages may start. */
+async function firstStartMs(
+  client: PhrClient,
+  patient: Uint8Array,
+  readHeight: number,
+  options: CallOptions,
+): Promise<number> {
+  const read =
+    readHeight > 0
+      ? await client.chain.block(readHeight, options).catch(tolerateFailure(options))
+      : undefined;
+  return read?.header.time ?? (await messagesStartMs(client.chart({ patient }).records, options));
 }
 
 /** Undefined if a message does not open at the moment. Only a number is shown, so no audit line is written. */
 async function countUnread(
   client: PhrClient,
-  patient: Uint8Array,
-  marks: ReadMarks,
+  { patient, marks, sinceMs }: { patient: Uint8Array; marks: ReadMarks; sinceMs: number },
   signal: AbortSignal,
-): Promise<number | undefined> {
+): Promise<Counted | undefined> {
   const me = client.keys.id;
   // Releases up to 0.4.0 kept a mark for each doctor.
   const prefix = equalBytes(patient, me) ? '' : `${toHex(patient)}/`;
   const isUnread = (writer: Uint8Array, height: number): boolean =>
     [toHex(patient), prefix + toHex(writer)].every((key) => height > (marks.get(key)?.height ?? 0));
   const chart = client.chart({ patient });
-  const query = { keywords: ['type:Communication'], isByPeople: true };
-  const { hits } = await chart.records.find(query, { signal, reports: 'openings' });
+  const query = { keywords: ['type:Communication'], isByPeople: true, sinceMs };
+  const { hits, complete: isComplete } = await chart.records.find(query, { signal, reports: 'openings' });
   const fresh = hits.filter(({ writer, height }) => !equalBytes(writer, me) && isUnread(writer, height));
-  if (fresh.length === 0) return 0;
-  const sinceMs = fresh.reduce((oldest, { timeMs }) => Math.min(oldest, timeMs), Infinity);
+  if (fresh.length === 0) return { unread: 0, oldestMs: Infinity, isComplete };
   const { messages, missing } = await client.messages.conversation(
     chart,
-    { sinceMs },
+    { sinceMs: oldestOf(fresh) },
     { signal, reports: 'on-disclosure' },
   );
   if (missing.some(({ reason }) => reason === 'unavailable')) return undefined;
   // A reply implies that the earlier messages were read.
-  return messages
+  const heights = messages
     .slice(messages.findLastIndex(({ author }) => equalBytes(author.id, me)) + 1)
-    .filter(({ author, height }) => isClinicianKind(author.kind) && isUnread(author.id, height)).length;
+    .filter(({ author, height }) => isClinicianKind(author.kind) && isUnread(author.id, height))
+    .map(({ height }) => height);
+  const firstHeight = Math.min(...heights);
+  const later = fresh.filter(({ height }) => height >= firstHeight);
+  // An edited message is recognised only together with its earlier versions.
+  const oldestMs = oldestOf(later.some(({ previous }) => previous !== null) ? fresh : later);
+  return { unread: heights.length, oldestMs, isComplete };
 }
+
+const oldestOf = (hits: readonly Hit[]): number =>
+  hits.reduce((oldest, { timeMs }) => Math.min(oldest, timeMs), Infinity);
