@@ -29,6 +29,7 @@ import {
 import { readKeyPart, type KeyRecords } from './key-records.ts';
 import { resourcesOf, type KeyPart } from './key-sources.ts';
 import { findListed, hitsToList, LISTED_SEARCHES } from './lists.ts';
+import { hidesMessages, withMessagesMark } from './no-messages.ts';
 import { keyContext } from './short-reading.ts';
 
 /** The height of the checkpoint that each chart has compared with all its records. */
@@ -74,7 +75,7 @@ async function isAccurate(
     const ids = new Set(listed.map(({ recordId }) => toHex(recordId)));
     if (!all.every(({ recordId }) => ids.has(toHex(recordId)))) return false;
   }
-  return true;
+  return !(await hidesMessages(chart, checkpoint, options));
 }
 
 /** Rewrites the emergency summary if this chart has found an incorrect checkpoint. */
@@ -116,7 +117,8 @@ export async function updateCheckpoint(
   if (reading.records.some(({ hit }) => hit.height > state.height)) return false;
   const patient = await chart.source.patient(options);
   const { height, timeMs, byPeople, erasures } = state;
-  const { lists, history } = splitReading(patient, reading, state);
+  const { lists, ...split } = splitReading(patient, reading, state);
+  const history = await withMessagesMark(chart, { ...split, height, last: reading.checkpoint }, options);
   const all: Record<string, readonly Hit[] | undefined> = { ...lists };
   for (const name of LISTED_SEARCHES)
     all[name] = await hitsToList(chart, { name, timeMs, checkpoint: reading.checkpoint }, options);
