@@ -7,7 +7,7 @@ export interface ReadMark {
   /** The user has seen all messages up to this height. */
   readonly height: number;
   /**
-   * The clinicians' record count when unread messages were last counted. While it is unchanged, no search
+   * The chart's record count when unread messages were last counted. While it is unchanged, no search
    * is needed.
    */
   readonly records: number;

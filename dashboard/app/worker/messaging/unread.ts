@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { readNextSequence, readPerson, readWriters, type Get } from '#consensus/ledger';
+import { readNextSequence, readPerson, readRecordCounts, readWriters, type Get } from '#consensus/ledger';
 import {
   followState,
   loadCachedView,
@@ -42,7 +42,7 @@ export async function unreadMessages(
   const [marks, starts, { records, timeMs }] = await Promise.all([
     loadReadMarks(client),
     loadStarts(client),
-    followState(client, (get, block) => ({ ...block, records: countByClinicians(get, patient) }), { signal }),
+    followState(client, (get, block) => ({ ...block, records: countRecords(get, patient) }), { signal }),
   ]);
   const last = marks.get(id) ?? { height: 0, records: 0, unread: 0 };
   if (last.records === records) return last.unread;
@@ -72,7 +72,9 @@ function loadStarts(client: PhrClient): Promise<Map<string, number>> {
   return starts;
 }
 
-const countByClinicians = (get: Get, patient: Uint8Array): number =>
+/** A number that rises whenever a clinician writes. Earlier rules keep no total, so every writer's lane is proven. */
+const countRecords = (get: Get, patient: Uint8Array): number =>
+  readRecordCounts(get, patient)?.byPeople ??
   readWriters(get, patient)
     .map((id) => readNextSequence(get, patient, id) * Number(isClinicianKind(readPerson(get, id)?.role)))
     .reduce((sum, count) => sum + count, 0);
