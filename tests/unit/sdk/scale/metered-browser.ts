@@ -1,5 +1,5 @@
 /** Runs the worker's handlers with the browser's cryptography and stores, and counts what they cost. */
-import { nobleBackend, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import { createClient, flushCachedViews, type PhrClient } from '#client/sdk';
 import { loadFastGroup, workerBackend } from '../../../../dashboard/app/worker/account/worker-backend.ts';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
@@ -97,14 +97,13 @@ export class MeteredBrowser implements Browser<JobCost> {
   async #signIn(): Promise<PhrClient> {
     const network = this.#network;
     const keys = network.person(this.#user.name);
-    // As in worker.ts, only clinicians get the fast cryptography.
-    const isFast = ['doctor', 'staff'].includes(this.#user.role);
-    if (isFast) await loadFastGroup();
+    // Everybody has it from the start, except on a first visit over a slow line; see state/fast-crypto.ts.
+    await loadFastGroup();
     const client = createClient({
       baseUrl: 'http://node.test',
       genesis: network.genesisBytes,
       nodeId: toHex(network.nodes[this.#user.node]!.id),
-      backend: this.#meter.counting(isFast ? workerBackend : nobleBackend),
+      backend: this.#meter.counting(workerBackend),
       keys,
       fetch: this.#meter.fetch,
       keptKeyrings: () => Promise.resolve(browserKeyringCache(keys)),
