@@ -1,3 +1,5 @@
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { ResultFlag, UncheckedReason } from '#client/clinical';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
@@ -17,12 +19,25 @@ export function ResultFlags({ flags }: { flags: readonly ResultFlag[] }) {
   );
 }
 
+/** The footnote marks of the reasons that apply to every result of a test. */
+export const UNCHECKED_MARKS: Partial<Record<UncheckedReason, string>> = { limits: '†', test: '‡' };
+
+/** Whether the enclosing list explains those marks; see `UncheckedList`. */
+export const UncheckedLegend = createContext(false);
+
+export const uncheckedText = (reason: UncheckedReason): string =>
+  t('design.unchecked', { reason: formatPhrase({ word: `unchecked.${reason}` }) });
+
 /** Explains why a value was not checked against the alert limits. Renders nothing if it was checked. */
 export function UncheckedNote({ reason }: { reason: UncheckedReason | undefined }) {
+  const hasLegend = useContext(UncheckedLegend);
   if (reason === undefined) return null;
-  return (
-    <span class="unchecked soft small">
-      {t('design.unchecked', { reason: formatPhrase({ word: `unchecked.${reason}` }) })}
+  const [text, mark] = [uncheckedText(reason), hasLegend ? UNCHECKED_MARKS[reason] : undefined];
+  return mark === undefined ? (
+    <span class="unchecked soft small">{text}</span>
+  ) : (
+    <span class="unchecked-mark" role="img" aria-label={text} title={text} data-reason={reason}>
+      {mark}
     </span>
   );
 }

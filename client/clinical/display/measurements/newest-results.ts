@@ -29,7 +29,8 @@ export function datedResult(resource: Resource, written: string | null | undefin
   };
 }
 
-const isSettled = ({ resource }: DatedResult, context: RecordContext): boolean =>
+/** Whether a result is final and usable, so that it replaces the earlier ones. */
+export const isSettledResult = ({ resource }: DatedResult, context: RecordContext): boolean =>
   !hasRejectedSpecimen(resource, context) &&
   !mayBeOtherPatient(resource) &&
   !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
@@ -57,7 +58,7 @@ function isolateKey(resource: Resource, context: RecordContext): unknown {
 }
 
 function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
-  const newest = [sorted[0], sorted.find((one) => isSettled(one, context))].flatMap((one) => one ?? []);
+  const newest = [sorted[0], sorted.find((one) => isSettledResult(one, context))].flatMap((one) => one ?? []);
   const isBeside = (one: T, other: T): boolean => {
     if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;
     // A report for a whole stay may list a numeric value for every day, and later values do supersede earlier

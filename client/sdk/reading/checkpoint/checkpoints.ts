@@ -121,7 +121,7 @@ export class Checkpoints {
    * ledger; the caller must then search the whole chart.
    */
   async hits(
-    checkpoint: Checkpoint,
+    checkpoint: Pick<Checkpoint, 'patient' | 'lists'>,
     { list, since }: { readonly list: CheckpointList; readonly since: readonly Hit[] },
     options: CallOptions = {},
   ): Promise<Hit[] | undefined> {

@@ -44,7 +44,8 @@ export interface CheckpointEntry {
  * - `key`: the sources of the key information, without its history.
  * - `banner`: those of `key` that the name and the allergies need.
  * - `appointments`: those that may be upcoming.
- * - `measurements`: those without a date, or filed under a month after they were written.
+ * - `measurements`: those without a date, or filed under a month after they were written. If the checkpoint is
+ *   marked, also the latest values; see `../measurements/latest-list.ts`.
  */
 export type CheckpointList =
   | 'identity'

@@ -9,7 +9,6 @@ import type { Hit } from '../../records/search/search.ts';
 import { withView } from '../../network/ledger/proven-view.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Checkpoint } from './checkpoints.ts';
-import { idOf } from './key-sources.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 
 /** The categories that hold vital signs and results. */
@@ -70,38 +69,15 @@ export async function findRecentMeasurements(
   const checkpoint = (await chart.checkpointState(shared))?.checkpoint;
   if (checkpoint && first !== PERIOD_ALL && first >= firstMeasuredMonth(checkpoint.timeMs)) {
     const sinceMs = Math.min(Date.parse(first), checkpoint.timeMs + 1);
-    const found = await findSince(chart, checkpoint, 'measurements', { ...query, sinceMs }, shared);
-    if (found)
-      return {
-        ...found,
-        hits: found.hits.filter(({ compartment }) => query.months.includes(compartment.period)),
-      };
+    // The list may also have the latest values of earlier years, which need no proof here.
+    const listed = checkpoint.lists.measurements?.filter(({ compartment }) =>
+      query.months.includes(compartment.period),
+    );
+    const source = { ...checkpoint, lists: listed ? { measurements: listed } : {} };
+    const found = await findSince(chart, source, 'measurements', { ...query, sinceMs }, shared);
+    if (found) return found;
   }
   return await chart.find(query, shared);
-}
-
-/**
- * For each term, the hex ids of the measurements that were written in these months and have one of its keywords. Call it
- * after `findRecentMeasurements` has matched on the device, whose log it reuses.
- */
-export async function findMeasurementsTagged(
-  chart: ChartRecords,
-  { months, terms }: { readonly months: readonly string[]; readonly terms: readonly (readonly string[])[] },
-  given: CallOptions,
-): Promise<Set<string>[]> {
-  // The searches share their proofs, so the node cannot count the terms.
-  const options = withView(given);
-  const query = {
-    categories: MEASUREMENT_CATEGORIES,
-    months,
-    sinceMs: Date.parse(months.toSorted()[0] ?? ''),
-  };
-  const found: Set<string>[] = [];
-  for (const anyOf of terms)
-    found.push(
-      new Set(anyOf.length === 0 ? [] : (await chart.find({ ...query, anyOf }, options)).hits.map(idOf)),
-    );
-  return found;
 }
 
 /**

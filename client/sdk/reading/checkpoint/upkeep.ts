@@ -14,6 +14,8 @@ import { isLedgerRefusal } from '#node/api';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import type { ChartContext } from '../entries/context.ts';
 import { lastNote } from '../entries/last-note.ts';
+import { hasUnsavedList, updateList, withMarks } from '../measurements/latest-list.ts';
+import { uniqueBy } from '../../network/collections.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -25,6 +27,7 @@ import {
   LIST_ENTRIES_MAX,
   NO_HISTORY,
   type CheckpointContents,
+  type CheckpointEntry,
 } from './format.ts';
 import { readKeyPart, type KeyRecords } from './key-records.ts';
 import { resourcesOf, type KeyPart } from './key-sources.ts';
@@ -111,21 +114,35 @@ export async function updateCheckpoint(
   const state = await chart.checkpointState(options);
   if (state?.canWrite !== true || !(state.isLong || isForced)) return false;
   const reading = await readKeyPart(chart, { part: 'key' }, options);
-  if (!reading.isCheckpointDue && !(isForced && reading.complete)) return false;
+  const isDue = reading.isCheckpointDue || (isForced && reading.complete);
+  if (!isDue && !(hasUnsavedList(chart) && reading.complete)) return false;
   // Give up if a record arrived while the chart was being read, because it would count both as listed and as
   // new.
   if (reading.records.some(({ hit }) => hit.height > state.height)) return false;
+  const latest = await updateList(chart, state, options);
+  if (!isDue && latest === undefined) return false;
   const patient = await chart.source.patient(options);
   const { height, timeMs, byPeople, erasures } = state;
   const { lists, ...split } = splitReading(patient, reading, state);
   const history = await withMessagesMark(chart, { ...split, height, last: reading.checkpoint }, options);
-  const all: Record<string, readonly Hit[] | undefined> = { ...lists };
+  const all: Record<string, readonly CheckpointEntry[] | undefined> = { ...lists };
   for (const name of LISTED_SEARCHES)
     all[name] = await hitsToList(chart, { name, timeMs, checkpoint: reading.checkpoint }, options);
+  const upcoming = all['measurements'];
+  if (latest && upcoming)
+    all['measurements'] = uniqueBy([...upcoming, ...latest.entries], ({ recordId }) => toHex(recordId));
+  const pivots = withMarks(history.pivots, state.checkpoint, latest);
   const fitting = Object.entries(all).filter(
     ([, hits]) => hits !== undefined && hits.length <= LIST_ENTRIES_MAX,
   );
-  const contents = { height, timeMs, byPeople, erasures, history, lists: Object.fromEntries(fitting) };
+  const contents = {
+    height,
+    timeMs,
+    byPeople,
+    erasures,
+    history: { ...history, pivots },
+    lists: Object.fromEntries(fitting),
+  };
   try {
     await chart.saveCheckpoint(contents, fresh);
     return true;

@@ -14,6 +14,7 @@ import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
+import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { ReviewRow } from './review-row.tsx';
 
 const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
@@ -260,11 +261,13 @@ export function ReviewPanel() {
         {rows.length === 0 ? (
           <Nothing text={t(isEverybodyChecked() ? 'urgent.review.none' : 'urgent.partly-checked')} />
         ) : (
-          <List>
-            {rows.map((row) => (
-              <ReviewRow key={chartPath(row.chart)} {...row} />
-            ))}
-          </List>
+          <UncheckedList>
+            <List>
+              {rows.map((row) => (
+                <ReviewRow key={chartPath(row.chart)} {...row} />
+              ))}
+            </List>
+          </UncheckedList>
         )}
       </Panel>
     </div>

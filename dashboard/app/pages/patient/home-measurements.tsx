@@ -1,41 +1,57 @@
 /** The latest readings and test results on the patient's home page, in plain words. */
 import type { Phrase, ResultFlag } from '#client/clinical';
-import { LevelTag, Link, List, ListRow, Literal, Panel, ResultFlags, Time } from '../../design/index.ts';
-import type { LabResultView } from '../../worker/record/measurements/lab-results.ts';
-import type { VitalView } from '../../worker/record/measurements/vitals.ts';
+import { GapNotice, LevelTag, Link, List, ListRow, Literal, Panel, ResultFlags } from '../../design/index.ts';
+import type { LatestView } from '../../worker/record/measurements/latest.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { emptyText, LatestCoverage, latestTitle } from '../record/measurements/latest-coverage.tsx';
+import { PreviousValue, ReadingTime } from '../record/measurements/previous-value.tsx';
+import type { Latest } from '../record/measurements/use-latest.ts';
 
 /** The maximum number of unflagged results shown. Flagged results are always shown. */
 const RESULTS_SHOWN = 4;
 
-export function LatestReadings({
-  base,
-  vitals,
-  isComplete,
-}: {
-  base: string;
-  vitals: readonly VitalView[];
-  isComplete: boolean;
-}) {
+export function HomeMeasurements({ base, latest }: { base: string; latest: Latest }) {
+  return (
+    <CallResult state={latest.state}>
+      {(view) => (
+        <>
+          {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
+          <LatestReadings base={base} view={view} />
+          <LatestResults base={base} view={view} />
+          <LatestCoverage latest={latest} view={view} />
+        </>
+      )}
+    </CallResult>
+  );
+}
+
+function LatestReadings({ base, view }: { base: string; view: LatestView }) {
+  const { vitals } = view;
   const trends =
     vitals.length === 0 ? null : <Link to={`${base}/series/all`}>{t('patient.home.trends')}</Link>;
   return (
-    <Panel title={t('patient.home.readings')} icon="vital-signs" actions={trends}>
+    <Panel
+      title={latestTitle(t('patient.home.readings'), view, 'vitals')}
+      icon="vital-signs"
+      actions={trends}
+    >
       {vitals.length === 0 ? (
-        <p class="soft">{t(isComplete ? 'patient.home.readings.none' : 'clinical.gap.incomplete')}</p>
+        <p class="soft">{emptyText(view, 'vitals')}</p>
       ) : (
         <List>
-          {vitals.map(({ code, value, flags, timeMs, doubted }) => (
+          {vitals.map(({ code, value, flags, doubted, previous, ...reading }) => (
             <ListRow
               key={code}
               title={measurementName(code)}
               to={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}
               detail={
                 <>
-                  <Time atMs={timeMs} />{' '}
+                  <ReadingTime reading={{ value, ...reading }} />{' '}
                   {doubted === 0 ? null : formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}
+                  <PreviousValue of={previous} />
                 </>
               }
               action={<Value value={value} flags={flags} />}
@@ -47,35 +63,33 @@ export function LatestReadings({
   );
 }
 
-export function LatestResults({
-  base,
-  ...props
-}: {
-  base: string;
-  results: readonly LabResultView[];
-  isComplete: boolean;
-}) {
-  const { results, isComplete } = props;
+function LatestResults({ base, view }: { base: string; view: LatestView }) {
+  const { results } = view;
   const shown = results.filter(({ flags }, i) => i < RESULTS_SHOWN || flags.length > 0);
   return (
-    <Panel title={t('patient.home.results')} icon="laboratory">
+    <Panel title={latestTitle(t('patient.home.results'), view, 'results')} icon="laboratory">
       {results.length === 0 ? (
-        <p class="soft">{t(isComplete ? 'patient.home.results.none' : 'clinical.gap.incomplete')}</p>
+        <p class="soft">{emptyText(view, 'results')}</p>
       ) : (
         <List>
-          {shown.map(({ record, course, value, flags, status, time }, i) => (
+          {shown.map(({ record, course, value, flags, status, time, previous }, i) => (
             <ListRow
               key={i}
-              title={<Literal>{formatPhrase(course.name ?? '') || t('clinical.untitled')}</Literal>}
+              title={<Literal>{formatPhrase(course.name) || t('clinical.untitled')}</Literal>}
               to={`${base}/records/${record}`}
-              detail={`${formatPhrase(time)} ${formatPhrase(status)}`}
+              detail={
+                <>
+                  {formatPhrase(time)} {formatPhrase(status)}
+                  <PreviousValue of={previous} />
+                </>
+              }
               action={<Value value={value} flags={flags} />}
             />
           ))}
         </List>
       )}
       {shown.length === results.length ? null : (
-        <Link to={`${base}/records`}>
+        <Link to={`${base}/records?tab=laboratory`}>
           {t('patient.home.results.more', { count: results.length - shown.length })}
         </Link>
       )}

@@ -6,13 +6,17 @@ import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
 import { LabResults } from '../record/measurements/lab-results.tsx';
+import { LatestCoverage } from '../record/measurements/latest-coverage.tsx';
+import { useLatest } from '../record/measurements/use-latest.ts';
 import { Vitals } from '../record/measurements/vitals.tsx';
 
-/** The key information and recent values, for a doctor outside the network. */
+/** The key information and the latest values, for a doctor outside the network. */
 export function PrintableSummary({ patient, onClose }: { patient: string; onClose: () => void }) {
   const facts = useCall('record.getKeyInformation', { patient });
-  const latest = useCall('record.getLatestMeasurements', { patient, isWhole: true });
-  const isLoaded = [facts, latest].every((state) => state.kind === 'ready' && state.isPart !== true);
+  const latest = useLatest({ patient }, facts);
+  const isLoaded =
+    latest.wider?.kind !== 'loading' &&
+    [facts, latest.state].every((state) => state.kind === 'ready' && state.isPart !== true);
   const base = patientBase(patient);
   return (
     <>
@@ -42,15 +46,13 @@ export function PrintableSummary({ patient, onClose }: { patient: string; onClos
           )
         }
       </CallResult>
-      <CallResult state={latest}>
-        {({ vitals, results, proof }) => (
+      <CallResult state={latest.state}>
+        {(view) => (
           <>
-            {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
-            {vitals.length === 0 ? null : (
-              <Vitals vitals={vitals} base={base} isComplete={proof.gap === undefined} />
-            )}
-            <LabResults results={results} base={base} caption={t('record.results.latest')} />
-            <p class="soft small">{t('patient.summary.recent')}</p>
+            {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
+            {view.vitals.length === 0 ? null : <Vitals view={view} base={base} />}
+            {view.results.length === 0 ? null : <LabResults view={view} base={base} />}
+            <LatestCoverage latest={latest} view={view} />
           </>
         )}
       </CallResult>

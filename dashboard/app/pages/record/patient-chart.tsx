@@ -6,13 +6,12 @@ import {
   GapNotice,
   outdatedOf,
   OutdatedResult,
-  Panel,
   PatientBanner,
   ProofStatus,
   Tabs,
 } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
@@ -28,6 +27,8 @@ import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { OutageNotice } from './outage-notice.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
+import { LatestCoverage } from './measurements/latest-coverage.tsx';
+import { LatestResults } from './measurements/latest-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
 import { RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
@@ -35,6 +36,7 @@ import type { ChartLocation } from './chart-location.ts';
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
+import { useLatest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
 
 interface PatientChartProps {
@@ -69,12 +71,23 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const [isWhole, setWhole] = useState(false);
   useWatchedChart(chart.chartRef);
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
-  const calls = useOverviewCalls(chart, !isSummary);
+  const calls = useOverviewCalls(chart, state, !isSummary);
   const isLong = useIsReadingLongLog(state);
   const kind = (id: string) =>
     isSummary || categories?.includes(id) === false
       ? []
-      : [{ id, label: categoryName(id), content: () => <FilteredRecords chart={chart} category={id} /> }];
+      : [
+          {
+            id,
+            label: categoryName(id),
+            content: () => (
+              <div class="stack">
+                {id === 'laboratory' ? <LatestResults latest={calls.latest} base={chart.base} /> : null}
+                <FilteredRecords chart={chart} category={id} />
+              </div>
+            ),
+          },
+        ];
   const timeline = (view: KeyInformationView) => () => <Timeline {...props} view={view} />;
   const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
@@ -117,11 +130,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                       ) : (
                         <>
                           <Overview {...{ chart, keyInformation, ...calls }} />
-                          <UnopenedNote
-                            kind="documents"
-                            count={keyInformation.unopened}
-                            onOpen={() => setWhole(true)}
-                          />
+                          <UnopenedNote count={keyInformation.unopened} onOpen={() => setWhole(true)} />
                           {keyInformation.banner.gap === null && chart.reader !== 'colleague' ? (
                             <CheckpointNote
                               checkpoint={keyInformation.checkpoint}
@@ -192,17 +201,19 @@ function tabLink(query: URLSearchParams) {
 }
 
 /** The overview's calls that need not wait for the key information. */
-function useOverviewCalls({ chartRef, reader }: ChartLocation, isWanted: boolean) {
-  const [isWhole, setWhole] = useState(false);
+function useOverviewCalls(
+  { chartRef, reader }: ChartLocation,
+  keyInformation: CallState<unknown>,
+  isWanted: boolean,
+) {
   const { patient } = chartRef;
   return {
-    latest: useCall('record.getLatestMeasurements', { ...chartRef, ...(isWhole && { isWhole }) }, isWanted),
+    latest: useLatest(chartRef, keyInformation, isWanted),
     appointments: useCall(
       'contact.listUpcomingAppointments',
       { patient },
       isWanted && reader !== 'colleague',
     ),
-    openMeasurements: () => setWhole(true),
   };
 }
 
@@ -212,7 +223,7 @@ type OverviewProps = ReturnType<typeof useOverviewCalls> & {
 };
 
 /** Key information beside the latest measurements, the last note and appointments. */
-function Overview({ chart, keyInformation, latest, appointments, openMeasurements }: OverviewProps) {
+function Overview({ chart, keyInformation, latest, appointments }: OverviewProps) {
   const { reader, chartRef, base } = chart;
   const { sections, lastNote } = keyInformation;
   // The header already shows the blood group, so its card appears only if it has more information.
@@ -223,29 +234,22 @@ function Overview({ chart, keyInformation, latest, appointments, openMeasurement
     <div class="chart-columns">
       <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} hasGapNotice />
       <div class="stack">
-        <RecordAccessGuard state={latest} chart={chart}>
-          {({ vitals, observations, results, proof, unopened }) => {
+        <RecordAccessGuard state={latest.state} chart={chart}>
+          {(view) => {
+            const { vitals, observations, results, proof, unopened } = view;
             const isComplete = proof.gap === undefined;
             const isPart = Boolean(unopened || keyInformation.unopened);
             return (
               <>
                 {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
-                {isShared && vitals.length === 0 ? null : (
-                  <Vitals
-                    vitals={vitals}
-                    base={base}
-                    isComplete={isComplete}
-                    mayAdd={!isShared || chart.treatment !== undefined}
-                  />
+                {isShared && !view.periods?.vitals.shared?.length && vitals.length === 0 ? null : (
+                  <Vitals view={view} base={base} mayAdd={!isShared || chart.treatment !== undefined} />
                 )}
-                <LabResults results={results} base={base} caption={t('record.results.latest')} />
-                {isShared || results.length > 0 ? null : (
-                  <Panel title={t('record.results.latest')} icon="laboratory">
-                    <p class="soft">{t(isComplete ? 'record.results.empty' : 'record.list.unknown')}</p>
-                  </Panel>
+                {isShared && !view.periods?.results.shared?.length && results.length === 0 ? null : (
+                  <LabResults view={view} base={base} />
                 )}
+                <LatestCoverage latest={latest} view={view} />
                 {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
-                <UnopenedNote kind="measurements" count={unopened} onOpen={openMeasurements} />
                 {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
                 {isShared ? null : (
                   <OutdatedResult.Provider value={outdatedOf(appointments)}>

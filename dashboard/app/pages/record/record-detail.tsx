@@ -32,6 +32,7 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
+import { UncheckedList } from './measurements/unchecked-list.tsx';
 import {
   hasSeveralResults,
   ResourceTags,
@@ -232,15 +233,18 @@ function AlsoSent({ fields }: { fields: RecordView['alsoSent'] }) {
 function ReportParts({ rows, base }: { rows: RecordView['behind']; base: string }) {
   return rows.length === 0 ? null : (
     <Panel title={t('record.behind')}>
-      <List>
-        {rows.map(({ id, read }) =>
-          read === null ? null : (
-            <ListRow key={id} title={<ResourceTitle read={read} />} to={`${base}/records/${id}`}>
-              <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
-            </ListRow>
-          ),
-        )}
-      </List>
+      <UncheckedList>
+        {' '}
+        <List>
+          {rows.map(({ id, read }) =>
+            read === null ? null : (
+              <ListRow key={id} title={<ResourceTitle read={read} />} to={`${base}/records/${id}`}>
+                <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+              </ListRow>
+            ),
+          )}
+        </List>
+      </UncheckedList>
     </Panel>
   );
 }

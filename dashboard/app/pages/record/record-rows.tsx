@@ -3,7 +3,6 @@ import { Button, Loading, ProofStatus } from '../../design/index.ts';
 import type { RecordListView } from '../../worker/record/record-list.ts';
 import { t } from '../../i18n/translate.ts';
 import { RecordsByDay } from './records-by-day.tsx';
-import { LabResults } from './measurements/lab-results.tsx';
 
 /** The number of records opened initially, and added with each request for more. */
 export const RECORDS_PER_PAGE = 60;
@@ -18,12 +17,11 @@ export function RecordRows({
   base: string;
   onEarlier: () => void;
 }) {
-  const { rows, results, coming, left, proof, isComplete, unmatched } = list;
+  const { rows, coming, left, proof, isComplete, unmatched } = list;
   // The heading is enough if all partial matches lack the same words.
   const isMixed = new Set(Object.values(unmatched).map(String)).size > 1;
   return (
     <>
-      <LabResults results={results} base={base} />
       <RecordsByDay
         rows={isMixed ? rows.map((row) => ({ ...row, unmatched: unmatched[row.id] })) : rows}
         base={base}

@@ -20,6 +20,7 @@ import { localDateTime, localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DeviceRow } from './measurements/device-row.tsx';
+import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
 
 /** `unmatched`: the words of a search that this record lacks. */
@@ -34,12 +35,14 @@ export function RecordsByDay(props: { rows: readonly Row[]; base: string; childr
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
     <section class="panel" aria-label={t('record.list.list')}>
-      {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, rows: some }) => {
-        const title = listText([...new Set([first, last])].map(partialDateText), ' – ');
-        return <Group key={last} title={<Literal>{title}</Literal>} rows={some} base={base} />;
-      })}
-      {children}
-      {undated.length === 0 ? null : <Group title={t('record.list.undated')} rows={undated} base={base} />}
+      <UncheckedList>
+        {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, rows: some }) => {
+          const title = listText([...new Set([first, last])].map(partialDateText), ' – ');
+          return <Group key={last} title={<Literal>{title}</Literal>} rows={some} base={base} />;
+        })}
+        {children}
+        {undated.length === 0 ? null : <Group title={t('record.list.undated')} rows={undated} base={base} />}
+      </UncheckedList>
       <OutdatedMark />
     </section>
   );

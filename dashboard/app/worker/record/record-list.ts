@@ -29,7 +29,6 @@ import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts';
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import type { SearchNotes } from './search.ts';
-import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import type { SampledRow } from './measurements/sampled-rows.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
@@ -46,8 +45,6 @@ export interface RecordListRow extends RecordFacts {
 export interface RecordListView extends SearchNotes {
   /** Newest first. */
   rows: RecordListRow[];
-  /** For a list with only laboratory results: the newest of each test. */
-  results: LabResultView[];
   /** The number of records in this list that are still being opened. */
   coming: number;
   /** Older records that were found but are not among these rows. */
@@ -123,10 +120,7 @@ export async function buildRecordList(
     proof: await searchProofView(client, found, options),
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };
-  const isLaboratory = categories.length === 1 && categories[0] === 'laboratory';
-  const listOf = async (): Promise<
-    Pick<RecordListView, 'rows' | 'results' | 'left' | 'proof' | 'isComplete'>
-  > => {
+  const listOf = async (): Promise<Pick<RecordListView, 'rows' | 'left' | 'proof' | 'isComplete'>> => {
     const displayContext = await loadDisplayContext(chart, records);
     const all = await recordRows(chart, records, displayContext);
     const rows = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
@@ -136,7 +130,6 @@ export async function buildRecordList(
       isComplete: proof.gap === undefined,
       rows,
       left: frame.left + all.length - rows.length,
-      results: isLaboratory ? labResultViews(records, displayContext) : [],
     };
   };
   const records: OpenedRecord[] = [];

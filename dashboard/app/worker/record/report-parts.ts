@@ -7,6 +7,7 @@ import {
   displayResource,
   holdersOf,
   isReportHolder,
+  mostSpecificReason,
   objectsOf,
   rowKeywordOf,
   type RecordContext,
@@ -51,8 +52,10 @@ export function withUnchecked<T extends Pick<RecordFacts, 'read'>>(
   behind: readonly OpenedRecord[],
   context: RecordContext,
 ): T {
-  const [unchecked] = currentRecords(behind).flatMap(
-    (record) => displayResource(parseRecordResource(record), context).unchecked ?? [],
+  const unchecked = mostSpecificReason(
+    currentRecords(behind).flatMap(
+      (record) => displayResource(parseRecordResource(record), context).unchecked ?? [],
+    ),
   );
   return row.read?.struck === null && unchecked ? { ...row, read: { ...row.read, unchecked } } : row;
 }

@@ -29,6 +29,7 @@ import {
   scoredSets,
   tolerateFailure,
   withoutAudit,
+  toSeriesRecord,
   type Hit,
   type KnownValue,
   type ScoredSet,
@@ -38,7 +39,7 @@ import { parseHexId } from '../directory.ts';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { openVersions, recentMonths } from '../record/find-and-open.ts';
-import { latestVitals, toSeriesRecord, type VitalView } from '../record/measurements/vitals.ts';
+import { latestVitals, type VitalView } from '../record/measurements/vitals.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareAccess, sharedChart } from '../sharing/share-reader.ts';
 import { openTogether } from './ward-banners.ts';

@@ -231,7 +231,7 @@ it("warns that a summary-only referral is about to end, and opens the full recor
   await see(nursePage, uiText('team.summary'));
   await see(nursePage, 'Penicillin');
   await inspect(nursePage, 'summary');
-  expect(await nursePage.getByText(uiText('record.results.empty')).count()).toBe(0);
+  expect(await nursePage.getByText(uiText('record.results.latest')).count()).toBe(0);
   await writeNote(nursePage, 'Follow-up call');
   await nursePage.getByRole('link', { name: uiText('doctor.note.open') }).click();
   await see(nursePage, 'Comfortable.');

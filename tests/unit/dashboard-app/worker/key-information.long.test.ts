@@ -460,9 +460,6 @@ describe('a month with hundreds of results', () => {
         categories: ['laboratory'],
         count,
       });
-      expect(chart.results.map(({ value }) => renderPhrase(value, ENGLISH_DISPLAY_MESSAGES))).toEqual([
-        '229 mg/dL',
-      ]);
       return [chart.rows.length, chart.left];
     };
     expect(await listed(60)).toEqual([207, 23]);

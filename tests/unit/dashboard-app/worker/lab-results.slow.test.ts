@@ -43,7 +43,9 @@ describe('laboratory results in the dashboard', () => {
     expect(results.map(({ course, value, flags }) => [text(course.name), text(value), flags[0]])).toEqual([
       ['Blood culture', 'MRSA', 'critical'],
       ['Creatinine', '310 umol/L', undefined],
+      ['Creatinine (urine)', '120 mg/dL', undefined],
     ]);
+    expect(text(results[1]!.previous!.value)).toBe('1.4 mg/dL');
 
     const trend = await recordCalls['record.getTrend'](irma, { patient: '', record: results[1]!.record });
     expect(trend.found.map(({ lines }) => Array.from(lines[0]!.values, Math.round))).toEqual([

@@ -150,7 +150,7 @@ it('the latest results are the same without the older repeats, despite a rare te
   const latest = async (isWhole) => {
     const { results, unopened } = await recordCalls['record.getLatestMeasurements'](
       fakeWorkerContext(newDevice()),
-      { patient: '', isWhole },
+      { patient: '', isWhole, isRecent: !isWhole },
     );
     return { values: results.map(({ value }) => value), unopened };
   };

@@ -173,10 +173,11 @@ it('marks the copies in plots, scores and a resumed export, and a copy that is n
     });
     const { found } = await recordCalls['record.loadSeriesPlots'](page, { patient, code: 'all', days: 0 });
     const { rows } = await recordCalls['record.buildRecordList'](page, { patient, count: 20 });
-    const plots = [...found, ...vitals.map(({ recent }) => recent), ...results.map(({ course }) => course)];
     return [
       entry.some(({ resource }) => mayBeOtherPatient(resource)),
-      ...plots.map(({ hasOtherPatient }) => hasOtherPatient),
+      ...found.map(({ hasOtherPatient }) => hasOtherPatient),
+      ...vitals.map((one) => one.mayBeOtherPatient === true),
+      ...results.map(({ status }) => JSON.stringify(status).includes('other-patient')),
       ...observations.sets.flatMap(({ news2 }) => (news2 ? news2.mayBeOtherPatient === true : [])),
       ...rows.flatMap((row) => (row.mediaType === note.mediaType ? row.mayBeOtherPatient === true : [])),
     ];

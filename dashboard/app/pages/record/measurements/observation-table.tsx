@@ -12,6 +12,7 @@ import type {
 } from '../../../worker/record/measurements/observation-sets.ts';
 import { BLOOD_PRESSURE, MANUAL_MEASURES } from '../../entry/observation-fields.ts';
 import { News2, News2Source } from './news2.tsx';
+import { UncheckedList } from './unchecked-list.tsx';
 
 const SIGNS = MANUAL_MEASURES.filter(({ field }) => field !== 'diastolic').map(({ field, code, unit }) => ({
   code: field === 'systolic' ? BLOOD_PRESSURE : code,
@@ -30,51 +31,53 @@ export function ObservationTable(props: { sets: readonly ObservationSet[]; earli
   const title = t('record.observations');
   return (
     <Panel title={title} icon="vital-signs">
-      <div class="observations" role="group" aria-label={title} tabIndex={0}>
-        <table>
-          <caption class="hidden">{title}</caption>
-          <thead>
-            <tr>
-              <th scope="col">{t('record.observations.order')}</th>
-              {sets.map(({ timeMs, hasClockTime }, i) => (
-                <th key={i} scope="col">
-                  <time dateTime={new Date(timeMs).toISOString()} translate={false}>
-                    {dateText(timeMs, hasClockTime ? undefined : 'UTC')}{' '}
-                    {hasClockTime ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
-                  </time>
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {signs.map(({ code, unit }) => (
-              <tr key={code}>
-                <th scope="row">
-                  {measurementName(code)} <Literal>{currentLocale().unit(unit)}</Literal>
-                </th>
-                {sets.map((set, i) => (
-                  <Cell key={i} value={valueOf(set, code)} base={base} />
-                ))}
-              </tr>
-            ))}
-            {isScored ? (
+      <UncheckedList>
+        <div class="observations" role="group" aria-label={title} tabIndex={0}>
+          <table>
+            <caption class="hidden">{title}</caption>
+            <thead>
               <tr>
-                <th scope="row">{t('news2.name')}</th>
-                {sets.map(({ news2 }, i) => (
-                  <td key={i}>
-                    {news2 && <News2 score={news2} />}
-                    {news2?.findings.map((one) => (
-                      <div key={one} class="small">
-                        {t(`news2.finding.${one}`)}
-                      </div>
-                    ))}
-                  </td>
+                <th scope="col">{t('record.observations.order')}</th>
+                {sets.map(({ timeMs, hasClockTime }, i) => (
+                  <th key={i} scope="col">
+                    <time dateTime={new Date(timeMs).toISOString()} translate={false}>
+                      {dateText(timeMs, hasClockTime ? undefined : 'UTC')}{' '}
+                      {hasClockTime ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
+                    </time>
+                  </th>
                 ))}
               </tr>
-            ) : null}
-          </tbody>
-        </table>
-      </div>
+            </thead>
+            <tbody>
+              {signs.map(({ code, unit }) => (
+                <tr key={code}>
+                  <th scope="row">
+                    {measurementName(code)} <Literal>{currentLocale().unit(unit)}</Literal>
+                  </th>
+                  {sets.map((set, i) => (
+                    <Cell key={i} value={valueOf(set, code)} base={base} />
+                  ))}
+                </tr>
+              ))}
+              {isScored ? (
+                <tr>
+                  <th scope="row">{t('news2.name')}</th>
+                  {sets.map(({ news2 }, i) => (
+                    <td key={i}>
+                      {news2 && <News2 score={news2} />}
+                      {news2?.findings.map((one) => (
+                        <div key={one} class="small">
+                          {t(`news2.finding.${one}`)}
+                        </div>
+                      ))}
+                    </td>
+                  ))}
+                </tr>
+              ) : null}
+            </tbody>
+          </table>
+        </div>
+      </UncheckedList>
       {isScored ? <News2Source /> : null}
       {earlier === 0 ? null : (
         <p class="small">

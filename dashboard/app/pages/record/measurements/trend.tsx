@@ -6,6 +6,7 @@ import type { TrendView } from '../../../worker/record/measurements/lab-results.
 import { CallResult } from '../../common/call-result.tsx';
 import { LabValue } from './lab-results.tsx';
 import { MeasurementPlots } from './measurement-plots.tsx';
+import { UncheckedList } from './unchecked-list.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 
 /** Plots the history of each test in a record. Tests with only one result are omitted. */
@@ -41,24 +42,26 @@ function History({
 }) {
   return (
     <Panel>
-      <Table
-        caption={t('record.results.history', { test: formatPhrase(name) })}
-        rows={results.map((result, i) => ({ ...result, key: String(i) }))}
-        keyOf={({ key }) => key}
-        pageSize={10}
-        columns={[
-          {
-            label: t('record.results.date'),
-            isHead: true,
-            cell: ({ record, time }) => (
-              <a href={`${base}/records/${record}`}>
-                <Literal>{formatPhrase(time)}</Literal>
-              </a>
-            ),
-          },
-          { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
-        ]}
-      />
+      <UncheckedList>
+        <Table
+          caption={t('record.results.history', { test: formatPhrase(name) })}
+          rows={results.map((result, i) => ({ ...result, key: String(i) }))}
+          keyOf={({ key }) => key}
+          pageSize={10}
+          columns={[
+            {
+              label: t('record.results.date'),
+              isHead: true,
+              cell: ({ record, time }) => (
+                <a href={`${base}/records/${record}`}>
+                  <Literal>{formatPhrase(time)}</Literal>
+                </a>
+              ),
+            },
+            { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
+          ]}
+        />
+      </UncheckedList>
     </Panel>
   );
 }

@@ -1,22 +1,20 @@
 import '../record.css';
 import './vitals.css';
-import { hasReferenceRange } from '#client/clinical';
-import { Link, Literal, Panel, ResultFlags, Time, UncheckedNote } from '../../../design/index.ts';
+import { Link, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
+import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { formPath } from '../chart-location.ts';
-import { Sparkline } from './sparkline.tsx';
+import { emptyText, latestTitle } from './latest-coverage.tsx';
+import { PreviousValue, ReadingTime } from './previous-value.tsx';
+import { UncheckedList } from './unchecked-list.tsx';
 
 /** `base` is the path of the series pages. */
-export function Vitals(props: {
-  vitals: readonly VitalView[];
-  base: string;
-  isComplete: boolean;
-  mayAdd?: boolean;
-}) {
-  const { vitals, base, isComplete } = props;
+export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean }) {
+  const { view, base } = props;
+  const { vitals } = view;
   const all = vitals.length < 2 ? null : <Link to={`${base}/series/all`}>{t('record.latest.all')}</Link>;
   const actions = (
     <span class="vitals-actions no-print">
@@ -25,24 +23,24 @@ export function Vitals(props: {
     </span>
   );
   return (
-    <Panel title={t('record.latest')} icon="vital-signs" actions={actions}>
+    <Panel title={latestTitle(t('record.latest'), view, 'vitals')} icon="vital-signs" actions={actions}>
       {vitals.length === 0 ? (
-        <p class="soft">
-          {t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}. {t('record.latest.empty.text')}
-        </p>
+        <p class="soft">{emptyText(view, 'vitals')}</p>
       ) : (
-        <div class="vitals">
-          {vitals.map((vital) => (
-            <Vital key={vital.code} vital={vital} base={base} />
-          ))}
-        </div>
+        <UncheckedList>
+          <div class="vitals">
+            {vitals.map((vital) => (
+              <Vital key={vital.code} vital={vital} base={base} />
+            ))}
+          </div>
+        </UncheckedList>
       )}
     </Panel>
   );
 }
 
 function Vital({ vital, base }: { vital: VitalView; base: string }) {
-  const { code, value, timeMs, flags, doubted, recent, usual, origin } = vital;
+  const { code, value, flags, doubted, origin } = vital;
   return (
     <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
       <span>{measurementName(code)}</span>
@@ -51,18 +49,14 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
       </span>
       <ResultFlags flags={flags} />
       <UncheckedNote reason={vital.unchecked} />
-      <Sparkline
-        timesMs={recent.timesMs}
-        values={recent.values}
-        usual={hasReferenceRange(code) ? usual : undefined}
-      />
-      {recent.hasOtherPatient && <span class="small">{t('record.series.other-patient')}</span>}
       <span class="vital-time soft small">
-        <Time atMs={timeMs} /> {origin === 'sensed' ? <span>{t('record.origin.sensed')}</span> : null}
+        <ReadingTime reading={vital} />{' '}
+        {origin === 'sensed' ? <span>{t('record.origin.sensed')}</span> : null}
       </span>
       {doubted === 0 ? null : (
         <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
       )}
+      <PreviousValue of={vital.previous} />
     </a>
   );
 }

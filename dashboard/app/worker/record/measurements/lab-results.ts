@@ -1,11 +1,13 @@
 import { toHex } from '#crypto';
-import type { OpenedRecord, RecordQuery } from '#client/sdk';
+import { toSeriesRecord, type OpenedRecord, type RecordQuery } from '#client/sdk';
 import {
   isLabResult,
   isListedResult,
+  isSettledResult,
   joinPhrases,
   labResultSeries,
   labResultTime,
+  previousResult,
   seriesOf,
   type LabResult,
   type LabResultSeries,
@@ -14,7 +16,7 @@ import {
   type ResultFlag,
   type UncheckedReason,
 } from '#client/clinical';
-import { toSeriesRecord } from './vitals.ts';
+import type { IsGapless } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, openVersions, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
@@ -35,9 +37,12 @@ export interface LabValueView {
   status: Phrase;
 }
 
-/** A test's current result, with its earlier numeric values. */
+/** A test's current result. */
 export interface LabResultView extends LabValueView {
-  course: SeriesView;
+  /** The test: a key for it, its name, and its normal range, of which an open side is infinite. */
+  course: { code: string; name: Phrase; range?: [number, number] };
+  /** Its `status` is empty unless it is preliminary or doubtful. */
+  previous?: LabValueView;
 }
 
 const valueView = (result: LabResult): LabValueView => ({
@@ -54,14 +59,21 @@ const valueView = (result: LabResult): LabValueView => ({
 export function labResultViews(
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
+  isGapless: IsGapless,
 ): LabResultView[] {
-  const nowMs = Date.now();
   const urgency = ({ flags }: LabResultView): number => Number(flags.includes('critical'));
   const results = records.map(toSeriesRecord).filter(({ resource }) => isListedResult(resource));
   return labResultSeries(results, displayContext)
     .flatMap((series) => {
-      const course = labResultPlot(series, nowMs);
-      return series.current.map((result) => ({ ...valueView(result), course }));
+      const { test, unit, name, range } = series;
+      const course: LabResultView['course'] = { code: `${test} ${unit}`, name };
+      if (range) course.range = [range[0] ?? -Infinity, range[1] ?? Infinity];
+      return series.current.map((result): LabResultView => {
+        const [view, previous] = [{ ...valueView(result), course }, previousResult(series, result)];
+        if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
+        const isPlain = isSettledResult(previous, displayContext);
+        return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };
+      });
     })
     .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs || b.flags.length - a.flags.length);
 }

@@ -1,5 +1,5 @@
 /** Summarises a device's sampled measurements, which a list shows together instead of as a row each. */
-import type { OpenedRecord } from '#client/sdk';
+import { toSeriesRecord, type OpenedRecord } from '#client/sdk';
 import {
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
@@ -12,7 +12,6 @@ import {
   type ResultFlag,
   type Series,
 } from '#client/clinical';
-import { toSeriesRecord } from './vitals.ts';
 
 export interface SampledRow {
   /** The LOINC code of its plot; the panel's for a blood pressure. */

@@ -1,12 +1,11 @@
 import { DAY_MS } from '#base';
-import { toHex } from '#crypto';
-import { isReplaced, MEASUREMENT_CATEGORIES, parseRecordResource, type OpenedRecord } from '#client/sdk';
+import { MEASUREMENT_CATEGORIES, toSeriesRecord } from '#client/sdk';
 import {
-  BLOOD_PRESSURE_PANEL,
   latestValuePhrase,
   latestValues,
+  previousValue,
   seriesOf,
-  SYSTOLIC,
+  seriesWithCode,
   type LatestValue,
   type Phrase,
   type ResultFlag,
@@ -17,35 +16,42 @@ import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
-/** The newest value of one sign, or of both parts of one blood pressure. */
-export interface VitalView {
-  /** The LOINC code; the panel's for a blood pressure. */
-  code: string;
+/** One value of a sign, or of both parts of a blood pressure. */
+export interface ReadingView {
   /** The value with its unit. */
   value: Phrase;
   timeMs: number;
+  /** Set if the source gave no time of day. */
+  date?: string;
+  /** Set if a merge that was undone copied it. */
+  mayBeOtherPatient?: true;
+}
+
+/** The newest value of one sign. */
+export interface VitalView extends ReadingView {
+  /** The LOINC code; the panel's for a blood pressure. */
+  code: string;
   /** Typed in by somebody, or measured by a device. */
   origin: 'sensed' | 'entered';
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
   /** The number of later readings that were rejected as doubtful. */
   doubted: number;
-  /** The normal range at the patient's age; undefined if no fixed range applies. */
-  usual: readonly [number, number] | undefined;
-  /** A few earlier values for the sparkline, oldest first. */
-  recent: { timesMs: number[]; values: number[]; hasOtherPatient: boolean };
+  previous?: ReadingView;
 }
-
-const RECENT_MAX = 240;
 
 /** The same order for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight, then the others. */
 const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
 export const vitalRank = (code: string): number =>
   ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length;
 
-export const latestVitals = (all: readonly Series[]): VitalView[] =>
+/** Whether no value can lie between one of this time and the later ones of a measure, which has these readings. */
+export type IsGapless = (timeMs: number, readings: readonly { recordId: string }[]) => boolean;
+
+/** A previous value is given only where `isGapless` vouches for it. */
+export const latestVitals = (all: readonly Series[], isGapless?: IsGapless): VitalView[] =>
   latestValues(all, Date.now())
-    .map((newest) => vitalOf(newest, all))
+    .map((newest) => vitalOf(newest, all, isGapless))
     .toSorted((a, b) => vitalRank(a.code) - vitalRank(b.code));
 
 /** A record is filed under its local month, which may be a day behind UTC. */
@@ -70,33 +76,24 @@ export async function loadVitalSeries(
   return { series: seriesOf(records.map(toSeriesRecord), displayContext), proof, isComplete };
 }
 
-export const toSeriesRecord = (record: OpenedRecord) => ({
-  recordId: toHex(record.hit.recordId),
-  writer: toHex(record.hit.writer),
-  isAmended: isReplaced(record.hit),
-  resource: parseRecordResource(record),
-});
-
-function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
-  const { code, readings, timeMs, outside, unchecked, doubted } = newest;
-  const first = readings.find((one) => one !== undefined);
-  const own = all.find(
-    ({ sign }) => sign.code === (code === BLOOD_PRESSURE_PANEL.code ? SYSTOLIC.code : code),
-  );
-  const recent = (own?.readings ?? []).filter(({ flags }) => flags.length === 0).slice(-RECENT_MAX);
+function vitalOf(newest: LatestValue, all: readonly Series[], isGapless: IsGapless | undefined): VitalView {
+  const { code, readings, outside, unchecked, doubted } = newest;
+  const previous = isGapless && previousValue(all, newest);
+  const own = seriesWithCode(all, code).flatMap((one) => one.readings);
   return {
+    ...readingOf(newest),
     code,
-    value: latestValuePhrase(newest),
-    timeMs,
-    origin: first?.origin ?? 'entered',
+    origin: readings.find((one) => one !== undefined)?.origin ?? 'entered',
     flags: outside,
     ...(unchecked && { unchecked }),
     doubted,
-    usual: own?.usual,
-    recent: {
-      timesMs: recent.map((one) => one.timeMs),
-      values: recent.map(({ value }) => value),
-      hasOtherPatient: recent.some((one) => one.mayBeOtherPatient),
-    },
+    ...(previous && isGapless(previous.timeMs, own) && { previous: readingOf(previous) }),
   };
 }
+
+const readingOf = (one: LatestValue): ReadingView => ({
+  value: latestValuePhrase(one),
+  timeMs: one.timeMs,
+  ...(one.written?.includes('T') === false && { date: one.written }),
+  ...(one.readings.some((part) => part?.mayBeOtherPatient) && { mayBeOtherPatient: true }),
+});

@@ -1,0 +1,53 @@
+/** Reads the devices whose lanes are too long for the record log. The node is asked for them by month, never by test. */
+import { monthsBetween, PERIOD_ALL } from '#client/clinical';
+import type { Hit } from '../../records/search/search.ts';
+import { idOf } from '../checkpoint/key-sources.ts';
+import { MEASUREMENT_CATEGORIES } from '../checkpoint/lists.ts';
+import { monthAfter, newestMeasuredFirst } from './filing-time.ts';
+import type { OpenedMeasurements } from './opened-measurements.ts';
+
+/** The number of records for which the search goes back, and that are opened of each device's category. */
+const STREAMED_RECORDS = 128;
+const MONTHS_MAX = 128;
+
+/** The records of streaming devices, from the month `since` on. */
+export interface Streamed {
+  readonly since: string;
+  readonly hits: readonly Hit[];
+}
+
+/**
+ * Returns undefined if no device streams. Call it after the other searches, which tell the log of the chart's writers.
+ * @param recent the months with which to begin
+ */
+export async function openStreams(
+  opened: OpenedMeasurements,
+  recent: readonly string[],
+): Promise<Streamed | undefined> {
+  const { chart, options } = opened;
+  const hits: Hit[] = [];
+  let months = recent.filter((month) => month !== PERIOD_ALL).toSorted();
+  for (let count = months.length; ; count *= 2) {
+    const [since = ''] = months;
+    const query = { categories: MEASUREMENT_CATEGORIES, months, sinceMs: Date.parse(since) };
+    const all = await chart.find(query, options);
+    const isFirst = recent.includes(since);
+    if (isFirst && all.matched === 'device') return undefined;
+    const logged = await chart.find({ ...query, isByPeople: true }, options);
+    // Without a log, the other searches have found the streams too.
+    if (logged.matched !== 'device') return undefined;
+    const known = new Set(logged.hits.map(idOf));
+    hits.push(...all.hits.filter((hit) => !known.has(idOf(hit))));
+    if (hits.length >= STREAMED_RECORDS || count >= MONTHS_MAX) {
+      const lanes = Map.groupBy(
+        hits,
+        ({ writer, compartment }) => `${writer.join()} ${compartment.category}`,
+      );
+      await opened.open(
+        [...lanes.values()].flatMap((one) => newestMeasuredFirst(one).slice(0, STREAMED_RECORDS)),
+      );
+      return { since, hits };
+    }
+    months = monthsBetween(monthAfter(since, -count), monthAfter(since, -1));
+  }
+}

@@ -1,0 +1,77 @@
+/** States which months a list of latest values covers, and what was left unopened. */
+import './latest-coverage.css';
+import { Button } from '../../../design/index.ts';
+import { partialDateText } from '../../../i18n/format.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import type { LatestView, ListPeriod } from '../../../worker/record/measurements/latest.ts';
+import type { Latest } from './use-latest.ts';
+
+/** A share of the whole history lacks the months without records. More stretches than this are named as one. */
+const STRETCHES_MAX = 3;
+
+type ListName = 'vitals' | 'results';
+
+/** A list's heading, with its months unless it covers all. */
+export function latestTitle(title: string, { periods }: LatestView, list: ListName): string {
+  const { since, shared = [] }: ListPeriod = periods?.[list] ?? {};
+  if (since !== undefined) return t('latest.title.since', { title, month: partialDateText(since) });
+  return shared.length > 0 ? t('latest.title.shared', { title, months: monthsText(shared) }) : title;
+}
+
+function monthsText(months: readonly string[]): string {
+  const indexOf = (month: string): number => Number(month.slice(0, 4)) * 12 + Number(month.slice(5));
+  const rangeText = (some: readonly string[]): string =>
+    listText([...new Set([some[0] ?? '', some.at(-1) ?? ''])].map(partialDateText), ' – ');
+  const stretches = [...Map.groupBy(months, (month, i) => indexOf(month) - i).values()];
+  return stretches.length <= STRETCHES_MAX
+    ? listText(stretches.map(rangeText))
+    : t('latest.months.some', { number: months.length, range: rangeText(months) });
+}
+
+/** The text of an empty list. It says that the record has no value only if all of it was opened. */
+export function emptyText(
+  { periods, proof, unopened = 0, hasUnopenedResults }: LatestView,
+  list: ListName,
+): string {
+  const { since, shared }: ListPeriod = periods?.[list] ?? {};
+  if (proof.gap !== undefined) return t('clinical.gap.incomplete');
+  if (unopened > 0 || hasUnopenedResults === true) return t('latest.none.opened');
+  return t(
+    periods === undefined || (since ?? shared) !== undefined ? 'latest.none.period' : `latest.none.${list}`,
+  );
+}
+
+/** Follows the lists. While a wider reading is loading it says so, and afterwards it offers to open the rest. */
+export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestView }) {
+  const { wider, openAll } = latest;
+  if (wider?.kind === 'loading')
+    return (
+      <p class="latest-coming soft small" role="status">
+        {t('latest.coming')}
+      </p>
+    );
+  if (wider?.kind === 'failed')
+    return <Note text={t('latest.failed')} action={t('latest.retry')} onClick={wider.reload} />;
+  const { unopened = 0, hasUnopenedResults, periods } = view;
+  const streamedSince = periods?.vitals.streamedSince ?? periods?.results.streamedSince;
+  const sentences = [
+    unopened > 0 && t('latest.unopened', { number: unopened }),
+    hasUnopenedResults === true && t('latest.unopened.panels'),
+    streamedSince !== undefined && t('latest.streamed', { month: partialDateText(streamedSince) }),
+  ].filter((one) => one !== false);
+  return sentences.length === 0 ? null : (
+    <Note text={listText(sentences, ' ')} action={t('latest.open')} onClick={openAll} />
+  );
+}
+
+function Note({ text, action, onClick }: { text: string; action: string; onClick: () => void }) {
+  return (
+    <div class="latest-note">
+      <p class="soft small">{text}</p>
+      <Button kind="quiet" onClick={onClick}>
+        {action}
+      </Button>
+    </div>
+  );
+}
