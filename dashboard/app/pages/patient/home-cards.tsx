@@ -15,7 +15,8 @@ import { KeyInformationSections } from '../record/key-information.tsx';
 import { CardUses } from '../team/card-uses.tsx';
 import { NewsPanel } from '../common/news-panel.tsx';
 import { KeyHelp } from '../record/key-helpers.tsx';
-import { LatestReadings, LatestResults } from './home-measurements.tsx';
+import { useLatest } from '../record/measurements/use-latest.ts';
+import { HomeMeasurements } from './home-measurements.tsx';
 
 export interface CardsProps {
   ward: string;
@@ -31,9 +32,11 @@ export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
   useWatchedChart({ patient: ward });
   const news = useCall('news.list', { patient: ward });
   const keyInformation = useCall('record.getKeyInformation', { patient: ward });
-  const latest = useCall('record.getLatestMeasurements', { patient: ward });
+  const measurements = useLatest({ patient: ward }, keyInformation);
+  const latest = measurements.state;
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
-  const hasNoReadings = latest.kind === 'ready' && !latest.isPart && latest.value.vitals.length === 0;
+  const hasNoReadings =
+    latest.kind === 'ready' && measurements.wider === undefined && latest.value.vitals.length === 0;
   // A single error message covers all cards and the alerts above them, so a retry must reload them all.
   const reloadRecord = (): void => {
     for (const { reload } of [news, keyInformation, latest]) reload();
@@ -64,15 +67,7 @@ export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
         {({ banner: { gap }, sections }) => (
           <div class="grid home-cards">
             <div class="stack">
-              <CallResult state={latest}>
-                {({ vitals, results, proof }) => (
-                  <>
-                    {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
-                    <LatestReadings base={base} vitals={vitals} isComplete={proof.gap === undefined} />
-                    <LatestResults base={base} results={results} isComplete={proof.gap === undefined} />
-                  </>
-                )}
-              </CallResult>
+              <HomeMeasurements base={base} latest={measurements} />
             </div>
             <div class="stack">
               {gap === 'coming' ? null : (
