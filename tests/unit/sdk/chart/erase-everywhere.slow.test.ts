@@ -227,6 +227,9 @@ async function searchEverywhere() {
     pages: [
       await shown(maria, 'patient', recordCalls['record.getKeyInformation']),
       await shown(maria, 'patient', recordCalls['record.getLatestMeasurements']),
+      await shown(maria, 'patient', (context, own) =>
+        recordCalls['record.getLatestMeasurements'](context, { ...own, isRecent: true }),
+      ),
     ],
     worklist: await shown(hospital.gp, 'doctor', getWorklist),
   };
