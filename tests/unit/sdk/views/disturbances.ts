@@ -1,5 +1,6 @@
 /** The ways in which an act is carried out. Each returns the states in which it may leave the chart. */
 import { outcomeOf } from '../../../sim/lifetimes/world.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
 import type { Clinic } from './clinic.ts';
 import type { Excuse } from './compare.ts';
 import { newEntry, newWord, type Entry } from './entries.ts';
@@ -56,6 +57,15 @@ const later: Disturbance = async (clinic, ...rest) => {
   await pat.chart().revoke(await world.share('pat', 'locum'));
   await world.emergency('erik');
   return await undisturbed(clinic, ...rest);
+};
+
+/** Release 0.5.0 then writes the checkpoint, without the latest values that it listed. */
+const rewritten: Disturbance = async (clinic, ...rest) => {
+  const { world } = clinic;
+  const outcome = await undisturbed(clinic, ...rest);
+  const chart = (await releasedClient('0.5.0', world, 'alice')).chart({ patient: world.patient });
+  if (!(await chart.updateCheckpoint({ isForced: true }))) throw new Error('No checkpoint was written');
+  return outcome;
 };
 
 const cutOff: Disturbance = async (clinic, event, before, step) => {
@@ -119,6 +129,7 @@ const raced: Disturbance = async (clinic, event, before) => {
 export const DISTURBANCES = {
   undisturbed,
   'in the next month': later,
+  'before a checkpoint of 0.5.0': rewritten,
   'cut off': cutOff,
   repeated: repeated(false),
   'repeated after a reload': repeated(true),

@@ -36,6 +36,7 @@ const CHOSEN = byTier(
     /^an import adds CDA letter, repeated after a reload, short/,
     /^the patient ends another share, cut off, short/,
     /^an import corrects result, undisturbed, short/,
+    /^the doctor corrects result, before a checkpoint of 0.5.0, long/,
   ],
   [
     /undisturbed, short/,
@@ -43,6 +44,7 @@ const CHOSEN = byTier(
     /^an import (?:corrects result|corrects medicine|stops medicine), in the next month, short/,
     /^the colleague (?:adds allergy|adds structured letter|stops medicine), undisturbed, long/,
     /^the patient erases allergy, undisturbed, long/,
+    /^(?:the doctor corrects|an import redates|the patient erases) result, (?:undisturbed|before a checkpoint of 0.5.0), long/,
     /^the doctor (?:corrects medicine|adds plain letter), cut off, short/,
     /^an import (?:adds CDA|corrects structured) letter, (?:cut off|repeated after a reload), short/,
     /^the patient (?:withholds CDA letter|erases allergy|ends another share), cut off, short/,

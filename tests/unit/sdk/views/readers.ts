@@ -186,5 +186,6 @@ export const READERS: Readonly<Record<string, Reader>> = {
   "doctor's search": { who: 'gp', ...search },
   FHIR: { who: 'gp', ...fhir },
   "patient's overview": { who: 'pat', ...overview },
+  "patient's latest results": { who: 'pat', ...latestResults },
   "patient's export": { who: 'pat', ...exported },
 };

@@ -7,15 +7,16 @@ import { checkpointKeys, resourceRecord } from '#client/sdk';
 import { NEW_RECORDS_MAX } from '../../../../client/sdk/reading/checkpoint/thresholds.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { newEntry, resourceOf, type Entry } from './entries.ts';
+import { Tab } from './tab.ts';
 
 export const SHARED = ['allergy', 'medication', 'condition', 'vital-signs', 'laboratory'] as const;
 /** The people who hold the patient's keys, and so can repair her chart. */
 export const holdsKeys = (name: string): boolean => !['bob', 'carl', 'erik'].includes(name);
 
 /** What every chart has before the first event. No event may cost a reader one of these. */
-export const FIRST_ENTRIES: readonly Entry[] = (['allergy', 'medicine', 'condition', 'result'] as const).map(
-  (kind) => newEntry(kind, 'the scene'),
-);
+export const FIRST_ENTRIES: readonly Entry[] = (
+  ['allergy', 'medicine', 'condition', 'result', 'result'] as const
+).map((kind) => newEntry(kind, 'the scene'));
 
 export type Scene = keyof typeof SCENES;
 
@@ -26,8 +27,10 @@ const SCENES = {
     const [pat, { patient }] = [await world.as('pat'), world];
     await pat.emergencies.allow(patient);
     await world.refer('pat', 'ward');
-    const date = new Date(world.now).toISOString();
-    const records = FIRST_ENTRIES.map((entry) => resourceRecord(resourceOf(entry, patient, date)));
+    // The last result is too old for the first screen.
+    const dateOf = (entry: Entry): string =>
+      new Date(world.now - (entry === FIRST_ENTRIES.at(-1) ? 400 * DAY_MS : 0)).toISOString();
+    const records = FIRST_ENTRIES.map((entry) => resourceRecord(resourceOf(entry, patient, dateOf(entry))));
     await (await world.as('alice')).records.upload({ patient, records });
     await share(world, 'bob', SHARED);
     await share(world, 'carl', [...SHARED, 'document']);
@@ -35,7 +38,7 @@ const SCENES = {
     return world;
   },
 
-  /** It has a checkpoint, which the next record outdates. */
+  /** It has a checkpoint that lists the latest values, and which the next record outdates. */
   async long(): Promise<World> {
     const world = await openScene('short');
     const [alice, { patient }] = [await world.fresh('alice'), world];
@@ -45,7 +48,8 @@ const SCENES = {
         records: Array.from({ length }, (_, i) => resourceRecord(weight(fromMs - i * 60_000))),
       });
     await weigh(85, world.now - 200 * DAY_MS);
-    await alice.chart({ patient }).updateCheckpoint({ isForced: true });
+    await using page = new Tab(world, 'alice');
+    await page.call('record.getLatestMeasurements');
     const { get } = await alice.read(checkpointKeys(patient));
     const since = readRecordCounts(get, patient)!.byPeople - readCheckpoint(get, patient)!.byPeople;
     await weigh(NEW_RECORDS_MAX - 1 - since, world.now - 100 * DAY_MS);
