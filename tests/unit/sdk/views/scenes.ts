@@ -29,7 +29,7 @@ const SCENES = {
     await world.refer('pat', 'ward');
     // The last result is too old for the first screen.
     const dateOf = (entry: Entry): string =>
-      new Date(world.now - (entry === FIRST_ENTRIES.at(-1) ? 400 * DAY_MS : 0)).toISOString();
+      new Date(world.now - (entry === FIRST_ENTRIES.at(-1) ? 300 * DAY_MS : 0)).toISOString();
     const records = FIRST_ENTRIES.map((entry) => resourceRecord(resourceOf(entry, patient, dateOf(entry))));
     await (await world.as('alice')).records.upload({ patient, records });
     await share(world, 'bob', SHARED);
@@ -47,7 +47,7 @@ const SCENES = {
         patient,
         records: Array.from({ length }, (_, i) => resourceRecord(weight(fromMs - i * 60_000))),
       });
-    await weigh(85, world.now - 200 * DAY_MS);
+    await weigh(95, world.now - 200 * DAY_MS);
     await using page = new Tab(world, 'alice');
     await page.call('record.getLatestMeasurements');
     const { get } = await alice.read(checkpointKeys(patient));

@@ -1,6 +1,6 @@
 /** States which months a list of latest values covers, and what was left unopened. */
 import './latest-coverage.css';
-import { Button } from '../../../design/index.ts';
+import { Button, Loading } from '../../../design/index.ts';
 import { partialDateText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -45,12 +45,7 @@ export function emptyText(
 /** Follows the lists. While a wider reading is loading it says so, and afterwards it offers to open the rest. */
 export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestView }) {
   const { wider, openAll } = latest;
-  if (wider?.kind === 'loading')
-    return (
-      <p class="latest-coming soft small" role="status">
-        {t('latest.coming')}
-      </p>
-    );
+  if (wider?.kind === 'loading') return <Loading what={t('latest.coming')} />;
   if (wider?.kind === 'failed')
     return <Note text={t('latest.failed')} action={t('latest.retry')} onClick={wider.reload} />;
   const { unopened = 0, hasUnopenedResults, periods } = view;
