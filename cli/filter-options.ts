@@ -65,6 +65,8 @@ const GAPS: Record<ChartGap['reason'], string> = {
   replaced: 'some records were left out because this grant does not cover their newer versions',
   'unknown-type': 'FHIR R4 has no resource type of this name',
   'summary-behind': 'the emergency summary may lack recent entries',
+  unsearched: 'the text of some records was not searched',
+  'no-text': 'some files have no text that can be searched',
 };
 
 /** The warning for a selection that may be incomplete. */

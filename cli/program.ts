@@ -35,6 +35,7 @@ import { openCommand } from './commands/open.ts';
 import { codesCommand } from './commands/codes.ts';
 import { readCommand } from './commands/read.ts';
 import { replaceKeysCommand } from './commands/replace-keys.ts';
+import { searchCommand } from './commands/search.ts';
 import { setupCommand } from './commands/setup/command.ts';
 import { shareCommand } from './commands/share.ts';
 import { studyCommand } from './commands/study.ts';
@@ -90,6 +91,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         importCommand,
         exportCommand,
         uploadCommand,
+        searchCommand,
         openCommand,
         readCommand,
         teamCommand,

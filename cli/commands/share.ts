@@ -82,7 +82,12 @@ time, and that must be stopped by itself. Entries that are kept out stay out.`,
       name: 'entries',
       summary: 'list entries with their ids, and whether they are kept out',
       arguments: { '[words...]': 'only entries with these words' },
-      options: { '--withheld': 'only the entries that are kept out', ...MONTH_OPTIONS, ...OPTIONS },
+      options: {
+        '--withheld': 'only the entries that are kept out',
+        '--full-text': 'also look for the words in the text of every note, letter and PDF',
+        ...MONTH_OPTIONS,
+        ...OPTIONS,
+      },
       run: listEntries,
     },
     {
@@ -204,7 +209,11 @@ function shareArgument(args: CommandArgs): Uint8Array | ShareInit {
 
 async function listEntries(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals } = args;
-  const query = { text: positionals.join(' '), ...monthRangeOption(options, Date.now()) };
+  const query = {
+    text: positionals.join(' '),
+    ...(options.flag('full-text') && { fullText: 'all' as const }),
+    ...monthRangeOption(options, Date.now()),
+  };
   const session = await openChart(args);
   const found = await session.chart.search(query, session.call);
   const entries = (await entryRows(session, found.entries)).filter(

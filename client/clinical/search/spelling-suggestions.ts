@@ -1,9 +1,3 @@
-import { documentWords } from './document-search.ts';
-import { keywordsOf } from './keywords.ts';
-import { messageTextOf } from '../fhir/communication.ts';
-import { isObject, textOf, type JsonObject } from '../resource.ts';
-import { wordsOf } from '../wording/tokenizer.ts';
-
 const SIMILAR_MAX = 16;
 /**
  * Minimum input lengths for prefix, substring and typo matching. Shorter input would match too many words;
@@ -12,28 +6,6 @@ const SIMILAR_MAX = 16;
 const PREFIX_LETTERS_MIN = 3;
 const INFIX_LETTERS_MIN = 4;
 const SLIP_LETTERS_MIN = 5;
-
-/** The searchable words of a resource, or of the text of a note. */
-export function searchableWords(resource: unknown): string[] {
-  if (!isObject(resource)) return [];
-  const keywords = keywordsOf(resource, { category: '', month: '' });
-  return [
-    ...keywords.filter((one) => /^[\p{L}\p{M}\p{N}]+$/u.test(one)),
-    ...wordsOf(proseOf(resource)),
-    ...documentWords(resource),
-  ];
-}
-
-function proseOf(resource: JsonObject): string {
-  const isText = resource['resourceType'] === 'Binary' && resource['contentType'] === 'text/plain';
-  if (!isText) return messageTextOf(resource);
-  try {
-    const bytes = Uint8Array.from(atob(textOf(resource['data']) ?? ''), (char) => char.charCodeAt(0));
-    return new TextDecoder().decode(bytes);
-  } catch {
-    return '';
-  }
-}
 
 /**
  * Known words that the user may have meant, shortest first and ignoring accents: those that start with or

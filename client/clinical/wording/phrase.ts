@@ -39,6 +39,24 @@ export function withoutFirstPhrase(joined: Phrase, first: Phrase): Phrase {
   return typeof joined === 'object' && 'length' in joined && isFirst(joined[0]) ? joined.slice(2) : joined;
 }
 
+/** The parts of a phrase that come from the record, one on each line. */
+export function ownTextOf(phrase: Phrase): string {
+  if (typeof phrase === 'string') return phrase;
+  const parts = 'length' in phrase ? phrase : 'word' in phrase ? Object.values(phrase.facts ?? {}) : [];
+  return parts.map((part) => (typeof part === 'number' ? '' : ownTextOf(part))).join('\n');
+}
+
+/** Changes the parts of a phrase that come from the record. */
+export function mapOwnText(phrase: Phrase, change: (text: string) => string): Phrase {
+  if (typeof phrase === 'string') return change(phrase);
+  if ('length' in phrase) return phrase.map((part) => mapOwnText(part, change));
+  if ('date' in phrase || phrase.facts === undefined) return phrase;
+  const facts = Object.entries(phrase.facts).map(
+    ([name, fact]) => [name, typeof fact === 'number' ? fact : mapOwnText(fact, change)] as const,
+  );
+  return { word: phrase.word, facts: Object.fromEntries(facts) };
+}
+
 /** Removes duplicate phrases. */
 export function uniquePhrases(phrases: readonly Phrase[]): Phrase[] {
   return [...new Map(phrases.map((phrase) => [JSON.stringify(phrase), phrase])).values()];

@@ -6,7 +6,6 @@ import {
   displayResource,
   KEYWORDS_MAX,
   keywordsOf,
-  searchableWords,
   searchKeywordsOf,
   searchTermsOf,
   similarWords,
@@ -330,13 +329,5 @@ describe('a typed query', () => {
     for (const slip of ['potasium', 'potasssium', 'potazsium', 'ptoassium', 'potasi'])
       expect(like(slip), slip).toBe('potassium');
     expect(['hypotension', 'fly', 'ss'].map(like)).toEqual(['', '', '']);
-  });
-
-  it('suggests completions from the words of notes and messages, but not from codes', () => {
-    const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
-    const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
-    expect(searchableWords(note)).toContain('palpitations');
-    expect(searchableWords(message)).toContain('milk');
-    expect([note, message, null].flatMap(searchableWords).join()).not.toMatch(/[:*]/);
   });
 });

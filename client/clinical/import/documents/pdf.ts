@@ -37,8 +37,13 @@ export interface PdfContents {
 /**
  * Reads a PDF, or returns undefined if the file is not one. An unreadable PDF is not an error: its coverage
  * is `unread`.
+ *
+ * @param onPage receives the text of each page
  */
-export async function readPdf(file: SeekableFile): Promise<PdfContents | undefined> {
+export async function readPdf(
+  file: SeekableFile,
+  onPage?: (text: string) => void,
+): Promise<PdfContents | undefined> {
   if (!isPdf(await file.read(0, Math.min(file.size, 1024)))) return undefined;
   if (file.size > PDF_BYTES_MAX) return { text: { coverage: 'unread', words: [] } };
   const library = await import('./pdf-library.ts');
@@ -54,7 +59,7 @@ export async function readPdf(file: SeekableFile): Promise<PdfContents | undefin
     isOffscreenCanvasSupported: false,
     isImageDecoderSupported: false,
   });
-  const found: Findings = { words: new Set(), hasUnreadContent: false };
+  const found: Findings = { words: new Set(), hasUnreadContent: false, onPage };
   let timer: ReturnType<typeof setTimeout> | undefined;
   const endMs = performance.now() + READING_MS_MAX;
   const isWhole = await Promise.race([
@@ -77,6 +82,7 @@ interface Findings {
   title?: string | undefined;
   day?: string | undefined;
   readonly words: Set<string>;
+  readonly onPage: ((text: string) => void) | undefined;
   /** A page without text, a large picture, text in a font that cannot be decoded, or an embedded form or file. */
   hasUnreadContent: boolean;
 }
@@ -102,6 +108,7 @@ async function readDocument(pdf: Pdf, found: Findings, endMs: number, library: D
     }
     for (const annotation of await page.getAnnotations()) text += `\n${annotationText(annotation)}`;
     page.cleanup();
+    found.onPage?.(text);
     // Also index the joined form of words that are hyphenated at the end of a line.
     const words = wordsOf(`${text}\n${text.replaceAll(/[-\u00AD]\n/g, '')}`);
     found.hasUnreadContent ||= words.length === 0;

@@ -30,6 +30,13 @@ export interface ChartAuthor {
   readonly name: string | undefined;
 }
 
+/** A sentence in which a search found its words. */
+export interface MatchedSentence {
+  readonly text: string;
+  /** The start and end of each match in `text`, for `slice`. */
+  readonly marks: readonly (readonly [start: number, end: number])[];
+}
+
 /** One version of a FHIR resource in a chart. */
 export interface ChartEntry {
   /** The id of its record. Each version has its own. */
@@ -62,6 +69,8 @@ export interface ChartEntry {
    * entered in error.
    */
   readonly mayBeOtherPatient?: true;
+  /** After a search with `fullText`: up to three sentences with the words. Show them, because one may say "no stroke". */
+  readonly sentences?: readonly MatchedSentence[];
   /** When the network committed it. */
   readonly timeMs: number;
   /** The underlying record, for the methods of `client.records` and `client.files`. */

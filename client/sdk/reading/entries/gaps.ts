@@ -11,11 +11,31 @@ import type { Hit, SearchResult } from '../../records/search/search.ts';
  * - `unreadable`: these records are labelled as FHIR but cannot be parsed.
  * - `replaced`: these records have a newer version that the reader cannot open.
  * - `summary-behind`: the emergency summary may lack recent entries.
+ * - `unsearched`: the text of these records was not searched. `fullText: 'all'` searches it.
+ * - `no-text`: these entries have a file whose text cannot be read, such as a scan.
  */
 export interface ChartGap {
-  readonly reason: SearchGap | 'partial' | 'unavailable' | 'unreadable' | 'replaced' | 'summary-behind';
+  readonly reason:
+    | SearchGap
+    | 'partial'
+    | 'unavailable'
+    | 'unreadable'
+    | 'replaced'
+    | 'summary-behind'
+    | 'unsearched'
+    | 'no-text';
   /** The records concerned, where they are known. */
   readonly records: readonly Hit[];
+}
+
+/** A file whose text a search could not read, such as a scan, a picture or a locked PDF. */
+export interface UnreadFile {
+  /** The record of the entry that has the file. */
+  readonly entry: Hit;
+  /** Empty if the file has no title of its own. */
+  readonly title: string;
+  /** Whether some of its text was searched. */
+  readonly isPartly: boolean;
 }
 
 /**

@@ -5,6 +5,7 @@ import {
   isR4Type,
   rangeFaultOf,
   searchTermsOf,
+  untaggableTerms,
   type Category,
 } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
@@ -14,8 +15,17 @@ import { checkCategories, MONTH, RESOURCE_TYPE } from '../../records/store/resou
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { ChartRecords } from './chart-records.ts';
+import type { MatchedSentence } from './entry.ts';
+import type { FoundRecords, RecordQuery } from './source.ts';
 import { findCurrent } from './find-current.ts';
-import { completenessOf, recordGaps, searchGaps, type ChartGap, type Completeness } from './gaps.ts';
+import {
+  completenessOf,
+  recordGaps,
+  searchGaps,
+  type ChartGap,
+  type Completeness,
+  type UnreadFile,
+} from './gaps.ts';
 import { currentRecords, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 
 /** A search of a chart. A resource must match every field that is given. */
@@ -29,11 +39,18 @@ export interface ChartQuery {
   readonly months?: readonly string[];
   /** The maximum number of results. An answer that is cut off by the limit is not `complete`. */
   readonly limit?: number;
+  /**
+   * Also looks for the words of `text` in everything that an entry displays, such as notes, letters and PDFs. These matches
+   * come last. `true` opens at most 64 further records, and reports the rest as `unsearched`. `all` opens the rest too.
+   */
+  readonly fullText?: boolean | 'all';
 }
 
 /** Opened records, and any reasons why they may be incomplete. */
 export interface Reading extends Completeness {
   readonly records: readonly OpenedRecord[];
+  readonly sentences?: ReadonlyMap<OpenedRecord, readonly MatchedSentence[]>;
+  readonly unreadFiles?: readonly UnreadFile[];
 }
 
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
@@ -42,13 +59,25 @@ const invalid = (what: string): ClientError => new ClientError('input-invalid', 
  * Rejects a malformed query, whose empty result would look like proof that no records exist. @throws
  * ClientError
  */
-export function checkQuery({ type, text, categories, months, limit, ...unknown }: ChartQuery): void {
+export function checkQuery({
+  type,
+  text,
+  categories,
+  months,
+  limit,
+  fullText,
+  ...unknown
+}: ChartQuery): void {
   if (Object.keys(unknown).length > 0)
-    throw invalid('a query has only type, text, categories, months and limit');
+    throw invalid('a query has only type, text, categories, months, limit and fullText');
+  if (fullText !== undefined && typeof fullText !== 'boolean' && fullText !== 'all')
+    throw invalid("fullText must be true, false or 'all'");
   if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');
   const rangeFault = text === undefined ? undefined : rangeFaultOf(text);
   if (rangeFault !== undefined) throw errorFor(rangeFault);
-  if (text !== undefined && text !== '' && searchTermsOf(text).length === 0)
+  const isSearchable = (words: string): boolean =>
+    searchTermsOf(words).length > 0 || (Boolean(fullText) && untaggableTerms(words).length > 0);
+  if (text !== undefined && text !== '' && !isSearchable(text))
     throw invalid('text has nothing to search for');
   if (categories !== undefined) checkCategories(categories);
   if (
@@ -60,21 +89,40 @@ export function checkQuery({ type, text, categories, months, limit, ...unknown }
     throw invalid('limit must be a positive integer');
 }
 
+/** The search of the tags for a query, and the keywords of its type under all of that type's names. */
+export function tagQueryOf({ type, text = '', categories, months }: ChartQuery): {
+  tags: RecordQuery;
+  types: string[] | undefined;
+} {
+  const types =
+    type === undefined ? undefined : [type, ...formerTypeNames(type)].map((name) => `type:${name}`);
+  const words =
+    types && types.length > 1
+      ? { keywords: ['*', text], anyOf: types }
+      : { keywords: [types?.[0] ?? '*', text] };
+  return { tags: { ...(categories && { categories }), ...(months && { months }), ...words }, types };
+}
+
 /** @throws ClientError `no-access` without the patient's keys or outside the share */
 export async function readCurrent(
   chart: ChartRecords,
   query: ChartQuery,
   options: CallOptions,
 ): Promise<Reading> {
-  const { type, text = '', limit, ...scope } = query;
-  const tags = { ...scope, keywords: [type === undefined ? '*' : `type:${type}`, text] };
-  const names = type === undefined ? [] : [type, ...formerTypeNames(type)];
-  const anyName = names.length > 1 && { keywords: ['*', text], anyOf: names.map((name) => `type:${name}`) };
-  const found = await chart.addTextMatches(
-    await chart.source.search({ ...tags, ...anyName }, options),
-    tags,
-    options,
-  );
+  const { tags, types } = tagQueryOf(query);
+  const ofType = { ...tags, keywords: [types?.[0] ?? '*', query.text ?? ''], anyOf: [] };
+  const found = await chart.addTextMatches(await chart.source.search(tags, options), ofType, options);
+  return await openCurrent(chart, query, found, options);
+}
+
+/** Opens the hits of a query, and keeps the current versions that match it exactly. */
+export async function openCurrent(
+  chart: ChartRecords,
+  query: ChartQuery,
+  found: FoundRecords,
+  options: CallOptions,
+): Promise<Reading> {
+  const { type, text = '', months, limit } = query;
   const newest = found.hits.filter((hit) => !isReplaced(hit));
   const hits = newest.slice(0, limit);
   const { records, unavailable } = await chart.openAvailable(hits, options);
@@ -83,7 +131,7 @@ export async function readCurrent(
     parseRecordResource(record) ? 'readable' : 'unreadable',
   );
   const matches = readable.filter((record) => isInRangesOf(text, parseRecordResource(record)));
-  const isNarrowed = text !== '' || scope.months !== undefined || hits.length < newest.length;
+  const isNarrowed = text !== '' || months !== undefined || hits.length < newest.length;
   const versions = isNarrowed
     ? await findCurrent(chart, matches, options, { known: readable })
     : { current: currentRecords(matches, readable), unavailable: [] };

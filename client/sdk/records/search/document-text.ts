@@ -27,8 +27,12 @@ export async function withTextMatches<Result extends Found>(
   { keywords, anyOf = [] }: { readonly keywords: readonly string[]; readonly anyOf?: readonly string[] },
   reader: Reader,
 ): Promise<Result> {
-  const { words, others } = splitQueryWords(keywords.join(' '));
-  const terms = [...words.flatMap(searchTermsOf), ...(anyOf.length === 0 ? [] : [anyOf])];
+  // Dates, ranges and codes narrow the candidates. Every word is looked for in their text, also a known term.
+  const { words, others: rest } = splitQueryWords(keywords.join(' '));
+  const { others = [], known = [] } = Object.groupBy(rest, (part) =>
+    /[-:|*<=>]/.test(part) ? 'others' : 'known',
+  );
+  const terms = [...[...words, ...known].flatMap(searchTermsOf), ...(anyOf.length === 0 ? [] : [anyOf])];
   if (terms.length === 0) return found;
   const long = await findPartlyTagged(reader, others);
   if (long.hits.length === 0) return found;

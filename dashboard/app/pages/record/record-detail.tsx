@@ -45,7 +45,8 @@ import { WithholdRecord } from './withhold-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ShareReceipts } from './receipts.tsx';
-import { backToChart, chartLocation, type ChartLocation } from './chart-location.ts';
+import { chartLocation, type ChartLocation } from './chart-location.ts';
+import { backToResults } from './last-search.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { StoredFileDownload } from './stored-file.tsx';
 import { TextLines } from './text-lines.tsx';
@@ -60,13 +61,13 @@ export function Page({ parameters }: PageProps) {
   const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
   if (erasure !== undefined && erasure.record === parameters['id'])
     return (
-      <PageLayout title={t('record.title')} back={backToChart(chart)}>
+      <PageLayout title={t('record.title')} back={backToResults(chart)}>
         <ErasureOutcome chart={chart} result={erasure.result} />
       </PageLayout>
     );
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
-    <PageLayout title={title === '' ? t('record.title') : title} back={backToChart(chart)} isWide>
+    <PageLayout title={title === '' ? t('record.title') : title} back={backToResults(chart)} isWide>
       <RecordAccessGuard state={state} chart={chart}>
         {(record) => (
           <Opened

@@ -1,12 +1,24 @@
 import './list.css';
-import { useState } from 'preact/hooks';
-import { Button, Chips, EmptyState, GapNotice, Literal, ProofStatus, TextField } from '../../design/index.ts';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import {
+  Button,
+  Chips,
+  EmptyState,
+  GapNotice,
+  Literal,
+  Loading,
+  ProofStatus,
+  TextField,
+} from '../../design/index.ts';
+import { TabShown } from '../../design/tab-shown.ts';
 import { completeQueryYear } from '#client/clinical';
-import { currentQuery } from '../../router/location.ts';
+import { currentPath, currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { lastSearch, lastSearchIn, type ChartSearch } from './last-search.ts';
+import { UnreadFiles, UnsearchedText } from './text-search.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
 import { RecordRows, RECORDS_PER_PAGE } from './record-rows.tsx';
@@ -27,15 +39,19 @@ const COMMON_CODES = new Set(['vital-signs', 'laboratory', 'medication', 'encoun
  */
 export function RecordList(props: { chart: ChartLocation; categories?: readonly string[] | undefined }) {
   const { chart, categories } = props;
-  const [category, setCategory] = useState('');
+  const left = lastSearchIn(chart.base);
+  const [category, setCategory] = useState(left?.category ?? '');
   // Other pages link here with a query, to show the records that they counted.
-  const [words, setWords] = useState(new URLSearchParams(currentQuery.value).get('words') ?? '');
+  const [words, setWords] = useState(
+    new URLSearchParams(currentQuery.value).get('words') ?? left?.words ?? '',
+  );
   const [typed, setTyped] = useState(words);
   const search = (event: SubmitEvent): void => {
     event.preventDefault();
     const whole = completeQueryYear(typed.trim(), new Date());
     setTyped(whole);
     setWords(whole);
+    if (whole === '') lastSearch.search = undefined;
   };
   const { reader } = chart;
   return (
@@ -70,7 +86,9 @@ export function RecordList(props: { chart: ChartLocation; categories?: readonly 
 /** `category`: empty for all. */
 export function FilteredRecords(props: { chart: ChartLocation; category: string; words?: string }) {
   const { chart, category, words = '' } = props;
-  const [count, setCount] = useState(RECORDS_PER_PAGE);
+  const left = lastSearchIn(chart.base);
+  const isReturn = left?.words === words && left.category === category;
+  const [count, setCount] = useState(isReturn ? left.count : RECORDS_PER_PAGE);
   const input = {
     ...chart.chartRef,
     categories: category === '' ? [] : [category],
@@ -78,6 +96,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
   };
   const state = useCall('record.buildRecordList', { ...input, count });
   const isLong = useIsReadingLongLog(state);
+  useReturnToSearch({ base: chart.base, words, category, count }, state.kind === 'ready' && !state.isPart);
   return (
     <div class="stack">
       <RecordAccessGuard state={state} chart={chart}>
@@ -85,6 +104,14 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
           <>
             {list.proof.unavailable === undefined ? null : <GapNotice proof={list.proof} />}
             {words === '' ? null : <SearchResults list={list} words={words} />}
+            {words === '' || list.isReadingText ? null : (
+              <UnsearchedText
+                count={list.unsearched}
+                input={{ ...input, count }}
+                isReloading={state.kind === 'ready' && state.isReloading}
+                onSearched={state.reload}
+              />
+            )}
             {words === '' && list.hasErasures ? <RemovedEntries chart={chart} category={category} /> : null}
             {list.rows.length + list.coming + list.left > 0 ? (
               <RecordRows
@@ -95,6 +122,11 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
             ) : (
               <NothingFound list={list} chart={chart} isSearch={words !== ''} />
             )}
+            {list.isReadingText ? (
+              <Loading what={t('record.search.reading')} />
+            ) : (
+              <UnreadFiles files={list.unreadFiles} base={chart.base} />
+            )}
             {list.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
           </>
         )}
@@ -102,6 +134,20 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
       {isLong ? <NewestRecords input={{ ...input, count: RECORDS_PER_PAGE }} base={chart.base} /> : null}
     </div>
   );
+}
+
+/** Remembers a search while its results are open. After Back, the result that was opened gets the focus. */
+function useReturnToSearch(search: Omit<ChartSearch, 'path' | 'isShown'>, isReady: boolean): void {
+  const isShown = useContext(TabShown);
+  useEffect(() => {
+    if (search.words !== '') lastSearch.search = { ...search, path: currentPath.peek(), isShown };
+  }, [search.base, search.count, isShown]);
+  useEffect(() => {
+    const { visited } = lastSearch;
+    if (!isReady || search.words === '' || visited === undefined) return;
+    lastSearch.visited = undefined;
+    document.querySelector<HTMLElement>(`#panel-timeline a[href="${CSS.escape(visited)}"]`)?.focus();
+  }, [isReady]);
 }
 
 /** The empty state. It says that there are no records only if the result is known to be complete. */
@@ -114,6 +160,7 @@ function NothingFound({
   chart: ChartLocation;
   isSearch: boolean;
 }) {
+  if (list.isReadingText) return null;
   if (!list.isComplete) return <EmptyState title={t('record.list.unknown')} />;
   const none = isSearch ? 'record.list.no-words' : 'record.list.empty';
   return (
@@ -141,7 +188,7 @@ function withoutCopies(list: RecordListView): RecordListView {
 
 /** The number of results, and the words that matched if they differ from the query. */
 function SearchResults({
-  list: { rows, coming, left, similar, alsoSearched, unmatched, ignored },
+  list: { rows, coming, left, similar, alsoSearched, unmatched, ignored, isReadingText },
   words,
 }: {
   list: RecordListView;
@@ -149,7 +196,7 @@ function SearchResults({
 }) {
   const count = rows.filter(({ read }) => read?.type !== 'Binary').length + left;
   const instead = listText(similar?.words ?? []);
-  if (coming > 0) return null;
+  if (coming > 0 || isReadingText) return null;
   const lacking = [...new Set(Object.values(unmatched).flat())];
   const isUniform = Object.values(unmatched).every(({ length }) => length === lacking.length);
   const isPartial = count > 0 && lacking.length + ignored.length > 0;
@@ -172,8 +219,6 @@ function SearchResults({
           {t('record.search.also')} <Literal>{listText(alsoSearched)}</Literal>
         </p>
       )}
-      {count === 0 ? <p class="soft">{t('record.search.files')}</p> : null}
-      {similar?.isPartly === true ? <p class="soft">{t('record.search.partly')}</p> : null}
     </div>
   );
 }

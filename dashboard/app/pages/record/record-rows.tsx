@@ -17,24 +17,41 @@ export function RecordRows({
   base: string;
   onEarlier: () => void;
 }) {
-  const { rows, coming, left, proof, isComplete, unmatched } = list;
+  const { rows, coming, left, proof, isComplete, unmatched, isReadingText } = list;
   // The heading is enough if all partial matches lack the same words.
   const isMixed = new Set(Object.values(unmatched).map(String)).size > 1;
+  const { first = [], inText = [] } = Object.groupBy(
+    isMixed ? rows.map((row) => ({ ...row, unmatched: unmatched[row.id] })) : rows,
+    ({ isTextMatch }) => (isTextMatch ? 'inText' : 'first'),
+  );
+  const more =
+    coming > 0 ? (
+      <Loading what={t('record.list.coming', { count: coming })} />
+    ) : left === 0 || isReadingText ? null : (
+      <Button kind="secondary" onClick={onEarlier}>
+        {t('record.list.earlier', { count: left })}
+      </Button>
+    );
   return (
     <>
-      <RecordsByDay
-        rows={isMixed ? rows.map((row) => ({ ...row, unmatched: unmatched[row.id] })) : rows}
-        base={base}
-      >
-        {coming > 0 ? (
-          <Loading what={t('record.list.coming', { count: coming })} />
-        ) : left === 0 ? null : (
-          <Button kind="secondary" onClick={onEarlier}>
-            {t('record.list.earlier', { count: left })}
-          </Button>
-        )}
-      </RecordsByDay>
-      {coming > 0 ? null : isComplete ? <ProofStatus {...proof} /> : <p>{t('record.list.incomplete')}</p>}
+      {first.length === 0 && inText.length > 0 ? null : (
+        <RecordsByDay rows={first} base={base}>
+          {inText.length === 0 ? more : null}
+        </RecordsByDay>
+      )}
+      {inText.length === 0 ? null : (
+        <>
+          <h2>{t('record.search.in-text')}</h2>
+          <RecordsByDay rows={inText} base={base} label={t('record.search.in-text')}>
+            {more}
+          </RecordsByDay>
+        </>
+      )}
+      {coming > 0 || isReadingText ? null : isComplete ? (
+        <ProofStatus {...proof} />
+      ) : (
+        <p>{t('record.list.incomplete')}</p>
+      )}
     </>
   );
 }

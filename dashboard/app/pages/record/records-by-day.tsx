@@ -22,19 +22,25 @@ import { t } from '../../i18n/translate.ts';
 import { DeviceRow } from './measurements/device-row.tsx';
 import { UncheckedList } from './measurements/unchecked-list.tsx';
 import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
+import { MatchedSentences } from './text-search.tsx';
 
 /** `unmatched`: the words of a search that this record lacks. */
 type Row = RecordListRow & { unmatched?: string[] | undefined };
 
 /** Rows grouped by day; `children` follow the oldest day. */
-export function RecordsByDay(props: { rows: readonly Row[]; base: string; children?: ComponentChildren }) {
-  const { rows, base, children } = props;
+export function RecordsByDay(props: {
+  rows: readonly Row[];
+  base: string;
+  label?: string;
+  children?: ComponentChildren;
+}) {
+  const { rows, base, label = t('record.list.list'), children } = props;
   // A Binary is shown with the document that refers to it, and a copy of readings with their other record.
   const listed = rows.filter(({ read, series }) => read?.type !== 'Binary' && series?.readings !== 0);
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
-    <section class="panel" aria-label={t('record.list.list')}>
+    <section class="panel" aria-label={label}>
       <UncheckedList>
         {groupIntoRuns(days.filter(([day]) => day !== '')).map(({ first, last, rows: some }) => {
           const title = listText([...new Set([first, last])].map(partialDateText), ' – ');
@@ -117,7 +123,7 @@ const TYPE_ICONS = new Map<string, IconName>([
 ]);
 
 function RecordRow({ row, base }: { row: Row; base: string }) {
-  const { id, read, category } = row;
+  const { id, read, category, sentences = [] } = row;
   return (
     <ListRow
       icon={TYPE_ICONS.get(read?.type ?? '') ?? categoryIcon(category)}
@@ -133,7 +139,13 @@ function RecordRow({ row, base }: { row: Row; base: string }) {
           row.isWithheld ? t('sharing.withheld') : '',
         ].filter(Boolean),
       )}
-      detail={row.excerpt === '' || read?.struck != null ? undefined : <Literal>{row.excerpt}</Literal>}
+      detail={
+        sentences.length > 0 ? (
+          <MatchedSentences sentences={sentences} isStruck={read?.struck != null} />
+        ) : row.excerpt === '' || read?.struck != null ? undefined : (
+          <Literal>{row.excerpt}</Literal>
+        )
+      }
     >
       {read === null ? undefined : hasSeveralResults(read) ? (
         <>

@@ -10,7 +10,15 @@ import {
   type KeyRecords,
   type OpenedRecord,
 } from '#client/sdk';
-import { noteExcerpt, isInRangesOf, at, objectsOf, PERIOD_ALL, type RecordContext } from '#client/clinical';
+import {
+  noteExcerpt,
+  isInRangesOf,
+  at,
+  objectsOf,
+  PERIOD_ALL,
+  type Phrase,
+  type RecordContext,
+} from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
 import { writerFacts } from './authorship.ts';
 import { withheldEntries } from './withheld.ts';
@@ -25,10 +33,11 @@ import {
 } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { readListContext } from './key-information.ts';
-import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
+import { searchProofView, withGaps, withUnavailable, type ChartWithGaps, type ProofView } from './proof.ts';
 import { foldReports, openUnreadColumns, withUnchecked } from './report-parts.ts';
 import { recordFacts, type RecordFacts } from './resource-view.ts';
-import type { SearchNotes } from './search.ts';
+import type { ChartMatches, SearchNotes } from './search.ts';
+import type { TextCoverageView } from './text-matches.ts';
 import type { SampledRow } from './measurements/sampled-rows.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';
 
@@ -40,13 +49,19 @@ export interface RecordListRow extends RecordFacts {
   excerpt: string;
   /** Set for sampled data that a plot shows. */
   series: SampledRow | null;
+  /** The sentences in which a search found its words, each match between two `MATCH_MARK`s. */
+  sentences?: Phrase[];
+  /** Set if a search found the record only in its text. */
+  isTextMatch?: true;
 }
 
-export interface RecordListView extends SearchNotes {
-  /** Newest first. */
+export interface RecordListView extends SearchNotes, TextCoverageView {
+  /** Newest first. A search's matches in the text follow its other rows. */
   rows: RecordListRow[];
   /** The number of records in this list that are still being opened. */
   coming: number;
+  /** Set while a search has only its matches by tags. */
+  isReadingText?: true;
   /** Older records that were found but are not among these rows. */
   left: number;
   proof: ProofView;
@@ -64,6 +79,8 @@ export interface RecordListInput {
   keywords?: readonly string[];
   /** The minimum number of records to open. Older ones are opened on request. */
   count: number;
+  /** Searches the text of all records, however many must be opened. Later searches then need not ask again. */
+  isWhole?: boolean;
 }
 
 const COUNT_MAX = 100_000;
@@ -88,26 +105,59 @@ const SINCE_MS = 62 * DAY_MS;
  */
 export async function buildRecordList(
   access: ChartAccess,
-  { categories = [], keywords = [], count }: RecordListInput,
+  input: RecordListInput,
   onPart?: (list: RecordListView) => void,
 ): Promise<RecordListView> {
+  const { categories = [], keywords = [], isWhole } = input;
   const chart = allowingGaps(access);
-  const { client, options } = chart;
   const addsNotes = categories.includes('document') && !categories.includes(NOTES_CATEGORY);
   const init =
     categories.length === 0 ? {} : { categories: addsNotes ? [...categories, NOTES_CATEGORY] : categories };
-  const { similar, alsoSearched, unmatched, ignored, ...searched } =
-    keywords.length === 0
-      ? { ...(await findHits(chart, init)), similar: null, alsoSearched: [], unmatched: {}, ignored: [] }
-      : await (await loadSearch()).searchChart(chart, init, keywords);
   const isAsked = ({ compartment }: Hit): boolean =>
-    compartment.category !== NOTES_CATEGORY || isNotesCompartment(compartment);
-  const found = addsNotes ? { ...searched, hits: searched.hits.filter(isAsked) } : searched;
+    !addsNotes || compartment.category !== NOTES_CATEGORY || isNotesCompartment(compartment);
+  let reading: Promise<KeyRecords | undefined> | undefined;
+  const readKey = (): Promise<KeyRecords | undefined> => (reading ??= readListContext(chart));
+  const list = (found: ChartMatches, show = onPart): Promise<RecordListView> =>
+    listMatches(chart, { ...found, hits: found.hits.filter(isAsked) }, input, { readKey, onPart: show });
+  if (keywords.length === 0)
+    return await list({
+      ...(await findHits(chart, init)),
+      similar: null,
+      alsoSearched: [],
+      unmatched: {},
+      ignored: [],
+    });
+  // The key information comes first, so that its records do not use up what a search may open for their text.
+  const [{ searchChart }] = await Promise.all([loadSearch(), readKey()]);
+  const showEarly = (part: RecordListView): void =>
+    onPart?.({ ...part, isComplete: false, isReadingText: true });
+  const onTagHits = async (found: ChartMatches): Promise<void> => {
+    if (found.hits.length > 0) showEarly(await list(found, showEarly));
+  };
+  const found = await searchChart(chart, init, keywords, { isWhole, onTagHits: onPart && onTagHits });
+  return await list(found, found.text ? showEarly : onPart);
+}
+
+async function listMatches(
+  chart: ChartWithGaps,
+  { similar, alsoSearched, unmatched, ignored, text, ...matches }: ChartMatches,
+  { categories = [], keywords = [], count }: RecordListInput,
+  {
+    readKey,
+    onPart,
+  }: { readKey: () => Promise<KeyRecords | undefined>; onPart: ((list: RecordListView) => void) | undefined },
+): Promise<RecordListView> {
+  const { client, options } = chart;
+  const { tagged = [], inText = [] } = Object.groupBy(matches.hits, ({ recordId }) =>
+    text?.textOnly.has(toHex(recordId)) ? 'inText' : 'tagged',
+  );
+  const found = { ...matches, hits: tagged };
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
   // Limit device records only in an unfiltered list. A search, for example by day, must return all of them.
   const thinned =
     keywords.length === 0 ? await chart.share?.limitDeviceHits(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
+  const textHits = newestMonths(inText, wanted);
   const taken = new Set(thinned ?? found.hits);
   const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
   const frame = {
@@ -116,15 +166,25 @@ export async function buildRecordList(
     alsoSearched,
     unmatched,
     ignored,
-    left: found.hits.length - hits.length,
+    ...(text?.coverage ?? { unsearched: 0, unreadFiles: [] }),
+    left: matches.hits.length - hits.length - textHits.length,
     proof: await searchProofView(client, found, options),
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };
-  const listOf = async (): Promise<Pick<RecordListView, 'rows' | 'left' | 'proof' | 'isComplete'>> => {
+  const listOf = async (
+    sentences?: ReadonlyMap<OpenedRecord, Phrase[]>,
+  ): Promise<Pick<RecordListView, 'rows' | 'left' | 'proof' | 'isComplete'>> => {
     const displayContext = await loadDisplayContext(chart, records);
-    const all = await recordRows(chart, records, displayContext);
-    const rows = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
-    const proof = withUnavailable(frame.proof, chart);
+    const entries = foldReports(withoutRepeatedReadings(records), displayContext);
+    const plain = await recordRows(chart, records, displayContext, entries);
+    const all = text && sentences ? text.markRows(plain, entries, sentences) : plain;
+    const { first = [], last = [] } = Object.groupBy(all, ({ isTextMatch }) =>
+      isTextMatch ? 'last' : 'first',
+    );
+    const rows = [dropPartialDay(first, devices), last].flatMap((some) =>
+      takeWholeDays(some, Math.max(wanted, SHOWN_MIN)),
+    );
+    const proof = withGaps(withUnavailable(frame.proof, chart), text?.gaps ?? []);
     return {
       proof,
       isComplete: proof.gap === undefined,
@@ -135,16 +195,16 @@ export async function buildRecordList(
   const records: OpenedRecord[] = [];
   const parts = partsOf(hits, openedRecordCache(chart));
   let coming = hits.length;
-  let key: KeyRecords | undefined;
   for (const part of parts) {
     // Rows need the key information for context, so it is loaded after the first part and before the rest.
-    if (part === parts[1]) key = await readListContext(chart);
+    if (part === parts[1]) await readKey();
     coming -= part.length;
     records.push(...(await openExactMatches(chart, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
+  records.push(...(await openExactMatches(chart, textHits, keywords)));
   await openUnreadColumns(chart, records);
-  if (parts.length === 1) key = await readListContext(chart);
+  const key = await readKey();
   // The sources of the key information come with all their versions.
   const known = new Set(key?.records.map(({ hit }) => toHex(hit.recordId)));
   await openVersions(
@@ -156,7 +216,7 @@ export async function buildRecordList(
     // A browser without storage never starts the check.
     void checkCheckpointIfDue(chart).catch(() => undefined);
   }
-  return { ...frame, ...(await listOf()), coming };
+  return { ...frame, ...(await listOf(await text?.sentences(records))), coming };
 }
 
 const loadSearch = () => import('./search.ts');

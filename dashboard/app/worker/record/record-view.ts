@@ -12,10 +12,10 @@ import {
 import {
   at,
   attachedText,
+  attachmentsIn,
   clinicalMonthOf,
   isGloballyUnique,
   isHl7Original,
-  objectsOf,
   PERIOD_ALL,
   textOf,
   type AlsoSent,
@@ -169,14 +169,6 @@ async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): P
   );
 }
 
-/** The FHIR elements that hold attachments. */
-const FILES: readonly (readonly [member: string, inner?: string])[] = [
-  ['content', 'attachment'],
-  ['content'],
-  ['presentedForm'],
-  ['photo'],
-];
-
 async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {
   const { mediaType, resource } = opened;
   const json = parseRecordResource(opened);
@@ -184,10 +176,7 @@ async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<
     return isDisplayableType(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
   if (json.resourceType === 'Binary') return binaryOf(json, '');
   if (isHl7Original(json)) return originalView(json);
-  const files = FILES.flatMap(([member, inner]) =>
-    objectsOf(json[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
-  ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
-  return (await Promise.all(files.map((file) => attached(chart, opened, file)))).flat();
+  return (await Promise.all(attachmentsIn(json).map((file) => attached(chart, opened, file)))).flat();
 }
 
 /** An HL7 message as text, with a line for each segment. */

@@ -1,29 +1,24 @@
 /**
- * The pages' forgiving search. If no record has every word, it tries similar words, and then settles for some of the
- * words. Both steps compare tags on this device, and open no record to learn its vocabulary.
+ * The pages' forgiving search, in tags and in the records' text. If no record has every word, it tries similar words, and
+ * then settles for some of the words. Both steps run on this device, and open no further record.
  */
 import { toHex } from '#crypto';
-import {
-  parseRecordResource,
-  type FoundRecords,
-  type Hit,
-  type OpenedRecord,
-  type RecordQuery,
-} from '#client/sdk';
+import { ChartText, textTermsOf, type FoundRecords, type Hit, type RecordQuery } from '#client/sdk';
 import {
   addedSearchNames,
   clinicalWords,
   namesVitalSign,
   parseLooseQuery,
-  searchableWords,
   similarWords,
+  untaggableTerms,
   type LooseQuery,
   type QueryLookup,
   type QueryPart,
 } from '#client/clinical';
-import { chartOf, type ChartAccess } from './chart-access.ts';
-import { readListContext } from './key-information.ts';
-import { findHits, openedRecordCache } from './find-and-open.ts';
+import { chartOf } from './chart-access.ts';
+import { findHits } from './find-and-open.ts';
+import type { ChartWithGaps } from './proof.ts';
+import { textMatches, type TextMatches } from './text-matches.ts';
 
 /** A longer query is searched only as a whole. */
 const PARTS_MAX = 8;
@@ -32,47 +27,92 @@ const PARTS_MAX = 8;
 export interface SearchNotes {
   /** Abbreviations, brands and synonyms that were searched for too. */
   alsoSearched: string[];
-  /**
-   * The words that replaced unknown ones; null if none was unknown. `isPartly`: unopened records may have further
-   * similar words.
-   */
-  similar: { words: string[]; isPartly: boolean } | null;
+  /** The words that replaced unknown ones; null if none was unknown. */
+  similar: { words: string[] } | null;
   /** The words that each partial match lacks, by hex record id. Empty if the matches are full. */
   unmatched: Record<string, string[]>;
-  /** Single letters and numbers, which cannot be searched for. */
+  /** Single letters and numbers beside words, which are not searched for. */
   ignored: string[];
+}
+
+export interface ChartMatches extends FoundRecords, SearchNotes {
+  /** Absent if the query has no words, such as a date or a code. */
+  text?: TextMatches;
+}
+
+interface SearchSteps {
+  /** Searches the text of all records, however many must be opened. */
+  isWhole?: boolean | undefined;
+  /** Receives the matches by tags, if records must be opened for their text. */
+  onTagHits?: ((found: ChartMatches) => Promise<void>) | undefined;
 }
 
 type Find = (lookups: readonly QueryLookup[]) => Promise<FoundRecords>;
 
 export async function searchChart(
-  chart: ChartAccess,
-  init: RecordQuery,
+  chart: ChartWithGaps,
+  init: Pick<RecordQuery, 'categories'>,
   keywords: readonly string[],
-): Promise<FoundRecords & SearchNotes> {
+  { isWhole = false, onTagHits }: SearchSteps = {},
+): Promise<ChartMatches> {
   const query = parseLooseQuery(keywords.join(' '));
-  const { required, parts, ignored, spelledOut } = query;
-  const alsoSearched = [...new Set([...spelledOut, ...keywords.flatMap(addedSearchNames)])];
-  const full = await findFullMatches(query, keywords, (lookups) =>
-    findAny(
-      chart,
-      lookups.map((one) => ({ ...init, ...one })),
-    ),
-  );
-  const exact = { ...full, alsoSearched, ignored, similar: null, unmatched: {} };
-  const canRelax = parts.length > 1 || parts.some(({ mayBeMisspelt }) => mayBeMisspelt);
-  if (full.hits.length > 0 || !canRelax || parts.length > PARTS_MAX) return exact;
+  const isUntaggable = query.parts.length === 0 && untaggableTerms(keywords.join(' ')).length > 0;
+  const notes: SearchNotes = {
+    alsoSearched: [...new Set([...query.spelledOut, ...keywords.flatMap(addedSearchNames)])],
+    ignored: isUntaggable ? [] : query.ignored,
+    similar: null,
+    unmatched: {},
+  };
+  const byTags = new Map<string, FoundRecords>();
+  const findTagged = async (lookup: RecordQuery): Promise<FoundRecords> => {
+    const found = byTags.get(JSON.stringify(lookup)) ?? (await findHits(chart, { ...init, ...lookup }));
+    byTags.set(JSON.stringify(lookup), found);
+    return found;
+  };
+  const findOnlyTagged = async (): Promise<ChartMatches> => ({
+    ...(await findFullMatches(query, keywords, (lookups) => findAny(lookups, findTagged))),
+    ...notes,
+  });
+  if (query.parts.length === 0 && !isUntaggable) return await findOnlyTagged();
 
+  const { options } = chart;
+  const text = await ChartText.of(chartOf(chart).records, { ...init, withReplaced: true }, options);
+  if (onTagHits && !isUntaggable && !isWhole && text.mayOpenRecords) await onTagHits(await findOnlyTagged());
+  await text.read({ ...options, isWhole });
+  const terms = new Map<string, readonly string[]>();
+  const findInText = async (lookup: RecordQuery): Promise<FoundRecords> => {
+    const asked = textTermsOf(lookup);
+    for (const term of asked) terms.set(term.join(' '), term);
+    const found = { ...text.listed, hits: text.match(asked) };
+    return isUntaggable ? found : inEither(await findTagged(lookup), { ...found, complete: true });
+  };
+  const find: Find = (lookups) => findAny(lookups, findInText);
+  const full = { ...(await findFullMatches(query, keywords, find)), ...notes };
+  const found = full.hits.length > 0 ? full : await findNearMatches(query, full, find, text);
+  const tagged = new Set([...byTags.values()].flatMap(({ hits }) => hits.map(idOf)));
+  return {
+    ...found,
+    text: textMatches(chart, text, { hits: found.hits, tagged, terms: [...terms.values()] }),
+  };
+}
+
+/** Tries similar words, and some of the words, after `full` has found nothing. */
+async function findNearMatches(
+  query: LooseQuery,
+  full: ChartMatches,
+  findExact: Find,
+  text: ChartText,
+): Promise<ChartMatches> {
+  const { required, parts } = query;
+  const canRelax = parts.length > 1 || parts.some(({ mayBeMisspelt }) => mayBeMisspelt);
+  if (!canRelax || parts.length > PARTS_MAX) return full;
   // A node matches the tags of streaming devices, so it is asked again only for a vital sign.
   const find: Find = (lookups) =>
-    findAny(
-      chart,
-      lookups.map((one) => ({ ...init, ...narrowed(one, required), isByPeople: !namesVitalSign(one) })),
-    );
-  const { matches, similar } = await matchParts(chart, parts, find);
+    findExact(lookups.map((one) => ({ ...narrowed(one, required), isByPeople: !namesVitalSign(one) })));
+  const { matches, similar } = await matchParts(parts, find, text);
   const best = bestMatches(parts, matches).filter(({ lacks }) => lacks.length === 0 || !query.hasNegation);
   return {
-    ...exact,
+    ...full,
     ...[full, ...matches.values()].reduce(inEither),
     hits: best.map(({ hit }) => hit),
     similar,
@@ -110,14 +150,12 @@ async function findFullMatches(
   return (await Promise.all(each)).reduce(inBoth);
 }
 
-/** Also searches the full text of PDFs, except under a share, where opening each one involves all institutions. */
-async function findAny(chart: ChartAccess, queries: readonly RecordQuery[]): Promise<FoundRecords> {
+async function findAny(
+  lookups: readonly QueryLookup[],
+  find: (lookup: QueryLookup) => Promise<FoundRecords>,
+): Promise<FoundRecords> {
   const found: FoundRecords[] = [];
-  // The searches take turns, so that no PDF is fetched twice.
-  for (const query of queries)
-    found.push(
-      await chartOf(chart).records.addTextMatches(await findHits(chart, query), query, chart.options),
-    );
+  for (const lookup of lookups) found.push(await find(lookup));
   return found.reduce(inEither);
 }
 
@@ -126,23 +164,22 @@ const heaviest = (parts: readonly QueryPart[]): QueryPart[] =>
 
 /** Finds the records of each of the heaviest parts, and those among them that have each other part. */
 async function matchParts(
-  chart: ChartAccess,
   parts: readonly QueryPart[],
   find: Find,
+  text: ChartText,
 ): Promise<Pick<SearchNotes, 'similar'> & { matches: Map<QueryPart, FoundRecords> }> {
   const matches = new Map<QueryPart, FoundRecords>();
   const fruitful: QueryLookup[] = [];
   const words: string[] = [];
-  let vocabulary: Vocabulary | undefined;
+  let vocabulary: Iterable<string>[] | undefined;
   for (const part of heaviest(parts)) {
     let found = await find(part.lookups);
     if (found.hits.length > 0) fruitful.push(...part.lookups);
     else if (part.mayBeMisspelt) {
-      vocabulary ??= await vocabularyOf(chart);
-      for (const word of new Set(vocabulary.lists.flatMap((known) => similarWords(part.typed, known)))) {
+      vocabulary ??= [text.words(), clinicalWords()];
+      for (const word of new Set(vocabulary.flatMap((known) => similarWords(part.typed, known)))) {
         const before = found.hits.length;
-        // `anyOf` also finds a known term in a PDF's full text.
-        const lookups = [{ keywords: [word] }, { keywords: [], anyOf: [word] }];
+        const lookups = [{ keywords: [word] }];
         found = inEither(found, await find(lookups));
         if (found.hits.length === before) continue;
         fruitful.push(...lookups);
@@ -155,7 +192,7 @@ async function matchParts(
     const lookups = part.lookups.flatMap(({ keywords }) => fruitful.map((one) => narrowed(one, keywords)));
     if (!matches.has(part) && lookups.length > 0) matches.set(part, await find(lookups));
   }
-  return { matches, similar: vocabulary ? { words, isPartly: vocabulary.isPartly } : null };
+  return { matches, similar: vocabulary ? { words } : null };
 }
 
 /** The full matches, or else each record unless another has all of its heaviest parts and more of them. */
@@ -173,30 +210,6 @@ function bestMatches(
   if (full.length > 0) return full;
   const masks = [...new Set(rows.map(({ mask }) => mask))];
   return rows.filter(({ mask }) => !masks.some((other) => other !== mask && (other & mask) === mask));
-}
-
-interface Vocabulary {
-  /** The words of the opened records, and common clinical words. */
-  lists: Iterable<string>[];
-  isPartly: boolean;
-}
-
-async function vocabularyOf(chart: ChartAccess): Promise<Vocabulary> {
-  await readListContext(chart);
-  const { hits } = await findHits(chart, { isByPeople: true });
-  const opened = openedRecordCache(chart);
-  return {
-    lists: [new Set([...opened.values()].flatMap(wordsOfRecord)), clinicalWords()],
-    isPartly: hits.some((hit) => !opened.has(idOf(hit))),
-  };
-}
-
-const read = new WeakMap<Uint8Array, string[]>();
-
-function wordsOfRecord(record: OpenedRecord): string[] {
-  const words = read.get(record.resource) ?? searchableWords(parseRecordResource(record));
-  read.set(record.resource, words);
-  return words;
 }
 
 const idOf = ({ recordId }: Hit): string => toHex(recordId);

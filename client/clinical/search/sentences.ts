@@ -1,0 +1,91 @@
+/** The sentences in which a search found its words, so that "no stroke" is not read as a diagnosis. */
+import { mapOwnText, ownTextOf, type Phrase } from '../wording/phrase.ts';
+import { foldText, hasWord, spansOf, type SearchTerms } from './text-matching.ts';
+
+/** Stands before and after each match in a sentence. It is a noncharacter, and is removed from the record's own text. */
+export const MATCH_MARK = '\uFDD0';
+
+const SENTENCES_MAX = 3;
+/** The characters kept around the first match of a long sentence. A negation usually comes before its word. */
+const CONTEXT = { before: 240, after: 160 };
+
+/**
+ * A sentence that is too long misleads less than one that is cut. A single line break, a question mark, a colon and the full
+ * stop of a short word therefore end none: "no evid. of", "V.a. Apoplex", "Stroke? No".
+ */
+const SENTENCE_END = new RegExp(
+  [
+    /(?<=\p{L}{5}[.!]|\d{4}\.)\s+(?=[^\p{Ll}\d\s])/u,
+    /(?<=[。！])/u,
+    /(?<=[^:\s])[^\S\n]*\n\s*\n/u,
+    /(?<=\|)[^\S\n]*\n|\n(?=\|)/u,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'u',
+);
+/** The separators with which the display joins independent statements. */
+const SEPARATORS: ReadonlySet<Phrase> = new Set(['; ', '\n']);
+
+/** Up to three sentences of these passages with their matches marked. Together they have as many of the terms as possible. */
+export function markedSentences(passages: readonly Phrase[], terms: SearchTerms): Phrase[] {
+  const termsIn = (phrase: Phrase): SearchTerms => {
+    const folded = foldText(ownTextOf(phrase));
+    return terms.filter((term) => term.some((keyword) => hasWord(folded, keyword)));
+  };
+  let left = passages
+    .filter((passage) => termsIn(passage).length > 0)
+    .flatMap(splitSentences)
+    .map((sentence) => ({ sentence, found: termsIn(sentence) }))
+    .filter(({ found }) => found.length > 0);
+  const [chosen, shown] = [[] as Phrase[], new Set<readonly string[]>()];
+  const gain = ({ found }: (typeof left)[number]): number => found.filter((term) => !shown.has(term)).length;
+  while (left.length > 0 && chosen.length < SENTENCES_MAX) {
+    const best = left.reduce((a, b) => (gain(b) > gain(a) ? b : a));
+    chosen.push(best.sentence);
+    for (const term of best.found) shown.add(term);
+    left = left.filter((one) => one !== best && (gain(one) > 0 || !isRepeat(one.sentence, best.sentence)));
+  }
+  return chosen.map((sentence) => mapOwnText(sentence, (text) => excerptOf(text, terms.flat())));
+}
+
+/** A list shows the beginning of a file after its description, and the key information quotes its rows. */
+function isRepeat(later: Phrase, chosen: Phrase): boolean {
+  const [one = '', other = ''] = [later, chosen].map((sentence) =>
+    ownTextOf(sentence).replaceAll(/[^\p{L}\p{N}]+/gu, ''),
+  );
+  return other.startsWith(one) || other.endsWith(one) || one.endsWith(other);
+}
+
+const atomsOf = (phrase: Phrase): Phrase[] =>
+  typeof phrase === 'object' && 'length' in phrase ? phrase.flatMap(atomsOf) : [phrase];
+
+/** Our own words stay in their sentence, because a label such as "Do not" can reverse it. */
+function splitSentences(passage: Phrase): Phrase[] {
+  const sentences: Phrase[][] = [[]];
+  for (const atom of atomsOf(passage)) {
+    if (SEPARATORS.has(atom)) sentences.push([]);
+    else if (typeof atom === 'string') {
+      const [first = '', ...others] = atom.split(SENTENCE_END);
+      sentences.at(-1)?.push(first);
+      for (const other of others) sentences.push([other.trimStart()]);
+    } else sentences.at(-1)?.push(atom);
+  }
+  return sentences;
+}
+
+function excerptOf(written: string, keywords: readonly string[]): string {
+  const text = written
+    .replaceAll(MATCH_MARK, '')
+    .replaceAll(/\s+/g, (gap) => (gap.includes('\n') ? '\n' : ' '));
+  const spans = spansOf(text, keywords);
+  const [start = 0, end = 0] = spans[0] ?? [];
+  const [from, to] = [Math.max(0, start - CONTEXT.before), end + CONTEXT.after];
+  const cuts = [from, ...spans.filter((span) => span[1] <= to).flat(), to];
+  const marked = cuts.slice(1).map((cut, i) => text.slice(cuts[i], cut));
+  return `${from > 0 ? '…' : ''}${marked.join(MATCH_MARK)}${to < text.length ? '…' : ''}`
+    .replaceAll(/^\n+|\n+$/g, '')
+    .replaceAll(/\n(?=\uFDD0?\p{Ll})/gu, ' ')
+    .replaceAll('\n', ' / ')
+    .toWellFormed();
+}
