@@ -32,9 +32,10 @@ export interface DisplayedFile {
   readonly title: string;
   /** `other` has no text that we can read, like a picture. */
   readonly kind: 'text' | 'xml' | 'pdf' | 'other';
+  readonly contentType: string;
   /** The attachment or the Binary that has its `data`, if that is at hand. */
   readonly content: JsonObject | undefined;
-  /** The reference to its Binary, if it has one. */
+  /** The reference to its Binary, or the URL of a stored file. */
   readonly reference: string | undefined;
   /** The size in bytes that the entry claims, or 0. */
   readonly size: number;
@@ -46,6 +47,8 @@ const COVERAGES = ['all', 'part', 'none', 'unread'] as const;
 const SECTION_DEPTH_MAX = 6;
 /** The remarks that the import of a CDA document adds to its text. */
 const OUR_REMARK = /^\((?:This part has no text|The document (?:is|inside)) ?[^\n]*\)$/gm;
+/** A short line that begins a paragraph, and the table below it, as the import of a CDA document writes them. */
+const HEADED_TABLE = /(?<=^|\n\n)([^|\n]{1,60}(?:\n\|[^\n]*)+)/;
 const BASE64_RUN = /[A-Za-z\d+/=]{200,}/g;
 
 export function displayedFiles(resource: Resource, context: RecordContext): DisplayedFile[] {
@@ -55,12 +58,14 @@ export function displayedFiles(resource: Resource, context: RecordContext): Disp
   const own = attachmentsIn(resource)
     .filter((attachment) => !portraits.includes(attachment))
     .map((attachment, i): DisplayedFile => {
-      const isInline = attachment['data'] !== undefined;
-      const [reference] = isInline ? [] : partReferencesOf({ attachment });
-      const content = isInline ? attachment : context.resolve(reference ?? attachment['url'], resource);
+      const url = attachment['data'] === undefined ? textOf(attachment['url']) : undefined;
+      const [reference] = url?.startsWith('urn:') === false ? partReferencesOf({ attachment }) : [url];
+      const content = url === undefined ? attachment : context.resolve(reference ?? url, resource);
+      const contentType = textOf(content?.['contentType'] ?? attachment['contentType']) ?? '';
       return {
         title: textOf(attachment['title'])?.trim() ?? '',
-        kind: kindOf(content ?? attachment),
+        kind: kindOf({ contentType, data: content?.['data'] }),
+        contentType,
         content,
         reference,
         size: numberOf(attachment['size']) ?? 0,
@@ -78,14 +83,25 @@ function kindOf(file: JsonObject): DisplayedFile['kind'] {
 }
 
 /** The passages of a text, HTML or XML file. There are none if it is not at hand or cannot be decoded. */
-export function filePassages({ kind, content }: DisplayedFile): string[] {
+export function filePassages({ kind, contentType: type, content }: DisplayedFile): string[] {
   if (content === undefined || (kind !== 'text' && kind !== 'xml')) return [];
-  const type = textOf(content['contentType']) ?? '';
   const cda = kind === 'xml' ? readCda(content) : undefined;
   const text = cda?.text ?? attachedText(type.replace(/^[^;]*/, 'text/plain'), content['data']);
+  // The file is binary, or in an encoding that it does not declare.
+  if (text.includes('\0')) return [];
   const passages =
-    cda === undefined && /html|xml/i.test(type) ? rowsOf(text) : [text.replaceAll(/\r\n?/g, '\n')];
+    cda === undefined && /html|xml/i.test(type)
+      ? rowsOf(text)
+      : withHeadings(text.replaceAll(/\r\n?/g, '\n'));
   return passages.map((one) => one.replaceAll(BASE64_RUN, '')).filter((one) => one.trim() !== '');
+}
+
+/** Repeats a table's heading before each row, because "Stroke" under "Family history" is no diagnosis. */
+function withHeadings(text: string): string[] {
+  return text.split(HEADED_TABLE).flatMap((part, i) => {
+    const [heading = '', ...rows] = part.split('\n');
+    return i % 2 === 0 ? part : rows.map((row) => `${heading}: ${row.replaceAll(/^\| | \|$/g, '')}`);
+  });
 }
 
 /**

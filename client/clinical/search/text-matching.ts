@@ -35,9 +35,9 @@ function fold(text: string): string {
   return text
     .replaceAll('™', ' ')
     .normalize('NFKD')
-    .replaceAll(IGNORED, '')
     .toUpperCase()
     .toLowerCase()
+    .replaceAll(IGNORED, '')
     .replaceAll(VARIANT, (letter) => VARIANTS.get(letter) ?? letter)
     .normalize('NFC');
 }

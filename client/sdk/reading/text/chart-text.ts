@@ -20,14 +20,13 @@ import { chunks } from '../../network/collections.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { buildDisplayContext } from '../../records/store/versions.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { recordGaps, type ChartGap, type UnreadFile } from '../entries/gaps.ts';
 import type { FoundRecords } from '../entries/source.ts';
 import { readExtracts } from '../extracts/read-extracts.ts';
+import { contextWithFiles, findFiles, isFilePart, isReadable } from './entry-files.ts';
 import { matchesText, readEntryText, readPdfs, shownResource, type EntryText } from './entry-text.ts';
 import {
-  findFiles,
   findVisible,
   idOf,
   listTexts,
@@ -73,11 +72,9 @@ class TextMemory {
 const memories = new WeakMap<object, TextMemory>();
 const vocabularies = new WeakMap<EntryText, readonly string[]>();
 
-const isReadable = ({ kind, indexed, size }: DisplayedFile): boolean =>
-  kind !== 'other' &&
-  (indexed === undefined || (indexed !== 'none' && indexed !== 'unread' && size <= FILE_BYTES_MAX));
 const isSmall = (file: DisplayedFile): boolean => isReadable(file) && file.size <= FILE_BYTES_MAX;
-const isLacking = (file: DisplayedFile): boolean => isReadable(file) && file.content === undefined;
+const isLacking = (file: DisplayedFile): boolean =>
+  file.content === undefined && (file.indexed === undefined ? isReadable(file) : isSmall(file));
 const bytesOf = (records: readonly OpenedRecord[]): number =>
   records.reduce((sum, { resource }) => sum + resource.length, 0);
 
@@ -262,25 +259,31 @@ export class ChartText {
   }
 
   #findFiles(records: readonly OpenedRecord[], isWanted: (file: DisplayedFile) => boolean): Promise<Hit[]> {
-    return findFiles(this.#chart, this.#scope.listing, records, isWanted, this.#options);
+    const { binaries } = this.#scope.listing;
+    return findFiles(this.#chart, { entries: records, binaries }, isWanted, this.#options);
   }
 
-  /** Only an opened entry says whether its file holds text, so up to half of the allowance waits for the files. */
+  /** Only an opened entry says whether its file holds text, so half of the allowance waits for the first entries' files. */
   async #openUnasked(): Promise<Hit[]> {
-    const { entries, readings, binaries } = this.#scope.listing;
+    const { entries, readings } = this.#scope.listing;
     const isFree = (hit: Hit): boolean => this.#memory.free.has(idOf(hit));
-    const [queue = [], signs = [], files = []] = [entries, readings, binaries].map((hits) =>
-      hits.filter((hit) => !isFree(hit)),
-    );
-    const first = queue.splice(0, UNASKED_MAX - Math.min(files.length, UNASKED_MAX / 2));
-    await this.#open(first);
-    const owners = files.length === 0 ? [] : this.#cached([...first, ...entries.filter(isFree)]);
-    const wanted = (await this.#findFiles(owners, isSmall)).filter((hit) => !isFree(hit));
-    const room = UNASKED_MAX - first.length;
-    const rest = [...wanted, ...queue];
-    const second = rest.length + signs.length <= room ? [...rest, ...signs] : rest.slice(0, room);
-    await this.#open(second);
-    return [...first, ...second];
+    const [queue = [], signs = []] = [entries, readings].map((hits) => hits.filter((hit) => !isFree(hit)));
+    const chosen = queue.splice(0, UNASKED_MAX / 2);
+    await this.#open(chosen);
+    let owners = [...chosen, ...entries.filter(isFree)];
+    do {
+      const taken = new Set(chosen.map(idOf));
+      const files = (await this.#findFiles(this.#cached(owners), isSmall)).filter(
+        (hit) => !isFree(hit) && !taken.has(idOf(hit)),
+      );
+      const room = UNASKED_MAX - chosen.length;
+      owners = queue.splice(0, Math.max(0, room - files.length));
+      const fit = owners.length === 0 && files.length + signs.length <= room;
+      const batch = [...files, ...owners, ...(fit ? signs : [])].slice(0, room);
+      await this.#open(batch);
+      chosen.push(...batch);
+    } while (owners.length > 0 && chosen.length < UNASKED_MAX);
+    return chosen;
   }
 
   async #openAll(max: typeof HELD_BYTES_MAX, onProgress: CallOptions['onProgress']): Promise<void> {
@@ -313,7 +316,7 @@ export class ChartText {
         await this.#open(lacking);
         files.push(...this.#cached(lacking));
       }
-      const context = buildDisplayContext(files, undefined);
+      const context = contextWithFiles(files);
       for (const entry of entries) await readPdfs(displayedFiles(shownResource(entry), context));
       const added = entries.filter(({ hit }) => fresh.has(idOf(hit)));
       memory.heldBytes += bytesOf([...added, ...files]);
@@ -370,10 +373,14 @@ export class ChartText {
 
   /** The cache may hold records that were withheld since, so only the visible ones lend their names and files. */
   #textReader(): (record: OpenedRecord) => Promise<EntryText> {
-    const [memory, records] = [this.#memory, this.#cached(this.#visible.all)];
+    const memory = this.#memory;
+    const records = [
+      ...this.#cached(this.#visible.all),
+      ...[...this.#chart.opened.values()].filter(isFilePart),
+    ];
     const version = `${records.length} ${this.#visible.version}`;
     if (memory.derived?.version !== version)
-      memory.derived = { version, context: buildDisplayContext(records, undefined), texts: new WeakMap() };
+      memory.derived = { version, context: contextWithFiles(records), texts: new WeakMap() };
     const { context, texts } = memory.derived;
     return async (record) => {
       throwIfAborted(this.#options);

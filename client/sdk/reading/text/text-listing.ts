@@ -1,17 +1,14 @@
-/** Lists the records whose text a search reads, and finds their files. Nothing here depends on the search's words. */
-import { equalBytes, scopeOfCategory, toHex } from '#crypto';
-import { displayedFiles, PERIOD_ALL, type DisplayedFile } from '#client/clinical';
+/** Lists the records whose text a search reads. Nothing here depends on the search's words. */
+import { scopeOfCategory, toHex } from '#crypto';
 import { uniqueBy } from '../../network/collections.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
-import type { OpenedRecord } from '../../records/store/open-record.ts';
-import { linkKeywords } from '../../records/store/placement.ts';
-import { buildDisplayContext, isReplaced, oldestFirst } from '../../records/store/versions.ts';
+import { distinct } from '../../records/store/placement.ts';
+import { isReplaced, oldestFirst } from '../../records/store/versions.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import type { FoundRecords, RecordQuery } from '../entries/source.ts';
 import { findCurrentExtracts } from '../extracts/read-extracts.ts';
-import { shownResource } from './entry-text.ts';
 
 /** The part of a chart to search. `anyOf` may name types. */
 export interface TextScope extends Pick<RecordQuery, 'categories' | 'months' | 'anyOf'> {
@@ -37,7 +34,7 @@ export interface TextListing {
   readonly binaries: readonly Hit[];
 }
 
-const BINARY_KEYWORD = 'type:binary';
+export const BINARY_KEYWORD = 'type:binary';
 /** The types whose names other entries show. */
 const NAMED = ['medication', 'practitioner', 'practitionerrole', 'organization', 'location', 'device'];
 
@@ -69,8 +66,21 @@ export async function listTexts(
   { withReplaced = false }: TextScope,
   options: CallOptions,
 ): Promise<TextListing> {
-  const tagged = async (...anyOf: string[]): Promise<Set<string>> =>
-    new Set((await chart.find({ anyOf, isByPeople: true }, options)).hits.map(idOf));
+  const { opened } = chart;
+  const unopened = chart.unopened(all).map(({ compartment }) => compartment);
+  // Without the log, each month and category is a question to the node.
+  const places = inScope.matched === 'questions' && {
+    categories: distinct(unopened.map(({ category }) => category)),
+    months: distinct(unopened.map(({ period }) => period)),
+  };
+  const tagged = async (...anyOf: string[]): Promise<Set<string>> => {
+    const isTagged = (hit: Hit): boolean =>
+      opened.get(idOf(hit))?.keywords.some(({ keyword }) => anyOf.includes(keyword)) === true;
+    const known = all.filter(isTagged);
+    const found =
+      unopened.length === 0 ? [] : (await chart.find({ ...places, anyOf, isByPeople: true }, options)).hits;
+    return new Set([...known, ...found].map(idOf));
+  };
   const [roles, binaries, observations, named, originals, summaries] = await Promise.all([
     chart.writerRoles(all, options),
     tagged(BINARY_KEYWORD),
@@ -108,46 +118,5 @@ export async function listTexts(
   };
 }
 
-const newestFirst = (a: Hit, b: Hit): number =>
+export const newestFirst = (a: Hit, b: Hit): number =>
   b.compartment.period.localeCompare(a.compartment.period) || oldestFirst(b, a);
-
-/** Finds the Binary records of those files of `records` that are wanted. */
-export async function findFiles(
-  chart: ChartRecords,
-  { binaries }: TextListing,
-  records: readonly OpenedRecord[],
-  isWanted: (file: DisplayedFile) => boolean,
-  options: CallOptions,
-): Promise<Hit[]> {
-  if (binaries.length === 0) return [];
-  const { opened } = chart;
-  const context = buildDisplayContext(
-    binaries.flatMap((hit) => opened.get(idOf(hit)) ?? []),
-    undefined,
-  );
-  const [anyOf, unlinked] = [new Set<string>(), [] as Hit[]];
-  for (const record of records)
-    for (const file of displayedFiles(shownResource(record), context)) {
-      if (file.reference === undefined || !isWanted(file)) continue;
-      const [link = ''] = linkKeywords({ resourceType: 'Media', content: { url: file.reference } });
-      anyOf.add(link);
-      if (record.keywords.some(({ keyword }) => keyword === link)) continue;
-      // Older releases wrote no links. Their files usually follow their entry, and otherwise lie in its month or in none.
-      const next = binaries.find((hit) => follows(hit, record.hit));
-      const isNext = next && (file.content !== undefined || !opened.has(idOf(next)));
-      unlinked.push(...(isNext ? [next] : binaries.filter((hit) => isFiledWith(hit, record.hit))));
-    }
-  if (anyOf.size === 0) return [];
-  const query = { keywords: [BINARY_KEYWORD], anyOf: [...anyOf], isByPeople: true };
-  const linked = new Set((await chart.find(query, options)).hits.map(idOf));
-  return uniqueBy(
-    [...binaries.filter((hit) => linked.has(idOf(hit))).toSorted(newestFirst), ...unlinked],
-    idOf,
-  );
-}
-
-const follows = (file: Hit, entry: Hit): boolean =>
-  file.sequence === entry.sequence + 1 && equalBytes(file.writer, entry.writer);
-
-const isFiledWith = ({ compartment: { period } }: Hit, entry: Hit): boolean =>
-  period === PERIOD_ALL || period === entry.compartment.period;
