@@ -77,3 +77,19 @@ it('phr share withholds an allergy after a warning, shows the share without it, 
   expect((await run(`allow ${id}`)).code).toBe(0);
   expect(await everyWord(bob.chart({ grant }))).toBe('zqkiwi zqlatex');
 });
+
+it('phr search prints the sentence of a word in a note, which phr share entries finds only on request', async () => {
+  const { maria, command, run } = await openTerminal();
+  const { recordId } = await maria
+    .chart()
+    .create({ ...allergy('Latex'), note: [{ text: 'No \u001B[2Jwheeze' }, { text: 'No stridor' }] });
+  const { out } = await command('search stridor');
+  expect(out).toMatch(new RegExp(`^${toHex(recordId)} {2}.*Latex.*\\n {4}.*No \\*\\*stridor\\*\\*\\n$`));
+  expect((await command('search latex 2jwheeze')).out).not.toContain('\u001B');
+  expect(JSON.parse((await command('search zebra --all --json')).out)).toMatchObject({
+    entries: [],
+    complete: true,
+  });
+  expect((await run('entries stridor')).out).toBe('No entries found.\n');
+  expect((await run('entries stridor --full-text')).out).toContain(toHex(recordId));
+});

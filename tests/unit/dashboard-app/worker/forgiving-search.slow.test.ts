@@ -40,16 +40,15 @@ describe.each([
       count: 20,
     });
 
-  it('opens only its hits, besides the key information that every list opens', async () => {
+  it('opens no further record to correct a word or to match some of the words', async () => {
     const client = await scene.world.fresh(who);
     await list(client, 'apixaban');
     const chart = await requireReadAccess(fakeWorkerContext(client, 'doctor'), chartRef());
     const { size } = openedRecordCache(chart);
     await list(client, 'zolpidem dose');
     await list(client, 'no potassium');
-    expect(openedRecordCache(chart).size).toBe(size);
     await list(client, 'creatinin zebra');
-    expect(openedRecordCache(chart).size).toBe(size + 1);
+    expect(openedRecordCache(chart).size).toBe(size);
   });
 
   it('sends the same requests whether it finds all, some or none of the words', async () => {

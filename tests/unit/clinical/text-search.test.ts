@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest';
+import {
+  createRecordContext,
+  displayedPassages,
+  ENGLISH_DISPLAY_MESSAGES,
+  foldText,
+  hasWord,
+  markedSentences,
+  MATCH_MARK,
+  renderPhrase,
+  searchTermsOf,
+  untaggableTerms,
+} from '#client/clinical';
+import { fc } from '../../seeded.ts';
+
+const termsOf = (query) => [...searchTermsOf(query), ...untaggableTerms(query)];
+const sentencesIn = (passages, query) =>
+  markedSentences(passages, termsOf(query)).map((sentence) =>
+    renderPhrase(sentence, ENGLISH_DISPLAY_MESSAGES).replaceAll(MATCH_MARK, '*'),
+  );
+const shown = (resource, query) =>
+  sentencesIn(displayedPassages(resource, createRecordContext([resource], { nowMs: 0 })), query);
+const letter = (text, contentType = 'text/plain') => ({
+  resourceType: 'DocumentReference',
+  content: [{ attachment: { contentType, data: Buffer.from(text).toString('base64') } }],
+});
+
+describe('a word in a text', () => {
+  it.each([
+    ['oedeme', '*Œdème* des jambes'],
+    ['WEGMULLER', 'Dr. *Wegmüller*'],
+    ['wegmüller', 'Dr. *Wegmu\u0308ller*'],
+    ['grösse', '*GRÖẞE* normal'],
+    ['istanbul', '*İstanbul*'],
+    ['διαβητης', '*ΔΙΑΒΉΤΗΣ*'],
+    ['инсульт', 'Перенёс *Инсульт*'],
+    ['سكري', 'مصاب *بالسُّكَّري* منذ سنوات'],
+    ['الألم', 'لا يوجد *الم*'],
+    ['حساسيه', 'لديه *حساسية*'],
+    ['糖尿病', '2型*糖尿病*患者'],
+    ['癌', '胃*癌*术后'],
+    ['aspirin', '服用*ａｓｐｉｒｉｎ*后'],
+    ['アレルギー', 'ペニシリン*ｱﾚﾙｷﾞｰ*あり'],
+    ['당뇨병', '*당뇨병*이 있다'],
+    ['เบาหวาน', 'เป็นโรค*เบาหวาน*มานาน'],
+    ['मधुमेह', 'उसे *मधुमेह* है'],
+    ['amoxiclav', 'co-*amoxiclav*'],
+    ['coamoxiclav', '*co-amoxiclav*'],
+    ['hyperkalaemia', '*hyper\u00ADkalaemia*'],
+    ['ramipril', '*Ramipril*5mg'],
+    ['tylenol', '*Tylenol*™'],
+    ['4711', 'lot *4711*.'],
+    ['AF', 'known *atrial* *fibrillation*'],
+  ])('“%s” is marked in “%s”', (query, marked) => {
+    expect(sentencesIn([marked.replaceAll('*', '')], query)).toEqual([marked]);
+  });
+
+  it.each([
+    ['febrile', 'afebrile'],
+    ['gout', 'gouty'],
+    ['b12', 'b120'],
+    ['4711', '47110'],
+    ['af', '3af4'],
+    ['かん', 'がん'],
+    ['मल', 'मिल'],
+    ['سكر', 'عسكر'],
+  ])('“%s” is not in “%s”', (word, text) => {
+    expect(hasWord(foldText(text), word)).toBe(false);
+  });
+
+  it('is found across a hyphen at the end of a line', () => {
+    expect(sentencesIn(['Known hyper-\ntension'], 'hypertension')).toEqual(['Known *hyper- tension*']);
+  });
+
+  it('is found in whatever script it is, and marking it changes nothing else', () => {
+    const word = fc.string({ unit: 'grapheme', minLength: 2 }).filter((one) => searchTermsOf(one).length > 0);
+    const letters = word.map((one) => /[\p{L}\p{N}][\p{L}\p{M}\p{N}]*/u.exec(one)?.[0] ?? '');
+    fc.assert(
+      fc.property(letters, (one) => {
+        fc.pre(searchTermsOf(one).length > 0);
+        const [sentence = ''] = sentencesIn([`seen ${one} today`], one);
+        expect(sentence).toContain('*');
+        expect(sentence.replaceAll('*', '')).toBe(`seen ${one} today`);
+      }),
+    );
+  });
+});
+
+describe('the sentence of a match', () => {
+  it.each([
+    ['Feels better. No history of\nstroke. Walks daily.', 'No history of *stroke*.'],
+    ['Feels better. No evid. of stroke', 'No evid. of *stroke*'],
+    ['Stroke? No.\n\nWalks daily.', '*Stroke*? No.'],
+    ['Ruled out:\n\n1. Stroke', 'Ruled out: / 1. *Stroke*'],
+    ['Letter\n\nFamily history\n| Gout | Father |\n| Stroke | Mother |', 'Family history: *Stroke* | Mother'],
+    [`A forged ${MATCH_MARK}mark and a stroke`, 'A forged mark and a *stroke*'],
+  ])('keeps what qualifies the word in %j', (text, sentence) => {
+    expect(shown(letter(text), 'stroke')).toEqual([sentence]);
+  });
+
+  it('is found beyond the part of a letter or a narrative that is displayed', () => {
+    const long = 'Nothing happened. '.repeat(400);
+    const div = `<div><p>${long}</p><p>No <b>stroke</b></p></div>`;
+    const narrated = { resourceType: 'Basic', code: { text: 'Note' }, text: { status: 'additional', div } };
+    for (const resource of [letter(`${long}No stroke`), letter(div, 'text/html'), narrated])
+      expect(shown(resource, 'stroke')).toEqual(['No *stroke*']);
+  });
+
+  it('is shortened around the word, and shows every word of the query', () => {
+    const [long] = shown(letter(`${'a '.repeat(500)}stroke${' b'.repeat(500)}`), 'stroke');
+    expect(long).toMatch(/^….{240}\*stroke\*.{160}…$/);
+    const text = ['No stroke', 'Stroke clinic', 'Old stroke', 'Stroke unit', 'Has gout'].join('\n\n');
+    expect(shown(letter(text), 'stroke gout')).toEqual(['No *stroke*', 'Has *gout*', '*Stroke* clinic']);
+  });
+
+  it('shows our labels, but matches only the record’s words', () => {
+    const detail = { description: 'Aspirin', doNotPerform: true };
+    const plan = { resourceType: 'CarePlan', title: 'After the bleed', activity: [{ detail }] };
+    expect(shown(plan, 'aspirin')).toEqual(['Do not: *Aspirin*']);
+    expect(shown(plan, 'care')).toEqual([]);
+    const doctor = { resourceType: 'Practitioner', name: [{ family: 'Burrows' }] };
+    expect(['burrows', 'practitioner'].map((word) => shown(doctor, word).length)).toEqual([1, 0]);
+    const reaction = [{ manifestation: [{ text: 'Hives' }], severity: 'severe' }];
+    expect(
+      shown({ resourceType: 'AllergyIntolerance', code: { text: 'Latex' }, reaction }, 'severe'),
+    ).toHaveLength(1);
+  });
+});
