@@ -1,5 +1,6 @@
 /** #base: small mechanisms that every folder except `crypto/` may use. They run in browsers and import nothing. */
 export { BoundedMap, BoundedSet } from './bounded-map.ts';
+export { calendarDay, localDateTime, wallClockMs } from './calendar.ts';
 export { CodedError } from './coded-error.ts';
 export { DAY_MS, HOUR_MS, MINUTE_MS } from './durations.ts';
 export { KeyedQueue, SerialQueue } from './serial-queue.ts';

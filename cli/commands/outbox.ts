@@ -3,9 +3,10 @@ import { setTimeout } from 'node:timers/promises';
 import { DRAFT_BYTES_MAX, toHex } from '#crypto';
 import { isTransientError, prepareResource, type OutboxEntry, type PhrClient } from '#client/sdk';
 import {
+  createRecordContext,
   displayResource,
-  ENGLISH_DISPLAY_MESSAGES,
   parseResource,
+  readerMessages,
   renderDisplayLine,
 } from '#client/clinical';
 import {
@@ -137,6 +138,11 @@ function report(args: CommandArgs, stored: number, left: readonly OutboxEntry[])
   return left.every(isWaiting) ? EXIT.degraded : EXIT.error;
 }
 
+function resourceLine(resource: unknown): string {
+  const context = createRecordContext([resource], { nowMs: Date.now(), calendar: 'reader' });
+  return renderDisplayLine(displayResource(resource, context), readerMessages());
+}
+
 function entryLines(entry: OutboxEntry): string[] {
   if (entry.kind === 'unreadable')
     return [`${entry.id}  CANNOT BE OPENED: it is damaged, or needs keys that you no longer have`];
@@ -144,10 +150,7 @@ function entryLines(entry: OutboxEntry): string[] {
   return [
     `${id}  ${refusal === null ? 'NOT YET CONFIRMED' : `CANNOT BE STORED: see "phr explain ${refusal}"`}`,
     `  written ${new Date(createdAtMs).toISOString()} for patient ${toHex(patient)}`,
-    ...records.map(
-      ({ resource }) =>
-        `  ${renderDisplayLine(displayResource(parseResource(resource)), ENGLISH_DISPLAY_MESSAGES)}`,
-    ),
+    ...records.map(({ resource }) => `  ${resourceLine(parseResource(resource))}`),
     ...(isUrgent ? ['  URGENT VALUE. Nobody has been told: phone the care team now.'] : []),
   ];
 }

@@ -11,6 +11,7 @@ import {
   otherSubjects,
   patientSummaryLines,
   REJECT_TEXTS,
+  readerMessages,
   renderDisplayLine,
   renderPhrase,
   resourceListLines,
@@ -89,9 +90,9 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
     const name = names.join(', ');
     const resources = joinRecords(files).map((resource) => withLocalCodes(resource, local));
     if (files.some((file) => !isEmpty(file))) {
-      const context = createRecordContext(resources, { nowMs, isOneSource: true });
+      const context = createRecordContext(resources, { nowMs, calendar: 'reader', isOneSource: true });
       const lines = views
-        .map((view) => [view, VIEWS[view]?.print(context, ENGLISH_DISPLAY_MESSAGES) ?? []] as const)
+        .map((view) => [view, VIEWS[view]?.print(context, readerMessages()) ?? []] as const)
         .filter(([view, texts]) => view !== 'sent' || views !== NAMES || texts.length > 0);
       io.out(
         isJson
@@ -140,7 +141,9 @@ function viewsOf(asked: string | undefined): string[] {
 
 function timeOf(text: string | undefined): number {
   if (text === undefined) return Date.now();
-  const timeMs = /^\d{4}-\d{2}-\d{2}(T.*)?$/.test(text) ? Date.parse(text) : Number.NaN;
+  const timeMs = /^\d{4}-\d{2}-\d{2}(T.*)?$/.test(text)
+    ? Date.parse(text.includes('T') ? text : `${text}T00:00`)
+    : Number.NaN;
   if (Number.isNaN(timeMs)) throw new UsageError('--now takes a time such as 2026-12-18T12:00:00Z');
   return timeMs;
 }

@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { calendarDay, DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import {
   buildDisplayContext,
@@ -17,6 +17,7 @@ import {
   displayResource,
   ENGLISH_DISPLAY_MESSAGES,
   isSafetyRelevant,
+  readerMessages,
   renderDisplayLine,
   renderPhrase,
 } from '#client/clinical';
@@ -141,7 +142,7 @@ async function listShares(args: CommandArgs): Promise<ExitCode> {
   );
   const lines = shares.map(
     ({ grant, delegate, state, mayTreat, expiresAtMs, terms }) =>
-      `${grant}  ${state}, end date ${new Date(expiresAtMs).toISOString().slice(0, 10)}\n` +
+      `${grant}  ${state}, end date ${calendarDay(expiresAtMs)}\n` +
       `  with ${delegate}${mayTreat ? ', who may also treat' : ''}\n  ${terms?.categories.join(', ') ?? 'terms unknown'}\n`,
   );
   return printResult(args, { shares }, lines.join('') || 'This record has no shares.\n');
@@ -273,13 +274,13 @@ async function entryRows(
     entries.map(({ hit }) => hit),
     call,
   );
-  const context = buildDisplayContext([...chart.records.opened.values()], undefined);
+  const context = buildDisplayContext([...chart.records.opened.values()], undefined, { calendar: 'reader' });
   const marks = await client.records.marks({ patient }, call);
   return records.map((record) => {
     const resource = parseRecordResource(record);
     return {
       id: toHex(record.hit.recordId),
-      text: renderDisplayLine(displayResource(resource, context), ENGLISH_DISPLAY_MESSAGES),
+      text: renderDisplayLine(displayResource(resource, context), readerMessages()),
       isSafetyRelevant: isSafetyRelevant(resource, context),
       isWithheld: isWithheld(marks, record.hit.recordId),
     };

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { backupJobFile, BACKUP_JOBS, readBackupJob, readBackupJobs } from '#node/backup/backup-jobs.ts';
 import { readBackupStatus, readContinuousBackup } from '#node/backup/backup-log.ts';
 import { readFailedBackups } from '#node/backup/failed-backups.ts';
@@ -102,11 +103,7 @@ function sameDiskDiagnostics({ dataDir }: Config): Diagnostic[] {
 
 function keyBackupDiagnostic({ nodeKeyFile }: Config): Diagnostic {
   const atMs = keyBackedUpAtMs(nodeKeyFile);
-  if (atMs !== undefined)
-    return okDiagnostic(
-      'backup',
-      `the node key was backed up on ${new Date(atMs).toISOString().slice(0, 10)}`,
-    );
+  if (atMs !== undefined) return okDiagnostic('backup', `the node key was backed up on ${calendarDay(atMs)}`);
   return {
     part: 'backup',
     state: 'warning',

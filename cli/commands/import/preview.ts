@@ -1,3 +1,4 @@
+import { localDateTime } from '#base';
 import {
   ImportOverviewBuilder,
   openFolder,
@@ -210,7 +211,7 @@ export function formatImportPreview(
   const unlisted = overview.documentCount - overview.documents.length;
   const listed = kinds.slice(0, LISTED_MAX);
   const widest = Math.max(0, ...listed.map(({ what }) => what.length));
-  const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
+  const day = (time: string | undefined): string => localDateTime(time ?? '').slice(0, 10);
   return [
     `${name}: ${FORMAT_NAMES[format]}, ${plural(records, 'record')} to store`,
     ...listed.map(({ what, unit, count, first, last }) => {

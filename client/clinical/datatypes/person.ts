@@ -1,6 +1,7 @@
 import { DAY_MS } from '#base';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
+import { dayOn, hasPassed, type Clock } from './clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
@@ -26,11 +27,11 @@ function humanName(name: JsonObject): string {
 }
 
 /** The current name: official is preferred, then usual. Expired names come last. */
-export function currentNameOf(person: JsonObject, nowMs: number): string {
+export function currentNameOf(person: JsonObject, clock: Clock): string {
   const rank = (name: JsonObject): number => {
     const place = USES.indexOf(firstConceptCode(name['use']));
-    const end = fhirDateEndMs(textOf(at(name, 'period', 'end')) ?? '');
-    return (place < 0 ? 1 : place) + (end !== undefined && end < nowMs ? USES.length : 0);
+    const isExpired = hasPassed(textOf(at(name, 'period', 'end')), clock);
+    return (place < 0 ? 1 : place) + (isExpired ? USES.length : 0);
   };
   const names = typeof person['name'] === 'string' ? [{ text: person['name'] }] : objectsOf(person['name']);
   return (
@@ -123,11 +124,12 @@ function stateOf(person: JsonObject): Phrase {
 const TECHNICAL = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
 /** Phrases for sex, date of birth with age, death and record number. */
-export function demographicPhrases(person: JsonObject, nowMs: number): Phrase[] {
+export function demographicPhrases(person: JsonObject, clock: Clock): Phrase[] {
   const death = deathOf(person);
   const born = nonEmptyText(person['birthDate']);
-  const untilMs = death === null ? nowMs : fhirDateStartMs(death.date);
-  const age = untilMs === undefined ? undefined : ageOf(born, untilMs);
+  const until = death === null ? new Date(clock.nowMs).toISOString() : death.date;
+  const untilMs = fhirDateStartMs(until && dayOn(until, clock));
+  const age = untilMs === undefined ? undefined : ageOf(born && dayOn(born, clock), untilMs);
   const number = medicalRecordNumber(person);
   // Some systems export an empty date as their epoch, such as 30 December 1899.
   const isBeforeBirth = (fhirDateEndMs(death?.date ?? '') ?? Infinity) < (fhirDateStartMs(born) ?? -Infinity);

@@ -152,7 +152,12 @@ const isPatient = (resource: Readonly<Record<string, unknown>>): boolean =>
 function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, nowMs: number): string[] {
   const all = [record.patient, ...record.entries];
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
-  const context = createRecordContext([...urls.values()], { nowMs, urls, known: record.patient.resource });
+  const context = createRecordContext([...urls.values()], {
+    nowMs,
+    calendar: 'everywhere',
+    urls,
+    known: record.patient.resource,
+  });
   const named = new Set(
     patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES).flatMap(({ resources }) => resources),
   );

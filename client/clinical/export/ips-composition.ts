@@ -155,6 +155,7 @@ export function composeSummary(init: SummaryInit): {
   const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
   const context = createRecordContext([...urls.values()], {
     nowMs: init.timeMs,
+    calendar: 'everywhere',
     urls,
     known: init.patient.resource,
     history: init.history,

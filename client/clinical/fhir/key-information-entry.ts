@@ -1,4 +1,5 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { dayOn } from '../datatypes/clock.ts';
 import { COURSE_END_URL } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
 
@@ -72,11 +73,12 @@ export function keyInformationResource(
   const isResumed = was?.isOver === true && !entry.isOver;
   const hasNewEnd = entry.kind === 'drug' && entry.until !== undefined && isChanged('until');
   const end = hasNewEnd ? entry.until : isResumed ? '' : textOf(at(before, 'effectivePeriod', 'end'));
+  const since = isChanged('since') ? entry.since : (textOf(startOf(before)) ?? '').slice(0, 10);
   const changes: JsonObject = {
     ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
     ...(isChanged('name', 'isNone') ? named(entry) : {}),
     ...(isChanged('isOver') ? stated(entry) : {}),
-    ...(isChanged('since') || hasNewEnd || isResumed ? begun(entry, end) : {}),
+    ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
     ...(hasNewEnd ? courseEnd(before, end) : {}),
     ...(isChanged('detail', 'severity') ? detailed(entry, before) : {}),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
@@ -172,14 +174,13 @@ export function toKeyInformationEntry(resource: Resource): KeyInformationEntry |
     .map(nameIn)
     .filter((name) => name !== UNSPECIFIED_REACTION);
   const states = [...codingsOf(resource['clinicalStatus']).map(({ code }) => code), resource['status']];
-  const period = objectsOf(resource['effectivePeriod'])[0]?.['start'];
-  const until = textOf(at(resource, 'effectivePeriod', 'end'))?.slice(0, 10);
+  const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {
     kind,
     name: nameIn(concept),
     detail: kind === 'drug' ? (textOf(dosage?.['text']) ?? '') : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
-    since: (textOf(resource['onsetDateTime'] ?? period ?? resource['effectiveDateTime']) ?? '').slice(0, 10),
+    since: formDay(startOf(resource)),
     ...(until && { until }),
     isOver: states.some((state) => ['resolved', 'inactive', 'completed', 'stopped'].includes(String(state))),
     note: objectsOf(resource['note'])
@@ -188,6 +189,14 @@ export function toKeyInformationEntry(resource: Resource): KeyInformationEntry |
     isNone: codingsOf(concept).some(({ code }) => code === NONE[kind].code),
   };
 }
+
+const startOf = (resource: Resource | undefined): unknown =>
+  at(resource, 'onsetDateTime') ??
+  at(resource, 'effectivePeriod', 'start') ??
+  at(resource, 'effectiveDateTime');
+
+/** A form shows the same day as the entry's line. */
+const formDay = (date: unknown): string => dayOn(textOf(date) ?? '', { calendar: 'reader' });
 
 const nameIn = (concept: unknown): string =>
   textOf(at(concept, 'text')) ??

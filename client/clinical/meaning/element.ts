@@ -51,7 +51,7 @@ export function referenceText(reference: unknown, from: JsonObject, context: Rec
 /** The name shown for a resource when another resource refers to it. */
 export function resourceName(found: Resource, context: RecordContext): Phrase {
   if (found['name'] !== undefined)
-    return currentNameOf(found, context.nowMs) || (nonEmptyText(found['name']) ?? '');
+    return currentNameOf(found, context) || (nonEmptyText(found['name']) ?? '');
   // Some systems record "no medication" as an Observation with the code ASSERTION.
   if (found.resourceType === 'Observation' && conceptCodes(found['code']).includes('ASSERTION'))
     return conceptName(found['valueCodeableConcept'], context.language);
@@ -75,7 +75,7 @@ function elementText(value: unknown, from: JsonObject, context: RecordContext): 
     return referenceText(value, from, context);
   if (value['coding'] !== undefined) return conceptName(value, language);
   if (value['family'] !== undefined || value['given'] !== undefined)
-    return currentNameOf({ name: value }, context.nowMs);
+    return currentNameOf({ name: value }, context);
   if (value['numerator'] !== undefined) return ratioText(value);
   if (value['low'] !== undefined || value['high'] !== undefined)
     return choiceText({ valueRange: value }, 'value', language);

@@ -1,3 +1,4 @@
+import type { Clock } from '../datatypes/clock.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { authorshipOf } from '../identity/authorship.ts';
 import { originOf, sourceNameOf } from '../identity/origin.ts';
@@ -24,7 +25,7 @@ export interface IdentityDoubts {
 }
 
 /** Record-wide information needed to interpret a single resource. */
-export interface RecordContext {
+export interface RecordContext extends Clock {
   /** The patient who owns the record; null if no Patient resource identifies the owner. */
   readonly patient: Resource | null;
   readonly resources: readonly Resource[];
@@ -50,7 +51,6 @@ export interface RecordContext {
   readonly birthDate: string | undefined;
   /** The reader's language, used to choose among translated names. */
   readonly language: string;
-  readonly nowMs: number;
   /**
    * Resolves a reference to a resource in the record or contained in `from`. Undefined if it is ambiguous.
    * @param from the resource that holds the reference; a relative reference is resolved against its server
@@ -71,8 +71,7 @@ export interface RecordContext {
   doubtsAbout(resource: JsonObject): IdentityDoubts;
 }
 
-export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'history' | 'share'> {
-  readonly nowMs: number;
+export interface RecordContextInit extends SubjectsInit, Clock, Pick<RecordContext, 'history' | 'share'> {
   readonly language?: string;
   /** Resources by the full URL that a document gives them, in addition to the URL in their origin. */
   readonly urls?: ReadonlyMap<string, Resource>;
@@ -108,6 +107,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     birthDate: textOf(subjects.patient?.['birthDate']),
     language: init.language ?? 'en',
     nowMs: init.nowMs,
+    calendar: init.calendar,
     resolve(reference, from) {
       const { targets } = resolver.resolve(reference, from);
       return targets.length === 1 ? targets[0] : undefined;

@@ -1,5 +1,6 @@
 /** Whether an allergy, condition, medicine, alert or directive still applies. */
 import { conceptExtensions, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { hasPassed, type Clock } from '../datatypes/clock.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { displayTimeAt } from './element.ts';
 import { isEnteredInError } from '../identity/versions.ts';
@@ -18,7 +19,7 @@ interface FindingStanding extends Standing {
   readonly course: ReturnType<typeof codedStatus>;
 }
 
-/** The standing of an R4 resource, without regard to its other versions. */
+/** The standing of an R4 resource by UTC days, without regard to its other versions. */
 export function standingOf(resource: Resource, nowMs: number): DisplayStatus {
   if (isEnteredInError(resource)) return 'void';
   if (absenceStatement(resource) !== undefined) return 'excluded';
@@ -28,25 +29,21 @@ export function standingOf(resource: Resource, nowMs: number): DisplayStatus {
     case 'Condition':
       return conditionStanding(resource, { language: 'en', nowMs }).standing;
     case 'MedicationRequest':
-      return prescriptionStanding(resource, nowMs).standing;
+      return prescriptionStanding(resource, { nowMs }).standing;
     case 'MedicationStatement':
-      return drugStanding(resource, displayTimeAt(resource, ['effective'], 'en')?.end, nowMs).standing;
+      return drugStanding(resource, displayTimeAt(resource, ['effective'], 'en')?.end, { nowMs }).standing;
     case 'CarePlan':
     case 'Consent':
     case 'Flag':
     case 'ServiceRequest': {
       const { standing } = statusRuleOf(resource, true);
       const time = displayTimeAt(resource, ['period', 'provision.period', 'occurrence'], 'en');
-      return standing === 'current' && isOver(time?.end, nowMs) ? 'ended' : standing;
+      return standing === 'current' && hasPassed(time?.end, { nowMs }) ? 'ended' : standing;
     }
     default:
       return statusRuleOf(resource).standing;
   }
 }
-
-/** Whether a period has ended. Real systems leave expired drugs, flags and orders `active` for years. */
-export const isOver = (end: string | null | undefined, nowMs: number): boolean =>
-  (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
 
 /** A part of HL7's `substanceExposureRisk` extension, which replaces the code. */
 export const exposurePart = (allergy: JsonObject, part: 'substance' | 'exposureRisk'): unknown =>
@@ -86,16 +83,17 @@ const letterOf = (condition: JsonObject): string => {
 
 export function conditionStanding(
   condition: JsonObject,
-  { language, nowMs }: Pick<RecordContext, 'language' | 'nowMs'>,
+  context: Clock & Pick<RecordContext, 'language'>,
 ): FindingStanding & { readonly state: DisplayMessageKey | undefined; readonly isHistory: boolean } {
+  const { language } = context;
   const letter = letterOf(condition);
   const written = codedStatus(condition['verificationStatus'], CONDITION_VERIFICATIONS, language);
   const verification = CONDITION_VERIFICATIONS.includes(letter) ? { ...written, code: letter } : written;
   const course = codedStatus(condition['clinicalStatus'], ['active', ...CONDITION_STATES], language);
   const abatement = displayTimeAt(condition, ['abatement'], language);
   // Many systems never update `active`, but in FHIR R4 (con-4) a condition that has abated cannot be active.
-  const hasAbated =
-    abatement !== null && (fhirDateEndMs(abatement.end ?? abatement.start ?? '') ?? 0) < nowMs;
+  const abated = abatement?.end ?? abatement?.start ?? '';
+  const hasAbated = abatement !== null && (fhirDateEndMs(abated) === undefined || hasPassed(abated, context));
   const hasEnded =
     ENDED.some((one) => one === course.code) ||
     (['', 'active'].includes(course.code) && hasAbated) ||
@@ -109,17 +107,20 @@ export function conditionStanding(
   };
 }
 
-/** @param end the end of the period of use, if the resource states one */
+/**
+ * Real systems leave expired drugs `active` for years, so the period counts too.
+ * @param end the end of the period of use, if the resource states one
+ */
 export function drugStanding(
   resource: JsonObject,
   end: string | null | undefined,
-  nowMs: number,
+  clock: Clock,
 ): Standing & { readonly stop: JsonObject | undefined } {
   const stop = objectsOf(resource['modifierExtension']).find(({ url }) =>
     NICTIZ_STOP_TYPE.test(textOf(url) ?? ''),
   );
   const { standing } = statusRuleOf(resource, true);
-  const hasEnded = standing === 'current' && (stop !== undefined || isOver(end, nowMs));
+  const hasEnded = standing === 'current' && (stop !== undefined || hasPassed(end, clock));
   return { standing: hasEnded ? 'ended' : standing, stop };
 }
 
@@ -131,7 +132,7 @@ interface PrescriptionStanding extends Standing {
   readonly isElapsed: boolean;
 }
 
-export function prescriptionStanding(request: JsonObject, nowMs: number): PrescriptionStanding {
+export function prescriptionStanding(request: JsonObject, clock: Clock): PrescriptionStanding {
   const bounds = objectsOf(request['dosageInstruction']).flatMap(
     (one) => textOf(at(one, 'timing', 'repeat', 'boundsPeriod', 'end')) ?? [],
   );
@@ -147,8 +148,8 @@ export function prescriptionStanding(request: JsonObject, nowMs: number): Prescr
   );
   const intent =
     isReported || isAuthorisation ? undefined : INTENT_LABELS[firstConceptCode(request['intent'])];
-  const written = absenceStatement(request) ? 'excluded' : drugStanding(request, undefined, nowMs).standing;
-  const isElapsed = written === 'current' && isOver(last, nowMs);
+  const written = absenceStatement(request) ? 'excluded' : drugStanding(request, undefined, clock).standing;
+  const isElapsed = written === 'current' && hasPassed(last, clock);
   const standing = intent !== undefined && written === 'current' ? 'proposed' : isElapsed ? 'ended' : written;
   return { standing, intent, isReported, isElapsed };
 }

@@ -44,7 +44,7 @@ export const convertMedicine: Converter = (resource, { chart, dates }) => {
   const display = displayResource(resource, chart);
   const isNegated = isDoNotPerform(resource) || display.standing === 'not-done';
   const written = readStatus(resource);
-  const listed = isListed(resource) ? medicationEntry({ resource, display }, chart.nowMs) : undefined;
+  const listed = isListed(resource) ? medicationEntry({ resource, display }, chart) : undefined;
   const state = isNegated ? 'not-done' : listed ? STATES[listed.state] : written.state;
   // A Dutch stop is an active entry with a modifier, which is not exported.
   const closing = state === 'ended' ? 'stopped' : state === 'paused' ? 'on-hold' : undefined;
@@ -145,7 +145,7 @@ function stoppedIn(chart: RecordContext): ReadonlySet<Resource> {
     .filter(isListed)
     .map((resource) => ({ resource, display: displayResource(resource, chart) }))
     .filter(({ display }) => display.about === null && display.standing !== 'void');
-  const open = entries.filter((entry) => isOpenMedication(entry, chart.nowMs));
+  const open = entries.filter((entry) => isOpenMedication(entry, chart));
   const stopped = new Set(
     entries.flatMap((entry) => findStopped(entry, open, chart).map(({ resource }) => resource)),
   );

@@ -431,4 +431,9 @@ export const ENGLISH_DISPLAY_MESSAGES = {
 export type DisplayMessageKey = Exclude<keyof typeof ENGLISH_DISPLAY_MESSAGES, 'language'>;
 export type DisplayMessages = Readonly<Record<DisplayMessageKey, DisplayMessage>> & {
   readonly language: string;
+  /** With `reader`, the day of an instant is the reader's. Otherwise it is the day that was written. */
+  readonly calendar?: 'reader';
 };
+
+/** English for the person at this device. Text that is stored or sent uses `ENGLISH_DISPLAY_MESSAGES`. */
+export const readerMessages = (): DisplayMessages => ({ ...ENGLISH_DISPLAY_MESSAGES, calendar: 'reader' });

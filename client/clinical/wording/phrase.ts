@@ -1,3 +1,4 @@
+import { localDateTime } from '#base';
 import type { DisplayMessage, DisplayMessageKey, DisplayMessages } from './english.ts';
 
 /**
@@ -68,7 +69,12 @@ export function renderPhrase(phrase: Phrase, words: DisplayMessages): string {
   // PDI).
   if (typeof phrase === 'string')
     return words.language === 'ar' && /\p{L}|\d/u.test(phrase) ? `\u2068${phrase}\u2069` : phrase;
-  if ('date' in phrase) return dateText(phrase.date, messageText(words.months, 1, words), phrase.after);
+  if ('date' in phrase) {
+    const { date, instant, after } = phrase;
+    const isMoved = instant !== undefined && words.calendar === 'reader';
+    const shown = isMoved ? localDateTime(instant).slice(0, date.length) : date;
+    return dateText(shown, messageText(words.months, 1, words), after);
+  }
   if (!('word' in phrase)) return phrase.map((part) => renderPhrase(part, words)).join('');
   const { facts = {} } = phrase;
   const count = facts['count'];

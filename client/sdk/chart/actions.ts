@@ -115,7 +115,7 @@ async function planChange(
   const isOpen = (resource: Resource): boolean => {
     const entry = { resource, display: displayResource(resource, display) };
     if (!types.includes(resource.resourceType) || entry.display.standing === 'void') return false;
-    if (isAboutMedicine(request)) return isOpenMedication(entry, display.nowMs);
+    if (isAboutMedicine(request)) return isOpenMedication(entry, display);
     return (
       entry.display.standing === 'current' ||
       (change.action === 'refute' && entry.display.standing === 'ended')
@@ -220,7 +220,8 @@ async function readLists(
   options: CallOptions,
 ): Promise<Lists> {
   const reading = await readKeyRecords(chart, { shown: shown ? [shown] : [] }, options);
-  const display = keyContext(patient, reading, now());
+  // An action applies to the lists as its author sees them.
+  const display: RecordContext = { ...keyContext(patient, reading, now()), calendar: 'reader' };
   const stored = reading.records.filter((record) => !isQuoted(record));
   return {
     display,

@@ -2,8 +2,8 @@
 import {
   attributedLinePhrase,
   buildKeyInformation,
-  ENGLISH_DISPLAY_MESSAGES,
   KEY_INFORMATION_CATEGORIES,
+  readerMessages,
   renderPhraseInline,
   sectionLines,
   type KeyInformationGroup,
@@ -35,7 +35,7 @@ export interface KeyInformationOptions extends CallOptions {
 /** One section of the key information, such as `allergies`, `drugs` or `conditions`. */
 export interface KeyInformationSection {
   readonly id: KeyInformationSectionId;
-  /** The section in English as the pages show it, with who stated each line, quotes from documents and warnings. */
+  /** The section in English as the pages show it on this device today, with authors, quotes from documents and warnings. */
   readonly lines: readonly string[];
   /** The entries from which the lines were built. Quotes from documents have no entries. */
   readonly entries: readonly ChartEntry[];
@@ -84,15 +84,20 @@ export async function readKeyInformation(
   const owner = [...entries.keys()].find((resource) => isOwner(resource, patient));
   const share = await chart.share?.lists(missing, options);
   const groups = buildKeyInformation(
-    buildDisplayContext(records, owner, { nowMs: now(), history, share, ...(urls && { urls }) }),
+    buildDisplayContext(records, owner, {
+      nowMs: now(),
+      calendar: 'reader',
+      history,
+      share,
+      ...(urls && { urls }),
+    }),
   );
   const entriesIn = (items: KeyInformationGroup['items']): ChartEntry[] =>
     items.flatMap((item) => item.entries.flatMap(({ resource }) => entries.get(resource) ?? []));
+  const words = readerMessages();
   const sections = groups.map((group) => ({
     id: group.section,
-    lines: sectionLines(group).map((line) =>
-      renderPhraseInline(attributedLinePhrase(line), ENGLISH_DISPLAY_MESSAGES),
-    ),
+    lines: sectionLines(group).map((line) => renderPhraseInline(attributedLinePhrase(line), words)),
     entries: entriesIn(group.items),
   }));
   const confirmed = groups.find(({ section }) => section === 'drugs')?.confirmation;

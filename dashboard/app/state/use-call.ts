@@ -1,5 +1,6 @@
 import { useCallback, useContext, useEffect, useMemo, useRef } from 'preact/hooks';
 import { TabShown } from '../design/tab-shown.ts';
+import { today } from '../i18n/relative-time.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { Interest } from './follow-changes.ts';
 import { interestOf, TASK_LISTS } from './live-reads.ts';
@@ -10,7 +11,7 @@ export type CallState<T> = CallProgress<T> & { reload: () => void };
 
 /**
  * Makes a call when the page is shown, and aborts it when the page is left or the input changes. It is repeated on
- * `reload`, when a node that was down is back, and when the patient's data changes (`live-reads.ts`). The previous
+ * `reload`, at midnight, when a node that was down is back, and when the patient's data changes (`live-reads.ts`). The previous
  * result stays visible during a repeat.
  *
  * @param isWanted false leaves the call unmade, and its state `loading`
@@ -48,8 +49,10 @@ function useRepeatedCall<N extends CallName>(
   latest.current = repeated;
   const reload = useCallback(() => latest.current.reload(), []);
   const revision = TASK_LISTS.has(name) ? tasksRevision.value : 0;
+  // A course ends, and a patient has her birthday, without any change to the chart.
+  const day = interest === undefined ? '' : today.value;
   // Before `start`, so that the first render repeats nothing.
-  useEffect(reload, [revision]);
+  useEffect(reload, [revision, day]);
   useEffect(() => (isWanted ? repeated.start(interest) : undefined), [repeated]);
   const isShown = useContext(TabShown);
   useEffect(() => repeated.setShown(isShown), [repeated, isShown]);

@@ -74,5 +74,5 @@ export const consentRule: DisplayRule = (consent, context) => {
     value: joinPhrases([decided, isEmptyPhrase(decided) ? narrativeText(consent['text']) : '']),
     time: given === null ? period : { ...given, end: period?.end ?? null },
   };
-  return endIfExpired(draft, context.nowMs);
+  return endIfExpired(draft, context);
 };

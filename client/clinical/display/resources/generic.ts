@@ -263,7 +263,7 @@ export const genericRule: DisplayRule = (resource, context) => {
     value: joinPhrases([...details, narrative]),
     time: displayTimeAt(resource, split(members.times ?? GENERAL.times), language),
   };
-  return lasts ? endIfExpired(draft, context.nowMs) : draft;
+  return lasts ? endIfExpired(draft, context) : draft;
 };
 
 /** Adds the type where the statement is ambiguous: "General Hospital" may be a person, a place or a plan. */

@@ -10,7 +10,7 @@ import {
   nonEmptyText,
   stripSemanticTag,
 } from '../../datatypes/codeable-concept.ts';
-import { fhirDateStartMs } from '../../datatypes/date.ts';
+import { isAhead } from '../../datatypes/clock.ts';
 import { dosageText } from '../../datatypes/dosage.ts';
 import {
   reasonPhrases,
@@ -177,10 +177,9 @@ function drugDraft(
   if (absence !== undefined) return { kind: 'drug', standing: 'excluded', statement: absence.text };
   const { name, details } = drugOf(resource, context);
   const modifiers = objectsOf(resource['modifierExtension']);
-  const { standing, stop } = drugStanding(resource, time?.end, context.nowMs);
+  const { standing, stop } = drugStanding(resource, time?.end, context);
   const status = statusFields(resource, true);
   const isCurrent = status.standing === 'current';
-  const isAhead = (fhirDateStartMs(time?.start) ?? 0) > context.nowMs;
   return {
     kind: 'drug',
     standing,
@@ -201,7 +200,7 @@ function drugDraft(
     ]),
     time:
       time !== null && time.end === null && isObject(resource['effectivePeriod']) && isCurrent
-        ? { ...time, isOpen: true, ...(isAhead && { isAhead }) }
+        ? { ...time, isOpen: true, ...(isAhead(time.start, context) && { isAhead: true }) }
         : time,
   };
 }
@@ -209,7 +208,7 @@ function drugDraft(
 export const medicationRequestRule: DisplayRule = (request, context) => {
   const start = displayTimeAt(request, ['authoredOn'], context.language);
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
-  const { standing, intent, isReported, isElapsed } = prescriptionStanding(request, context.nowMs);
+  const { standing, intent, isReported, isElapsed } = prescriptionStanding(request, context);
   const isOrder = standing === 'current' && !isReported && !isStaffEntry(request);
   // An export marks a correction as reported, and its own label already says so.
   const isCorrection = hasCorrectionTag(request) || context.correctedEntry(request) !== undefined;

@@ -114,7 +114,7 @@ export const orderRule: DisplayRule = (order, context) => {
     ),
     time: displayTimeAt(order, ['occurrence', 'authoredOn', 'dateTime', 'dateWritten', 'created'], language),
   };
-  return endIfExpired(draft, context.nowMs);
+  return endIfExpired(draft, context);
 };
 
 const NUTRITION_MEMBERS = {

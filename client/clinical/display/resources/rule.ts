@@ -4,7 +4,7 @@ import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
-import { isOver } from '../../meaning/standing.ts';
+import { hasPassed, type Clock } from '../../datatypes/clock.ts';
 
 /** The result of one type's rule; `displayResource` adds the parts that all types share. */
 export type DisplayDraft = Partial<Omit<ResourceDisplay, 'type' | 'isSafe' | 'kind' | 'statement'>> & {
@@ -30,8 +30,8 @@ export function statusFields(
  * Marks a resource as ended if its end date has passed. Real systems leave flags, orders and devices `active`
  * for years.
  */
-export function endIfExpired(draft: DisplayDraft, nowMs: number): DisplayDraft {
-  return draft.standing === 'current' && isOver(draft.time?.end, nowMs)
+export function endIfExpired(draft: DisplayDraft, clock: Clock): DisplayDraft {
+  return draft.standing === 'current' && hasPassed(draft.time?.end, clock)
     ? { ...draft, standing: 'ended', labels: [keyedPhrase('ended'), ...(draft.labels ?? [])] }
     : draft;
 }

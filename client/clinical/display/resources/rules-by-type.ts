@@ -166,7 +166,7 @@ const listRule: DisplayRule = (list, context) => {
 };
 
 const patientRule: DisplayRule = (patient, context) => {
-  const name = currentNameOf(patient, context.nowMs);
+  const name = currentNameOf(patient, context);
   const isOther =
     context.patient !== null &&
     context.isSomebodyElse({ reference: `Patient/${String(patient['id'])}` }, patient);
@@ -175,7 +175,7 @@ const patientRule: DisplayRule = (patient, context) => {
     standing: 'current',
     labels: [isOther ? keyedPhrase('another-person') : keyedPhrase('patient')],
     statement: name === '' ? keyedPhrase('without-name') : name,
-    value: joinPhrases(demographicPhrases(patient, context.nowMs)),
+    value: joinPhrases(demographicPhrases(patient, context)),
   };
 };
 

@@ -49,7 +49,7 @@ export function findEnded(resource: Resource, context: RecordContext): Resource[
       ).filter((open) => !isClosed(open.resource, context) && revokes(ending, open, context));
   const replaced = replacedBy(resource)
     .flatMap((link) => context.resolve(link, resource) ?? [])
-    .filter((one) => !isMedicine(one) || isOpenMedication(entryOf(one, context), context.nowMs));
+    .filter((one) => !isMedicine(one) || isOpenMedication(entryOf(one, context), context));
   // A clinician stops a medicine that only a document lists by its name.
   const isByName = isMedicine(resource) && changeOf(resource) !== undefined;
   const listing = isByName ? others(isDocument).filter((document) => lists(document, ending, context)) : [];

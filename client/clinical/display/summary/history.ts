@@ -161,8 +161,11 @@ function isHistory({ section, reason, resource }: Candidate, context: RecordCont
   // The original of a CDA document may arrive later, and its sections are then quoted.
   if (reason === 'unread-document')
     return resource.resourceType === 'DocumentReference' && xmlOriginalsOf(resource).length === 0;
+  // A condition that ended today is still current for a reader further west.
+  if (section === 'conditions' && reason === 'ended')
+    return displayResource(resource, { ...context, calendar: 'everywhere' }).standing !== 'current';
   if (section !== 'drugs' || reason === 'dispensed') return true;
-  return isFinishedCourse({ resource, display: displayResource(resource, context) }, context.nowMs);
+  return isFinishedCourse({ resource, display: displayResource(resource, context) }, context);
 }
 
 /**

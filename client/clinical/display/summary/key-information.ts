@@ -33,7 +33,6 @@ import { documentSections, documentText, hasUnquotedSections, isDocument } from 
 import {
   comparable,
   contentPhrase,
-  DAY_LENGTH,
   dayPhrase,
   distinctPhrases,
   entryHeadPhrase,
@@ -396,7 +395,7 @@ function statedAbsence(entry: Entry, absence: AbsenceStatement, asOf?: Phrase): 
   ]
     .map(textOf)
     .find((one) => one !== undefined);
-  const day = date === undefined ? '' : { date: date.slice(0, DAY_LENGTH) };
+  const day = date === undefined ? '' : dayOf(date);
   return { ...entry, absence, timeMs: fhirDateStartMs(date), asOf: asOf ?? day };
 }
 

@@ -20,7 +20,7 @@ export function mayEndAnother(resource: Resource, context: RecordContext): boole
   if (!isListEntry(resource) || isCurrentListEntry(resource, context.nowMs)) return false;
   if (isEnteredInError(resource)) return false;
   if (!isMedicine(resource) || resource['priorPrescription'] !== undefined) return true;
-  return medicationEntry(entryOf(resource, context), context.nowMs).state === 'stopped';
+  return medicationEntry(entryOf(resource, context), context).state === 'stopped';
 }
 
 /**

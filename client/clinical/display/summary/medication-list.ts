@@ -6,10 +6,11 @@
 import { DAY_MS } from '#base';
 import { yieldsTo } from '../../identity/authorship.ts';
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
+import { dayOn, type Clock } from '../../datatypes/clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { isSaidIn } from '../../datatypes/repetition.ts';
 import { performerOf } from '../performer.ts';
-import { authorsOf } from '../authorship.ts';
+import { authorsOf, dayOf } from '../authorship.ts';
 import { valuePhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -18,7 +19,6 @@ import {
   codeKeys,
   comparable,
   contentPhrase,
-  DAY_LENGTH,
   dayPhrase,
   distinctPhrases,
   groupByContent,
@@ -102,7 +102,7 @@ export function buildMedicationList(
   sourcesOf: SourceNamer,
 ): MedicationList {
   const linksOf = linkReader(found, context);
-  const read = found.map((entry) => medicationEntry(entry, context.nowMs));
+  const read = found.map((entry) => medicationEntry(entry, context));
   const replaced = new Set(
     read.flatMap(({ resource, state }) =>
       REPLACING.has(state)
@@ -213,9 +213,11 @@ function isRecent({ state, closed, isEndDated }: MedicationEntry, nowMs: number)
 }
 
 /** Whether a prescription ended too long ago to be listed and does not affect any other prescription. */
-export function isFinishedCourse(entry: Entry, nowMs: number): boolean {
-  const read = medicationEntry(entry, nowMs);
-  return read.state === 'over' && !isRecent(read, nowMs) && entry.resource['priorPrescription'] === undefined;
+export function isFinishedCourse(entry: Entry, clock: Clock): boolean {
+  const read = medicationEntry(entry, clock);
+  return (
+    read.state === 'over' && !isRecent(read, clock.nowMs) && entry.resource['priorPrescription'] === undefined
+  );
 }
 
 /**
@@ -228,7 +230,7 @@ export function findRepeatedStops(
 ): Map<Resource, Resource> {
   const endMs = (date = ''): number => fhirDateEndMs(date) ?? Number.NaN;
   const stops = entries
-    .map((entry) => medicationEntry(entry, context.nowMs))
+    .map((entry) => medicationEntry(entry, context))
     .filter((entry) => entry.state === 'stopped' && !hasReason(entry) && !Number.isNaN(endMs(entry.decided)))
     .filter(({ resource }) => [...BASES, 'priorPrescription'].every((member) => !(member in resource)))
     .toSorted((a, b) => endMs(b.decided) - endMs(a.decided));
@@ -250,15 +252,15 @@ export function findRepeatedStops(
 }
 
 /** Whether an entry of the medication list can still be stopped, or have its dose changed. */
-export const isOpenMedication = (entry: Entry, nowMs: number): boolean =>
-  ['taken', 'paused', 'planned', 'supply', 'proposed'].includes(medicationEntry(entry, nowMs).state);
+export const isOpenMedication = (entry: Entry, clock: Clock): boolean =>
+  ['taken', 'paused', 'planned', 'supply', 'proposed'].includes(medicationEntry(entry, clock).state);
 
 /** The open entries on which the list shows this stop or pause. */
 export function findStopped(entry: Entry, others: readonly Entry[], context: RecordContext): Entry[] {
-  const [stop, linksOf] = [medicationEntry(entry, context.nowMs), linkReader(others, context)];
+  const [stop, linksOf] = [medicationEntry(entry, context), linkReader(others, context)];
   if (stop.state !== 'stopped' && stop.state !== 'paused') return [];
   return others
-    .map((one) => medicationEntry(one, context.nowMs))
+    .map((one) => medicationEntry(one, context))
     .filter((open) => bearsOn(stop, open, { context, linksOf }));
 }
 
@@ -287,7 +289,7 @@ export function isStoppedByName(
   context: RecordContext,
 ): boolean {
   const linksOf = linkReader(entries, context);
-  const read = entries.map((entry) => medicationEntry(entry, context.nowMs));
+  const read = entries.map((entry) => medicationEntry(entry, context));
   const own = read.filter(({ resource }) => open.includes(resource));
   return read
     .filter(
@@ -301,7 +303,7 @@ export function isStoppedByName(
         ? own.every((one) => contradicts(entry, one, linksOf))
         : own.length === 0 &&
           ['paused', 'over', 'cancelled'].includes(entry.state) &&
-          !isFinishedCourse(entry, context.nowMs),
+          !isFinishedCourse(entry, context),
     );
 }
 
@@ -380,13 +382,13 @@ function itemOf(
   entries: readonly MedicationEntry[],
   section: MedicationSectionId,
   remarks: readonly Phrase[],
-  { sourcesOf, replaced }: ListReader,
+  { context, sourcesOf, replaced }: ListReader,
 ): DrugItem {
   const parts = [...Map.groupBy(entries, (one) => `${one.state} ${replaced.has(one.resource)}`).values()]
     .flatMap((same) => groupByContent(same))
     .map((same) => ({
       entry: same[0],
-      facts: factsOf(same, sourcesOf),
+      facts: factsOf(same, sourcesOf, context),
       authors: partAuthorsPhrase(same, entries),
     }));
   const phrases = (contentOf: (entry: Entry, isFirst: boolean) => Phrase): Phrase[] =>
@@ -412,12 +414,15 @@ function itemOf(
 }
 
 /** The newest date, the remark and all the sources of identical entries. */
-function factsOf(same: readonly [MedicationEntry, ...MedicationEntry[]], sourcesOf: SourceNamer): Phrase[] {
+function factsOf(
+  same: readonly [MedicationEntry, ...MedicationEntry[]],
+  sourcesOf: SourceNamer,
+  clock: Clock,
+): Phrase[] {
   const [entry] = same;
   const { display, written, remark } = entry;
   const day = dayPhrase(entry);
-  const writtenDay = written?.slice(0, DAY_LENGTH);
-  const isNews = writtenDay !== undefined && writtenDay !== display.time?.start?.slice(0, DAY_LENGTH);
-  const when = joinPhrases([day, isNews ? keyedPhrase('recorded', { date: { date: writtenDay } }) : '']);
+  const isNews = written !== undefined && dayOn(written, clock) !== dayOn(display.time?.start ?? '', clock);
+  const when = joinPhrases([day, isNews ? keyedPhrase('recorded', { date: dayOf(written) }) : '']);
   return [isEmptyPhrase(when) ? keyedPhrase('no-date') : when, remark, sourcesOf(same)];
 }

@@ -6,13 +6,15 @@ import { DAY_MS } from '#base';
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { changeOf, COURSE_END_URL } from '../../identity/clinical-change.ts';
 import { conceptCodes, firstConceptCode } from '../../datatypes/codeable-concept.ts';
+import { hasPassed, isAhead, type Clock } from '../../datatypes/clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { decimalOf } from '../../datatypes/decimal.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { statusChangeDate } from '../resources/rule.ts';
 import { NICTIZ_STOP_TYPE } from '../../meaning/status.ts';
 import { isCoded } from '../../meaning/directive.ts';
-import { comparable, DAY_LENGTH, type Entry } from './entry.ts';
+import { dayOf } from '../authorship.ts';
+import { comparable, type Entry } from './entry.ts';
 
 /**
  * The state of a medication entry.
@@ -83,12 +85,14 @@ const latest = (dates: readonly unknown[]): string | undefined =>
     .toSorted((a, b) => (fhirDateStartMs(a) ?? 0) - (fhirDateStartMs(b) ?? 0))
     .at(-1);
 
+interface StatedPeriod {
+  readonly start: string | undefined;
+  readonly end?: string;
+  readonly endMs: number | undefined;
+}
+
 /** The period of use that the entry states. Dosage bounds count only if every instruction has them. */
-export function statedPeriod(resource: JsonObject): {
-  start: string | undefined;
-  end?: string;
-  endMs: number | undefined;
-} {
+export function statedPeriod(resource: JsonObject): StatedPeriod {
   const period =
     resource['effectivePeriod'] ?? extensionOf(resource['extension'], NICTIZ_PERIOD)?.['valuePeriod'];
   const bounds = (member: string): string[] => {
@@ -120,14 +124,11 @@ function instructionMs(repeat: unknown): number {
 }
 
 /** A remark that an open entry has probably ended; '' if nothing suggests that. */
-function doubtAbout(resource: JsonObject, start: string | undefined, nowMs: number): Phrase {
+function doubtAbout(resource: JsonObject, start: string | undefined, clock: Clock): Phrase {
   const repeats = repeatsOf(resource);
   const courseMs = repeats.reduce<number>((sum, repeat) => sum + instructionMs(repeat), 0);
-  if (repeats.length > 0 && (fhirDateEndMs(start ?? '') ?? Infinity) + courseMs < nowMs)
-    return keyedPhrase('course-over');
-  return (fhirDateEndMs(validUntil(resource) ?? '') ?? Infinity) < nowMs
-    ? keyedPhrase('prescription-expired')
-    : '';
+  if (repeats.length > 0 && hasPassed(start, clock, courseMs)) return keyedPhrase('course-over');
+  return hasPassed(validUntil(resource), clock) ? keyedPhrase('prescription-expired') : '';
 }
 
 const validUntil = (resource: JsonObject): string | undefined =>
@@ -162,26 +163,36 @@ function closedState(
   return display.standing === 'proposed' ? 'proposed' : undefined;
 }
 
-/** Whether the last day of an entered course has passed in every time zone. */
-const isCourseOver = ({ extension }: JsonObject, end: string | undefined, nowMs: number): boolean =>
+/** Whether the last day of an entered course has passed: for the reader, or else in every time zone. */
+const isCourseOver = ({ extension }: JsonObject, end: string | undefined, clock: Clock): boolean =>
   objectsOf(extension).some(({ url, valueString }) => url === COURSE_END_URL && valueString === end) &&
-  (fhirDateEndMs(end ?? '') ?? Infinity) + DAY_MS / 2 < nowMs;
+  hasPassed(end, { nowMs: clock.nowMs, calendar: clock.calendar ?? 'everywhere' });
 
 /** British practices record a repeat authorisation as an active plan. */
 const isPlan = ({ status, intent }: JsonObject): boolean =>
   firstConceptCode(status) === 'active' && firstConceptCode(intent) === 'plan';
 
-export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
+/** Undefined if the period has neither an end nor a duration. */
+function hasElapsed({ start = '', end, endMs }: StatedPeriod, clock: Clock): boolean | undefined {
+  if (endMs === undefined) return undefined;
+  // A duration counts from the beginning of the first day.
+  return end === undefined
+    ? hasPassed(start, clock, endMs - (fhirDateEndMs(start) ?? 0))
+    : hasPassed(end, clock);
+}
+
+export function medicationEntry(entry: Entry, clock: Clock): MedicationEntry {
   const { resource, display } = entry;
-  const { start, end, endMs } = statedPeriod(resource);
-  const isElapsed = endMs === undefined ? undefined : endMs < nowMs;
+  const period = statedPeriod(resource);
+  const { start, end } = period;
+  const isElapsed = hasElapsed(period, clock);
   const written = latest([
     resource['authoredOn'],
     resource['dateWritten'],
     resource['dateAsserted'],
     extensionOf(resource['extension'], NICTIZ_REGISTERED)?.['valueDateTime'],
   ]);
-  const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
+  const isFuture = isAhead(start, clock);
   // An entry recorded after the use ended is dated by the end of use.
   const change = changeOf(resource);
   const stated = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
@@ -191,25 +202,24 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const ended = (change?.action === 'stop' ? change.date : statusChangeDate(resource)) ?? end;
   const isEndDated = (ended ?? resource['dateAsserted'] ?? at(resource, 'meta', 'lastUpdated')) !== undefined;
   const dates = { date, decided, written, closed: ended ?? changed, isEndDated };
-  const closed = closedState(entry, isElapsed) ?? (isCourseOver(resource, end, nowMs) ? 'over' : undefined);
-  const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
+  const closed = closedState(entry, isElapsed) ?? (isCourseOver(resource, end, clock) ? 'over' : undefined);
   // A prescription's line shows only its issue date, so add the end date.
   const until =
-    ended === undefined || ended === display.time?.end ? '' : keyedPhrase('until', { end: day(ended) });
+    ended === undefined || ended === display.time?.end ? '' : keyedPhrase('until', { end: dayOf(ended) });
   if (closed !== undefined)
     return { ...entry, ...dates, state: closed, remark: closed === 'paused' ? '' : until };
   if (isSupplyRequest(resource))
     return { ...entry, ...dates, state: 'supply', remark: keyedPhrase('supply-request') };
   const isPlanned = isFuture || display.standing === 'planned';
-  const doubt = isElapsed === undefined && !isPlanned ? doubtAbout(resource, start ?? written, nowMs) : '';
+  const doubt = isElapsed === undefined && !isPlanned ? doubtAbout(resource, start ?? written, clock) : '';
   const remark = joinPhrases([
     display.time?.isAhead
       ? keyedPhrase('not-started')
       : isFuture
-        ? keyedPhrase('starts', { start: day(start) })
+        ? keyedPhrase('starts', { start: dayOf(start ?? '') })
         : '',
     dutchStop(resource) !== undefined && end !== undefined
-      ? keyedPhrase('stop-ahead', { end: day(end) })
+      ? keyedPhrase('stop-ahead', { end: dayOf(end) })
       : '',
     !isPlanned && display.standing === 'proposed' ? keyedPhrase('plan-only') : '',
     isElapsed === true ? keyedPhrase('period-over') : '',

@@ -58,7 +58,7 @@ const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): 
   shownQuotes(group, kind).map(({ source, text, rest }) => quotePhrase({ source, text: rest ?? text }));
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
-  const { patient, nowMs, language } = context;
+  const { patient, language } = context;
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
@@ -72,9 +72,9 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     ...shownQuotes(allergies, 'text').map((quote) => authorsOf([quote])),
   ];
   return {
-    name: patient === null ? '' : currentNameOf(patient, nowMs),
+    name: patient === null ? '' : currentNameOf(patient, context),
     hasDied: patient !== null && deathOf(patient) !== null,
-    identity: patient === null ? [] : demographicPhrases(patient, nowMs),
+    identity: patient === null ? [] : demographicPhrases(patient, context),
     directives: [
       ...(directives?.items ?? [])
         .flatMap((item) => [item, ...(item.corrections ?? [])])

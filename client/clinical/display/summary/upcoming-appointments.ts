@@ -1,5 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
+import { hasPassed } from '../../datatypes/clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { valuePhrase } from '../line.ts';
 import { decimalOf } from '../../datatypes/decimal.ts';
@@ -33,7 +34,7 @@ export function upcomingAppointments(context: RecordContext): UpcomingAppointmen
 
 function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppointment | undefined {
   const time = timeOf(resource);
-  if (time === undefined || time.endMs < context.nowMs) return undefined;
+  if (time === undefined || hasPassed(time.last, context, time.lastsMs)) return undefined;
   const display = displayResource(resource, context);
   const { standing, labels, statement } = display;
   // The appointment was entered in error, or has already taken place ahead of schedule.
@@ -49,12 +50,11 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
 }
 
 /** The requested period is used until a time is booked. */
-function timeOf(appointment: JsonObject): { start: string; endMs: number } | undefined {
+function timeOf(appointment: JsonObject): { start: string; last: string; lastsMs: number } | undefined {
   const period =
     appointment['start'] === undefined ? objectsOf(appointment['requestedPeriod'])[0] : appointment;
   const [start, end] = [textOf(period?.['start']), textOf(period?.['end'])];
-  const lastMs = fhirDateEndMs(end ?? start ?? '');
-  if (start === undefined || lastMs === undefined) return undefined;
+  if (start === undefined || fhirDateEndMs(end ?? start) === undefined) return undefined;
   const minutes = end === undefined ? (decimalOf(appointment['minutesDuration']) ?? 0) : 0;
-  return { start, endMs: lastMs + minutes * MINUTE_MS };
+  return { start, last: end ?? start, lastsMs: minutes * MINUTE_MS };
 }

@@ -40,7 +40,7 @@ export async function readCurrentEntries(
     options,
   );
   const records = currentRecords(opened.records);
-  const display = buildDisplayContext(records, undefined, { nowMs });
+  const display = buildDisplayContext(records, undefined, { nowMs, calendar: 'everywhere' });
   const shown = buildKeyInformation(display).flatMap(({ items }) => items.flatMap(({ entries }) => entries));
   const entries = [
     ...shown.map(({ resource }) => resource),

@@ -197,7 +197,7 @@ export function buildDisplayContext(
   known: Resource | undefined,
   init: { readonly nowMs?: number; readonly urls?: ReadonlyMap<string, Resource> } & Pick<
     RecordContext,
-    'history' | 'share'
+    'history' | 'share' | 'calendar'
   > = {},
 ): RecordContext {
   return createRecordContext(unreplacedResources(records), {

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { useState } from 'preact/hooks';
 import { Button, CommitNotice, DateField, PageLayout, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -7,7 +8,7 @@ import { t } from '../../i18n/translate.ts';
 import { GuardianshipTag, RenewalTag } from '../common/guardianship-tag.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ConsentNeeded } from './consent-needed.tsx';
-import { dayAfter, DAYS_MAX, ProposeGuardian } from './propose-guardian.tsx';
+import { dayAfter, DAYS_MAX, endOfDayMs, ProposeGuardian } from './propose-guardian.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
@@ -163,7 +164,7 @@ function Confirm({
       title={t(`ties.guardian.office.${words}.title`)}
       call="administrator.actOnGuardian"
       input={
-        act === 'renew' ? { act: 'propose', ...pair, untilMs: Date.parse(until) || 0 } : { act, ...pair }
+        act === 'renew' ? { act: 'propose', ...pair, untilMs: endOfDayMs(until) || 0 } : { act, ...pair }
       }
       action={t('ties.guardian.office.sign')}
       kind={act === 'end' ? 'danger' : 'primary'}
@@ -177,7 +178,7 @@ function Confirm({
           hint={t('ties.guardian.office.until.hint')}
           value={until}
           onInput={setUntil}
-          min={new Date(row.untilMs).toISOString().slice(0, 10)}
+          min={calendarDay(row.untilMs)}
           max={dayAfter(DAYS_MAX)}
         />
       ) : null}

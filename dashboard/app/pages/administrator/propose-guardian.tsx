@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { useState } from 'preact/hooks';
 import {
   bindFields,
@@ -22,12 +23,12 @@ import { useOfferedPeople } from '../common/person-finder.tsx';
 
 type Patients = OutputOf<'administrator.listGuardianships'>['patients'];
 
-const DAY_MS = 24 * 3_600_000;
 /** Maximum length of a guardianship in days, as enforced by the ledger. */
 export const DAYS_MAX = 730;
 const ELSEWHERE = 'elsewhere';
-export const dayAfter = (days: number): string =>
-  new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
+export const dayAfter = (days: number): string => calendarDay(Date.now(), days);
+/** A guardianship includes its last day, as a share does. */
+export const endOfDayMs = (day: string): number => new Date(`${day}T23:59:00`).getTime();
 
 interface Proposal {
   patient: string;
@@ -79,7 +80,7 @@ export function ProposeGuardian({ patients, onDone }: { patients: Patients; onDo
   );
   const none = { value: '', label: t('ties.guardian.office.choose') };
   const sign = async (): Promise<void> => {
-    const untilMs = Date.parse(values.until);
+    const untilMs = endOfDayMs(values.until);
     const done = await act.run({
       act: 'propose',
       patient: values.patient,

@@ -1,4 +1,3 @@
-import { DAY_MS } from '#base';
 import type { EventFilter, EventGroup } from '../../worker/auditor/events.ts';
 
 export const FILTER_GROUPS = [
@@ -61,14 +60,14 @@ export function toEventFilter({
   from,
   to,
 }: FilterForm): EventFilter {
-  const day = (text: string): number | null => (text === '' ? null : new Date(`${text}T00:00`).getTime());
-  const last = day(to);
+  const timeOn = (day: string, time: string): number | null =>
+    day === '' ? null : new Date(`${day}T${time}`).getTime();
   return {
     groups,
     concerning,
     isSigner,
     institution,
-    fromMs: day(from),
-    toMs: last === null ? null : last + DAY_MS,
+    fromMs: timeOn(from, '00:00'),
+    toMs: timeOn(to, '24:00'),
   };
 }

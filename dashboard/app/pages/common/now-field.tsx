@@ -1,4 +1,5 @@
 /** A date or time that means "now" until somebody changes it. Its value is null while it is untouched. */
+import { calendarDay } from '#base';
 import { useEffect, useState } from 'preact/hooks';
 import { Button, DateField } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
@@ -51,8 +52,7 @@ export function timeOrNow(value: string | null, nowMs: number): string {
 }
 
 /** The value of a `NowField` without time, as a FHIR date. */
-export const dateOrToday = (value: string | null, nowMs: number): string =>
-  value ?? localNow(nowMs).slice(0, 10);
+export const dateOrToday = (value: string | null, nowMs: number): string => value ?? calendarDay(nowMs);
 
 /** False for a value that is incomplete or in the future. */
 export const isNowOrPast = (value: string | null): boolean =>

@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '#base';
+import { wallClockMs } from '#base';
 
 /** Parses a typed number with a decimal point or comma, in Latin or Arabic-Indic digits. */
 export function parseTypedNumber(text: string): number {
@@ -18,5 +18,5 @@ export function withLocalOffset(local: string): string {
 
 /** The current time as a `datetime-local` value. */
 export function localNow(nowMs: number): string {
-  return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 16);
+  return new Date(wallClockMs(nowMs)).toISOString().slice(0, 16);
 }

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { useState } from 'preact/hooks';
 import {
   Button,
@@ -29,7 +30,6 @@ import type { Arrangement, LeftOut } from '../../worker/team/cover.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText, personNameText, personOptions } from '../common/name-text.ts';
 import { shortId } from '../common/person-name.tsx';
-import { dayAfter } from '../sharing/share-values.ts';
 import { useOfferedPeople } from '../common/person-finder.tsx';
 
 const DEFAULT_DAYS = 14;
@@ -121,11 +121,11 @@ function CoverForm(props: {
   onStart: (terms: Terms) => Promise<void>;
 }) {
   const recipients = useCall('doctor.listShareRecipients', { role: 'doctor' });
-  const form = useDraft('cover', { doctor: '', until: dayAfter(Date.now(), DEFAULT_DAYS) });
+  const form = useDraft('cover', { doctor: '', until: calendarDay(Date.now(), DEFAULT_DAYS) });
   const { doctor, until } = form.values;
   const choices = recipients.kind === 'ready' ? recipients.value : { people: [], search: null };
   const { people, finder } = useOfferedPeople(choices, [doctor]);
-  const [today, last] = [dayAfter(Date.now(), 0), dayAfter(Date.now(), DAYS_MAX)];
+  const [today, last] = [calendarDay(Date.now()), calendarDay(Date.now(), DAYS_MAX)];
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = async (): Promise<void> => {
     const untilMs = new Date(`${until}T23:59:00`).getTime();

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { useState } from 'preact/hooks';
 import {
   DraftNotice,
@@ -13,7 +14,6 @@ import { useDraft } from '../../state/use-draft.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { dateOrToday, NowField } from '../common/now-field.tsx';
-import { localNow } from '../common/parse-input.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
 
@@ -22,7 +22,6 @@ const BYTES_MAX = 2 ** 31 - 1;
 const FILES_MAX = 32;
 const TITLE_LENGTH_MAX = 120;
 
-const dayOf = (timeMs: number): string => localNow(timeMs).slice(0, 10);
 const titleOf = ({ name }: File): string => name.slice(0, TITLE_LENGTH_MAX);
 const fieldOf = (index: number): string => (index === 0 ? 'title' : `title-${index}`);
 
@@ -49,7 +48,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
     if (chosen.length > 1 || files.length > 1) form.set({ titles: {} });
     // Use the file's modification date, so that choosing the file again resumes an interrupted upload in the
     // same month.
-    if (chosen[0] !== undefined) setFileDate(dayOf(chosen[0].lastModified));
+    if (chosen[0] !== undefined) setFileDate(calendarDay(chosen[0].lastModified));
   };
   const discard = (): void => {
     setRound(round + 1);

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { emptyProfile, type Profile } from '#client/sdk';
 import {
   DateField,
@@ -99,7 +100,7 @@ const nameStep = (): WizardStep<RegistrationValues> => ({
   ],
 });
 
-const today = (): string => new Date().toISOString().slice(0, 10);
+const today = (): string => calendarDay(Date.now());
 
 const isBirthDate = (day: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(day) && day >= '1880' && day <= today();

@@ -1,5 +1,5 @@
 /** The invitation form's values, and its question about what the study may see. */
-import { DAY_MS } from '#base';
+import { calendarDay, DAY_MS } from '#base';
 import {
   CheckboxesField,
   DateField,
@@ -14,7 +14,7 @@ import { t } from '../../i18n/translate.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { personNameText } from '../common/name-text.ts';
 import { studyCategoryName, studyPeriodText } from '../sharing/invitation.tsx';
-import { dayAfter, recentMonthOptions } from '../sharing/share-values.ts';
+import { recentMonthOptions } from '../sharing/share-values.ts';
 import type { OfferedPeople } from '../common/person-finder.tsx';
 
 export type KnownStudy = OutputOf<'researcher.listStudies'>['studies'][number];
@@ -51,9 +51,6 @@ const CATEGORIES = [
 const DAYS_MAX = 5 * 365;
 const MONTHS_OFFERED = 120;
 
-const localDay = (timeMs: number): string =>
-  dayAfter(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000, 0);
-
 /** The terms of a study's newest invitation, or those of a new study. */
 export function termsValues(study: KnownStudy | undefined, colleagues: readonly Colleague[]): TermsValues {
   const { protocol = '', title = '', terms } = study ?? {};
@@ -65,14 +62,14 @@ export function termsValues(study: KnownStudy | undefined, colleagues: readonly 
     sheet: terms?.sheet ?? '',
     categories: [...(terms?.categories ?? [])],
     from: terms?.from ?? '',
-    until: localDay(terms?.endsAtMs ?? Date.now() + 365 * DAY_MS),
+    until: calendarDay(terms?.endsAtMs ?? Date.now() + 365 * DAY_MS),
     second: others[0]?.id ?? '',
     third: others[1]?.id ?? '',
   };
 }
 
 export function termsStep({ people: colleagues, finder }: OfferedPeople): WizardStep<TermsValues> {
-  const [min, max] = [dayAfter(Date.now(), 1), dayAfter(Date.now(), DAYS_MAX)];
+  const [min, max] = [calendarDay(Date.now(), 1), calendarDay(Date.now(), DAYS_MAX)];
   const people = colleagues.map(({ id, name, home }) => ({
     value: id,
     label: listText([personNameText(name, id), home]),

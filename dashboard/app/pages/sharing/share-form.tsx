@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import './share-form.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
@@ -28,7 +29,6 @@ import { ShareScopeFields, ShareSummary } from './share-scope.tsx';
 import {
   COMPARTMENTS_MAX,
   countShareCompartments,
-  dayAfter,
   defaultShare,
   matchingPreset,
   PRESET_NAMES,
@@ -120,8 +120,8 @@ export function ShareForm(props: ShareFormProps) {
           <DateField
             {...bind('until')}
             label={t('sharing.new.until')}
-            min={dayAfter(nowMs, 1)}
-            max={dayAfter(nowMs, DAYS_MAX)}
+            min={calendarDay(nowMs, 1)}
+            max={calendarDay(nowMs, DAYS_MAX)}
           />
           <TextArea
             {...bind('message')}
@@ -251,7 +251,7 @@ function Presets(props: ChoiceProps & Pick<ShareFormProps, 'sharer'>) {
 
 function validate(values: ShareValues, nowMs: number): FieldError[] {
   const { delegate, categories, from, to, until } = values;
-  const isUntilValid = until >= dayAfter(nowMs, 1) && until <= dayAfter(nowMs, DAYS_MAX);
+  const isUntilValid = until >= calendarDay(nowMs, 1) && until <= calendarDay(nowMs, DAYS_MAX);
   return [
     ...fieldErrorIf(delegate === '', 'delegate', t('sharing.new.who.wrong')),
     ...fieldErrorIf(categories.length === 0, 'categories', t('sharing.new.what.wrong')),

@@ -1,5 +1,5 @@
 /** The share form's values and presets, and their conversion to a call's input. */
-import { DAY_MS } from '#base';
+import { calendarDay } from '#base';
 import { isKeyCategory } from '#client/clinical';
 import type { NeededPlace } from '#client/sdk';
 import type { ShareInput } from '../../worker/sharing/share-calls.ts';
@@ -82,9 +82,6 @@ const PRESETS: Record<PresetName | 'research', { categories: string[]; months?: 
   research: { categories: [], months: 2, days: 30 },
 };
 
-export const dayAfter = (nowMs: number, days: number): string =>
-  new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
-
 const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
 export function presetScope(name: PresetName | 'research', nowMs: number): ShareScope {
@@ -96,7 +93,7 @@ export function presetScope(name: PresetName | 'research', nowMs: number): Share
     to: monthOf(nowMs),
     withUndated: true,
     includeCurrent: true,
-    until: dayAfter(nowMs, days),
+    until: calendarDay(nowMs, days),
     mayTreat: name === 'cover',
     ...withPurpose(name === 'research' ? 'HRESCH' : 'TREAT'),
   };

@@ -179,7 +179,7 @@ export async function openEmergencyAsDoctor(
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
-  const displayContext = buildDisplayContext(current, undefined);
+  const displayContext = buildDisplayContext(current, undefined, { calendar: 'reader' });
   return {
     summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live) : null),
     gap: complete ? null : isLive ? 'live' : opened.summary === 'devices' ? 'devices' : 'behind',

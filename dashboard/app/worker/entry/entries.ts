@@ -96,10 +96,12 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
   const chart = await requireFormAccess(context, input);
   const { records, complete, missing } = await keyInformationRecords(chart);
   const share = await chartOf(chart).records.share?.lists(missing, chart.options);
-  const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
+  const groups = buildKeyInformation(
+    buildDisplayContext(records, await patientIdentity(chart, records), { calendar: 'reader' }),
+  );
   // Include allergies that are still queued in the outbox.
   const pending = buildKeyInformation(
-    createRecordContext(await pendingResources(chart), { nowMs: Date.now() }),
+    createRecordContext(await pendingResources(chart), { nowMs: Date.now(), calendar: 'reader' }),
   );
   const found = [...groups, ...pending].filter(
     ({ section }) => section === 'allergies' || section === 'alerts',

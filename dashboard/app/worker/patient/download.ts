@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import { shareConsents, type AttachedFiles } from '#client/sdk';
 import { INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -27,7 +28,7 @@ export async function downloadAll(
   const access = await requireWriteAccess(context, whose?.patient);
   const exported = await chartOf(access).export({}, access.options);
   const mediaType = 'application/fhir+json';
-  const day = new Date().toISOString().slice(0, 10);
+  const day = calendarDay(Date.now());
   if (whose?.isSummary) {
     const { bytes, complete: isComplete } = await exported.summary();
     const file = new Blob([bytes as BlobPart], { type: mediaType });

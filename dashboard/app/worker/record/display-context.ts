@@ -26,7 +26,7 @@ export async function loadDisplayContext(
   const byId = new Map(openedRecordCache(chart));
   for (const record of records) byId.set(toHex(record.hit.recordId), record);
   const all = [...byId.values()];
-  const context = buildDisplayContext(all, await patientIdentity(chart, all));
+  const context = buildDisplayContext(all, await patientIdentity(chart, all), { calendar: 'reader' });
   if (
     !hasValues &&
     !records.some((record) => TYPES_WITH_VALUES.has(parseRecordResource(record)?.resourceType))

@@ -173,6 +173,7 @@ export async function loadKeyInformation(
     const note = lastNote(records);
     const share = await chartOf(chart).records.share?.lists(missing, chart.options);
     const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
+      calendar: 'reader',
       history,
       share,
       ...(urls && { urls }),
@@ -243,7 +244,7 @@ export function linksToOpen(
 
 /** A view with only the patient's identity from the account, used when none of the record has been read. */
 export async function identityOnlyView(chart: ChartAccess, gap: MissingReason): Promise<KeyInformationView> {
-  const displayContext = buildDisplayContext([], await patientIdentity(chart, []));
+  const displayContext = buildDisplayContext([], await patientIdentity(chart, []), { calendar: 'reader' });
   const { banner, sections } = buildKeyInformationView(displayContext, [], gap);
   return { banner, sections, proof: null };
 }
@@ -253,7 +254,9 @@ export async function firstListsView(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
 ): Promise<KeyInformationView> {
-  const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
+  const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
+    calendar: 'reader',
+  });
   const { banner, sections } = buildKeyInformationView(displayContext, records, 'coming');
   return asStaleView({
     banner: chart.share?.withPatientName(banner) ?? banner,
@@ -314,7 +317,7 @@ export function buildKeyInformationView(
     sections: keyInformation.map((group) => {
       const lines = sectionLines(group).map(({ resource, ...line }) => {
         const item = group.items.find((one) => one.resource === resource);
-        const entryKind = item && openEntryKind(item.resource, item.display, displayContext.nowMs);
+        const entryKind = item && openEntryKind(item.resource, item.display, displayContext);
         const correction = group.items
           .flatMap((one) => (one.medicine && one.corrections) ?? [])
           .find((one) => one.resource === resource);

@@ -23,7 +23,11 @@ export const loadPatientIdentity = (chart: ChartAccess, { isFirstLook = false } 
 /** A banner with only the identity, for when nothing else is known yet. */
 export function identityBanner({ name, born }: PatientIdentityView, gender?: string): BannerView {
   const known = { resourceType: 'Patient', gender, ...(born === '' ? {} : { birthDate: born }) };
-  return { ...buildPatientBanner(buildDisplayContext([], known)), name, gap: 'coming' };
+  return {
+    ...buildPatientBanner(buildDisplayContext([], known, { calendar: 'reader' })),
+    name,
+    gap: 'coming',
+  };
 }
 
 /** One unreadable record must not fail the whole list. */

@@ -58,6 +58,7 @@ export function patientSummaryView(
   const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
   const displayContext = createRecordContext([...entries.map(({ resource }) => resource), ...live], {
     nowMs: Date.now(),
+    calendar: 'reader',
     urls,
     ...(known === undefined ? {} : { known }),
   });
@@ -77,7 +78,7 @@ export function patientSummaryView(
 export function liveSummaryView(live: readonly Resource[]): SummaryView {
   const nowMs = Date.now();
   const { held: _held, ...keyInformation } = buildKeyInformationView(
-    createRecordContext(live, { nowMs }),
+    createRecordContext(live, { nowMs, calendar: 'reader' }),
     [],
     null,
   );

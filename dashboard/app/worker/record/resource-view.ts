@@ -38,11 +38,11 @@ export type EntryKind = 'medicine' | 'problem';
 export function openEntryKind(
   resource: Resource,
   display: ResourceDisplay,
-  nowMs: number,
+  context: RecordContext,
 ): EntryKind | undefined {
   if (display.standing === 'void' || display.about !== null) return undefined;
   if (['MedicationStatement', 'MedicationRequest'].includes(display.type))
-    return display.standing !== 'excluded' && isOpenMedication({ resource, display }, nowMs)
+    return display.standing !== 'excluded' && isOpenMedication({ resource, display }, context)
       ? 'medicine'
       : undefined;
   const isProblem = display.type === 'Condition' || display.type === 'AllergyIntolerance';
@@ -125,7 +125,7 @@ export function resourceDisplayView(
     displayContext.correctedEntry(resource),
     displayContext.correctionsOf(resource)[0],
   ].map((other) => authorshipOf(other)?.record);
-  const entryKind = isVoid || corrects ? undefined : openEntryKind(resource, display, displayContext.nowMs);
+  const entryKind = isVoid || corrects ? undefined : openEntryKind(resource, display, displayContext);
   // A patient's "entered in error" correction of a clinician's entry is itself a valid statement, so it must
   // not be struck out.
   const isStruck = isVoid && corrects === undefined;

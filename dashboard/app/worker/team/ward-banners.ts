@@ -139,7 +139,10 @@ export async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Pr
 
 async function readChart(chart: ChartAccess, found: KeySearch): Promise<Reading> {
   const { records, history, complete } = await openKeyRecords(chartOf(chart).records, found, chart.options);
-  const context = buildDisplayContext(records, await patientIdentity(chart, records), { history });
+  const context = buildDisplayContext(records, await patientIdentity(chart, records), {
+    history,
+    calendar: 'reader',
+  });
   const allergies = buildKeyInformation(context).find(({ section }) => section === 'allergies');
   const toOpen = linksToOpen(allergies, context, records);
   return {

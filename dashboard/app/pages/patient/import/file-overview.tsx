@@ -38,7 +38,7 @@ const TYPE_WORDS = new Map<string, TranslationKey>([
 ]);
 
 const day = (time: string | undefined): string =>
-  time === undefined ? '' : formatPhrase({ date: time.slice(0, 10) });
+  time === undefined ? '' : formatPhrase({ date: time.slice(0, 10), instant: time });
 
 type People = ImportOverview['people'];
 

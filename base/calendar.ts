@@ -1,0 +1,24 @@
+/** The calendar of this device, which is the reader's. Nothing that is stored, filed or shared may depend on it. */
+import { DAY_MS, MINUTE_MS } from './durations.ts';
+
+const INSTANT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?\s*(Z|[+-]\d\d:?\d\d)$/;
+
+/** The reader's date and time at an instant, in milliseconds as if they were UTC. */
+export const wallClockMs = (timeMs: number): number =>
+  timeMs - new Date(timeMs).getTimezoneOffset() * MINUTE_MS;
+
+/** The reader's day at an instant, as `2026-12-24`, or a later one. Days are counted on the calendar, whatever their length. */
+export const calendarDay = (timeMs: number, daysLater = 0): string =>
+  new Date(wallClockMs(timeMs) + daysLater * DAY_MS).toISOString().slice(0, 10);
+
+/**
+ * Converts `2026-12-24T09:00:00Z` to `2026-12-24T10:00` in Berlin. Dates, times without a zone and invalid
+ * dates are returned unchanged.
+ */
+export function localDateTime(written: string): string {
+  const [, day, clock, zone] = INSTANT.exec(written.trim()) ?? [];
+  if (day === undefined || zone === undefined || new Date(day).getUTCDate() !== Number(day.slice(8)))
+    return written;
+  const timeMs = Date.parse(`${day}T${clock}${zone.replace(/(\d\d)(\d\d)/, '$1:$2')}`);
+  return Number.isNaN(timeMs) ? written : new Date(wallClockMs(timeMs)).toISOString().slice(0, 16);
+}
