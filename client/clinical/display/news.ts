@@ -5,9 +5,12 @@ import { displayResource } from './display-resource.ts';
 import { headPhrase, valuePhrase } from './line.ts';
 import { noteExcerpt } from './note-excerpt.ts';
 
+/** Long enough for a note of instructions to be read in full. */
+const NOTE_LENGTH_MAX = 600;
+
 /** One version of an entry in a list of changes: its statement, and its value or the start of its text. */
 export function newsPhrase(resource: Resource, context: RecordContext): [head: Phrase, value: Phrase] {
   const display = displayResource(resource, context);
-  const excerpt = display.standing === 'void' ? '' : noteExcerpt(resource, context);
+  const excerpt = display.standing === 'void' ? '' : noteExcerpt(resource, context, NOTE_LENGTH_MAX);
   return [headPhrase(display), excerpt || valuePhrase(display)];
 }

@@ -5,7 +5,11 @@ import type { RecordContext } from '../meaning/record-context.ts';
 const EXCERPT_LENGTH_MAX = 160;
 
 /** The beginning of a plain-text document, on one line. Empty if its text is not among the opened records. */
-export function noteExcerpt(resource: Resource | undefined, context: RecordContext): string {
+export function noteExcerpt(
+  resource: Resource | undefined,
+  context: RecordContext,
+  lengthMax = EXCERPT_LENGTH_MAX,
+): string {
   if (resource?.resourceType !== 'DocumentReference') return '';
   const attachment = objectsOf(resource['content'])
     .flatMap((content) => objectsOf(content['attachment']))
@@ -17,9 +21,7 @@ export function noteExcerpt(resource: Resource | undefined, context: RecordConte
   if (others.length > 0) return '';
   const text = attachedText(attachment['contentType'], file['data'])
     .trimStart()
-    .slice(0, 10 * EXCERPT_LENGTH_MAX);
+    .slice(0, 10 * lengthMax);
   const characters = Array.from(text.replaceAll(/\s+/g, ' ').trim());
-  return (
-    characters.slice(0, EXCERPT_LENGTH_MAX).join('') + (characters.length > EXCERPT_LENGTH_MAX ? '…' : '')
-  );
+  return characters.slice(0, lengthMax).join('') + (characters.length > lengthMax ? '…' : '');
 }
