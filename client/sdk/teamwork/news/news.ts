@@ -1,4 +1,4 @@
-import type { Phrase, Resource } from '#client/clinical';
+import type { MedicineVersion, Phrase, Resource } from '#client/clinical';
 import type { ChartAuthor } from '../../reading/entries/entry.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
 import type { PatientName } from '../teams/patient-name.ts';
@@ -23,6 +23,8 @@ export interface NewsItem {
   readonly text: string;
   /** @internal The same line, for any language. */
   readonly phrase: readonly [head: Phrase, value: Phrase];
+  /** @internal The chart's line for a medicine. */
+  readonly medicine?: MedicineVersion | undefined;
 }
 
 /** The changes to one chart, newest first. */
