@@ -78,6 +78,8 @@ interface Appointment extends WorkItemBase {
   readonly kind: 'appointment';
   readonly what: Phrase;
   readonly aside?: Phrase;
+  /** @internal The FHIR date as it was written. A day without a time is the same in every zone. */
+  readonly start?: string;
 }
 
 /** The patient's last care ends within a week. After that, her open items and her devices' alerts reach nobody. */

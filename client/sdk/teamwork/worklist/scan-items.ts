@@ -133,6 +133,7 @@ const appointments = (scan: ListedScan): WorkItem[] =>
     kind: 'appointment',
     id: `appointment/${scan.patient}/${start}/${scan.appointments.slice(0, i).filter((one) => one.start === start).length}`,
     text: renderPhrase(phrases.what, ENGLISH_DISPLAY_MESSAGES),
+    start,
     timeMs: Date.parse(start),
     isUrgent: false,
   }));

@@ -1,3 +1,4 @@
+import { calendarDay } from '#base';
 import './alerts.css';
 import type { ComponentChildren } from 'preact';
 import { LevelTag, Link, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
@@ -16,6 +17,7 @@ import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { ReviewRow } from './review-row.tsx';
+import { localDay } from '../../i18n/local-time.ts';
 
 const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
 
@@ -275,11 +277,11 @@ export function ReviewPanel() {
 }
 
 export function AppointmentsPanel() {
-  const today = new Date().toDateString();
+  const today = calendarDay(Date.now());
   const sinceMs = worklist.value?.appointmentsSinceMs;
   const rows = charts()
     .flatMap((chart) => chart.appointments.map((appointment) => ({ chart, ...appointment })))
-    .filter(({ startMs }) => new Date(startMs).toDateString() === today)
+    .filter(({ start }) => localDay(start) === today)
     .toSorted((a, b) => a.startMs - b.startMs);
   return (
     <Panel title={t('urgent.today.title')} icon="appointment">
@@ -287,12 +289,12 @@ export function AppointmentsPanel() {
         <Nothing text={t(isEverybodyChecked() ? 'urgent.today.none' : 'urgent.partly-checked')} />
       ) : (
         <List>
-          {rows.map(({ chart, what, aside, startMs }, i) => (
+          {rows.map(({ chart, what, aside, start, startMs }, i) => (
             <ListRow
               key={i}
               title={<Literal>{nameOf(chart)}</Literal>}
               to={chartPath(chart)}
-              time={recentTimeText(startMs)}
+              time={start === today ? dateText(startMs, 'UTC') : recentTimeText(startMs)}
               detail={formatPhrase(aside) || undefined}
             >
               {formatPhrase(what)}

@@ -23,7 +23,7 @@ export interface ChartWork extends ListedChart {
     sinceMs: number;
     newestMs: number;
   } | null;
-  appointments: { what: Phrase; aside: Phrase; startMs: number }[];
+  appointments: { what: Phrase; aside: Phrase; start: string; startMs: number }[];
   isIncomplete: boolean;
   /** The user sees these items, but only the patient's carers can close them. */
   isReadOnly?: boolean;
@@ -117,7 +117,12 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
         newestMs: item.lastMs,
       };
     if (item.kind === 'appointment')
-      chartOf(item).appointments.push({ what: item.what, aside: item.aside ?? '', startMs: item.timeMs });
+      chartOf(item).appointments.push({
+        what: item.what,
+        aside: item.aside ?? '',
+        start: item.start ?? '',
+        startMs: item.timeMs,
+      });
   }
   for (const patient of unchecked) if (patient.reason === 'failed') chartOf(patient).isIncomplete = true;
   return [...charts.values()];
