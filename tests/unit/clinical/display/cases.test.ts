@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { phr } from '../../cli/run-phr.ts';
 import { SAMPLE_NOW } from './sample-resources.ts';
 
@@ -35,6 +35,8 @@ describe('phr read', () => {
   let folder: string;
   let shown: Record<Case['view'], string[]>[];
   beforeAll(async () => {
+    // The cases give the days of a reader in UTC.
+    vi.stubEnv('TZ', 'UTC');
     folder = mkdtempSync(join(tmpdir(), 'phr-cases-'));
     const files = CASES.map(({ record }, i) => {
       writeFileSync(join(folder, `${i}.json`), JSON.stringify(record));
