@@ -1,16 +1,27 @@
 /** "Changed since you last looked", for both home pages. */
 import { toHex } from '#crypto';
+import { createRecordContext, isClinicianKind } from '#client/clinical';
 import type { NewsList } from '#client/sdk';
 import { parseHexId } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
 
+type NewsItem = NewsList['charts'][number]['items'][number];
 export type NewsView = ReturnType<typeof viewOf>;
+export type NewsRow = NewsView['charts'][number]['items'][number];
 
 export const newsCalls = {
   'news.list': async (
     { signedIn, signal }: WorkerContext,
     { patient, limit }: { patient?: string; limit?: number | undefined },
-  ) => viewOf(await signedIn().client.news.list({ patient: idOf(patient), limit }, { signal })),
+  ) => {
+    const { news } = signedIn().client;
+    const list = await news.list({ patient: idOf(patient), limit }, { signal });
+    const charts = list.charts.map((chart) => ({ ...chart, items: withoutSuperseded(chart.items) }));
+    const emptied = charts.filter(({ items, omitted, gap }) => items.length + omitted === 0 && !gap);
+    // The reader cannot mark what she is not shown, and these charts would be searched at every sign-in.
+    if (emptied.length > 0) await news.markSeen({ ...list, charts: emptied });
+    return viewOf({ ...list, charts: charts.filter((chart) => !emptied.includes(chart)) });
+  },
 
   'news.markSeen': async (
     { signedIn }: WorkerContext,
@@ -25,6 +36,22 @@ export const newsCalls = {
 
 const idOf = (patient = ''): Uint8Array | undefined => (patient === '' ? undefined : parseHexId(patient));
 
+/** Drops older versions, and the dose of a prescription that a clinician's current one names as its predecessor. */
+function withoutSuperseded(items: readonly NewsItem[]): NewsItem[] {
+  const current = items.filter(({ isReplaced }) => !isReplaced);
+  const taken = current.filter(({ medicine }) => medicine?.isTaken);
+  const context = createRecordContext(
+    taken.map(({ resource }) => resource),
+    { nowMs: Date.now() },
+  );
+  const replaced = taken
+    .filter(({ author }) => isClinicianKind(author?.kind))
+    .flatMap(({ resource }) =>
+      [context.resolve(resource['priorPrescription'], resource)].filter((prior) => prior !== resource),
+    );
+  return current.filter(({ resource }) => !replaced.includes(resource));
+}
+
 const viewOf = (list: NewsList) => ({
   ...list,
   patient: list.patient && toHex(list.patient),
@@ -32,10 +59,12 @@ const viewOf = (list: NewsList) => ({
     ...chart,
     patient: toHex(chart.patient),
     grant: chart.grant && toHex(chart.grant),
-    items: chart.items.map(({ id, author, resource: _resource, text: _text, ...item }) => ({
-      ...item,
-      id: toHex(id),
-      author: { kind: author?.kind ?? 'staff', name: author?.name ?? '' },
-    })),
+    items: chart.items.map(
+      ({ id, author, resource: _resource, text: _text, isReplaced: _isReplaced, ...item }) => ({
+        ...item,
+        id: toHex(id),
+        author: { kind: author?.kind ?? 'staff', name: author?.name ?? '' },
+      }),
+    ),
   })),
 });

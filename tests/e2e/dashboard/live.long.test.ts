@@ -88,6 +88,9 @@ it('an idle chart only repeats its check, and changes reach the chart and both h
   await bob.chart({ patient }).stopMedication('Apixaban', { reason: 'Black stools' });
   const note = { title: 'Advice', text: 'Take no more tablets.', date: new Date().toISOString() };
   await bob.outbox.create({ patient, note });
+  const instructions = home.locator('.news-instructions').getByRole('listitem');
+  await instructions.filter({ hasText: note.text }).waitFor();
+  expect(await instructions.first().innerText()).toMatch(/^Stopped: Apixaban/);
   for (const page of [doctor, home]) {
     for (const text of [/acknowledged by .*Bob/, /changed by .*Bob/, note.text])
       await page.getByText(text).first().waitFor();

@@ -1,5 +1,5 @@
 import './alerts.css';
-import { LevelTag, List, ListRow, Literal, Panel } from '../../design/index.ts';
+import { LevelTag, List, ListRow, Literal, Notice, Panel } from '../../design/index.ts';
 import { recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
@@ -33,7 +33,7 @@ export function PatientAlerts(props: PatientAlertsProps) {
 
 interface AlertPanelsProps extends PatientAlertsProps {
   state: CallState<View>;
-  /** The home page shows open alerts above its changes, and the rest below them. */
+  /** The home page shows open alerts above its changes, `SeenAdvice` among them, and the rest below. */
   only?: 'open' | 'rest';
 }
 
@@ -77,12 +77,11 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
           <p class="soft">{textFor(patient, 'urgent.patient.unwell')}</p>
         </Panel>
       )}
-      {seen.length === 0 || only === 'open' ? null : (
-        <Panel title={titled(t('urgent.patient.seen.title'))} icon="view">
-          <AlertRows alerts={seen} />
-          <SugarAdvice patient={patient} alerts={seen} />
-          <p class="soft">{textFor(patient, 'urgent.patient.seen.advice')}</p>
-        </Panel>
+      {seen.length === 0 || only !== undefined ? null : (
+        <Notice {...(name !== undefined && { title: name })}>
+          {records === undefined ? null : <AlertRows alerts={seen} />}
+          <SeenAdvice patient={patient} alerts={seen} />
+        </Notice>
       )}
       {isInvited && only !== (open.length > 0 ? 'rest' : 'open') ? (
         <AlertEmailsSwitch
@@ -92,6 +91,17 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
           onChanged={state.reload}
         />
       ) : null}
+    </>
+  );
+}
+
+/** What to do after a clinician has acknowledged an urgent value. Renders nothing if none has. */
+export function SeenAdvice({ patient, alerts }: { patient: string; alerts: View['alerts'] }) {
+  const seen = alerts.filter(({ seenBy }) => seenBy !== null);
+  return seen.length === 0 ? null : (
+    <>
+      <SugarAdvice patient={patient} alerts={seen} />
+      <p>{textFor(patient, 'urgent.patient.seen.advice')}</p>
     </>
   );
 }

@@ -1,3 +1,4 @@
+import './news-panel.css';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { authorNamePhrase } from '#client/clinical';
@@ -10,19 +11,19 @@ import {
   outdatedOf,
   OutdatedResult,
   Panel,
-  Tag,
   Time,
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { minuteText } from '../../i18n/format.ts';
+import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { CallState } from '../../state/use-call.ts';
-import type { NewsView } from '../../worker/news.ts';
+import type { NewsRow, NewsView } from '../../worker/news.ts';
 import { call } from '../../worker/rpc/call.ts';
+import { MedicineDose, MedicineName } from '../record/medicine-line.tsx';
 import { CallResult } from './call-result.tsx';
 import { patientNameText } from './name-text.ts';
+import { arrangeNews } from './news-order.ts';
 
-const ITEMS_SHOWN = 6;
 const RETRY_MS = 30_000;
 
 type Chart = NewsView['charts'][number];
@@ -31,12 +32,16 @@ interface NewsPanelProps {
   state: CallState<NewsView>;
   /** The address under which a chart has its records. */
   baseOf: (patient: string) => string;
+  /** The ward's name, for a guardian's own home page. */
+  name?: string;
+  /** Shown below the changes. */
+  advice?: ComponentChildren;
   /** Further actions, at the end of the panel. */
   children?: ComponentChildren;
 }
 
 /** "Changed since you last looked". Changes stay until the reader marks them, because showing is not reading. */
-export function NewsPanel({ state, baseOf, children }: NewsPanelProps) {
+export function NewsPanel({ state, baseOf, name, advice, children }: NewsPanelProps) {
   const view = state.kind === 'ready' ? state.value : undefined;
   useEffect(() => {
     if (!view?.charts.some(({ gap }) => gap === 'failed')) return undefined;
@@ -53,12 +58,21 @@ export function NewsPanel({ state, baseOf, children }: NewsPanelProps) {
   ) : undefined;
   return (
     <OutdatedResult.Provider value={outdatedOf(state)}>
-      <Panel title={t('news.title')} icon="view">
+      <Panel
+        title={name === undefined ? t('news.title') : t('ward.titled', { name, title: t('news.title') })}
+        icon="view"
+      >
         <div class="stack">
           <CallResult state={state}>
             {({ charts, remaining, sinceMs }) => (
               <>
-                {charts.length + remaining === 0 ? <p class="soft">{t('news.none')}</p> : null}
+                {charts.length + remaining === 0 ? (
+                  <p class="soft">
+                    {sinceMs === undefined
+                      ? t('news.none')
+                      : t('news.none.since', { date: dateText(sinceMs) })}
+                  </p>
+                ) : null}
                 {charts.map((chart) => (
                   <ChartChanges
                     key={chart.patient}
@@ -66,14 +80,16 @@ export function NewsPanel({ state, baseOf, children }: NewsPanelProps) {
                     base={chart.grant ? `/doctor/shared/${chart.grant}` : baseOf(chart.patient)}
                   />
                 ))}
-                {sinceMs === undefined ? null : (
-                  <p class="soft small">{t('news.since', { time: minuteText(sinceMs) })}</p>
-                )}
               </>
             )}
           </CallResult>
-          {markSeen && <p>{markSeen}</p>}
-          {children}
+          {advice}
+          {markSeen || children ? (
+            <div class="actions">
+              {markSeen}
+              {children}
+            </div>
+          ) : null}
         </div>
       </Panel>
     </OutdatedResult.Provider>
@@ -88,6 +104,7 @@ function ChartChanges({
   base: string;
 }) {
   const chartPath = person ? base : `${base}/records`;
+  const { instructions, others, folded } = arrangeNews(items, person === undefined);
   return (
     <div>
       {person === undefined ? null : (
@@ -98,11 +115,16 @@ function ChartChanges({
         </h3>
       )}
       {gap === undefined ? null : <p class="soft">{t(`news.${gap}`)}</p>}
-      {items.length === 0 ? null : <Items items={items.slice(0, ITEMS_SHOWN)} base={base} />}
-      {items.length <= ITEMS_SHOWN ? null : (
+      {instructions.length === 0 ? null : (
+        <div class="news-instructions">
+          <Items items={instructions} base={base} />
+        </div>
+      )}
+      <Items items={others} base={base} />
+      {folded.length === 0 ? null : (
         <details>
-          <summary>{t('news.earlier', { number: items.length - ITEMS_SHOWN })}</summary>
-          <Items items={items.slice(ITEMS_SHOWN)} base={base} />
+          <summary>{t('news.earlier', { number: folded.length })}</summary>
+          <Items items={folded} base={base} />
         </details>
       )}
       {omitted === 0 ? null : <Link to={chartPath}>{t('news.omitted', { number: omitted })}</Link>}
@@ -110,33 +132,52 @@ function ChartChanges({
   );
 }
 
-function Items({ items, base }: { items: Chart['items']; base: string }) {
-  return (
+function Items({ items, base }: { items: readonly NewsRow[]; base: string }) {
+  return items.length === 0 ? null : (
     <List>
-      {items.map(({ id, kind, action, author, phrase, timeMs, isReplaced }, i) => (
-        <ListRow
-          key={`${id} ${i}`}
-          to={`${base}/records/${id}`}
-          title={<Literal>{formatPhrase(phrase[0])}</Literal>}
-          time={<Time atMs={timeMs} />}
-          detail={
-            <>
-              {formatPhrase(phrase[1]) === '' ? null : (
-                <>
-                  <Literal>{formatPhrase(phrase[1])}</Literal>
-                  <br />
-                </>
-              )}
-              {t(`news.${kind === 'acknowledgement' ? kind : action}`, {
-                what: kind === 'acknowledgement' ? '' : t(`news.${kind}`),
-                who: formatPhrase(authorNamePhrase(author)),
-              })}
-            </>
-          }
-        >
-          {isReplaced ? <Tag tone="busy">{t('news.replaced')}</Tag> : undefined}
-        </ListRow>
+      {items.map((item, i) => (
+        <Item key={`${item.id} ${i}`} item={item} base={base} />
       ))}
     </List>
+  );
+}
+
+function Item({ item, base }: { item: NewsRow; base: string }) {
+  const { id, kind, action, author, phrase, medicine, timeMs } = item;
+  // A proposed correction is not in force until a clinician accepts it.
+  const isTaken = medicine?.isTaken === true && action !== 'proposed';
+  const title = <Literal>{formatPhrase(medicine?.head ?? phrase[0])}</Literal>;
+  const isCut = kind === 'note' && typeof phrase[1] === 'string' && phrase[1].endsWith('…');
+  return (
+    <ListRow
+      to={`${base}/records/${id}`}
+      title={
+        medicine ? (
+          <MedicineName line={medicine} isTaken={isTaken}>
+            {title}
+          </MedicineName>
+        ) : (
+          title
+        )
+      }
+      detail={
+        <>
+          {medicine ? (
+            <MedicineDose line={medicine} isTaken={isTaken} />
+          ) : (
+            <span class="news-text">
+              <Literal>{formatPhrase(phrase[1])}</Literal>
+            </span>
+          )}
+          {isCut ? <span class="news-more">{t('news.whole')}</span> : null}{' '}
+          {t(`news.${kind === 'acknowledgement' ? kind : action}`, {
+            what: kind === 'acknowledgement' ? '' : t(`news.${kind}`),
+            who: formatPhrase(authorNamePhrase(author)),
+          })}
+          {' · '}
+          <Time atMs={timeMs} />
+        </>
+      }
+    />
   );
 }

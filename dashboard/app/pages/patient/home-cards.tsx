@@ -1,13 +1,19 @@
 /** The cards of the patient's home page, loaded on demand. */
 import '../record/record.css';
 import './home.css';
-import type { ComponentChildren } from 'preact';
-import { GapNotice, Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
+import { Fragment, type ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ResultFlag } from '#client/clinical';
+import { Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
-import { useCall } from '../../state/use-call.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
+import type { PatientAlerts } from '../../worker/alerts/calls.ts';
+import type { KeyInformationView, MissingReason } from '../../worker/record/key-information.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
+import { AlertPanels, SeenAdvice } from '../alerts/patient-alerts.tsx';
 import { CallResult, isLockedOut } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
@@ -17,16 +23,17 @@ import { NewsPanel } from '../common/news-panel.tsx';
 import { KeyHelp } from '../record/key-helpers.tsx';
 import { useLatest } from '../record/measurements/use-latest.ts';
 import { HomeMeasurements } from './home-measurements.tsx';
+import { ProfileTasks } from './profile-tasks.tsx';
 
 export interface CardsProps {
   ward: string;
   view: PatientHome;
-  reloadAlerts: () => void;
+  alerts: CallState<PatientAlerts>;
   /** Shown right after the changes. */
   children: ComponentChildren;
 }
 
-export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
+export function HomeCards({ ward, view, alerts, children }: CardsProps) {
   const base = patientBase(ward);
   // Home is the patient's own view of her chart, where she looks for the reading that she has just taken.
   useWatchedChart({ patient: ward });
@@ -39,35 +46,34 @@ export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
     latest.kind === 'ready' && measurements.wider === undefined && latest.value.vitals.length === 0;
   // A single error message covers all cards and the alerts above them, so a retry must reload them all.
   const reloadRecord = (): void => {
-    for (const { reload } of [news, keyInformation, latest]) reload();
-    reloadAlerts();
+    for (const { reload } of [news, keyInformation, latest, alerts]) reload();
   };
   const cards =
     latest.kind === 'failed' && isLockedOut(latest) ? { ...latest, reload: reloadRecord } : keyInformation;
+  const advice = alerts.kind === 'ready' ? <SeenAdvice patient={ward} alerts={alerts.value.alerts} /> : null;
+  const hasChanges = news.kind === 'ready' && news.value.charts.some(({ items }) => items.length > 0);
   // The changes come first, and must not push the cards away under a finger.
   if (news.kind === 'loading') return <Loading step={undefined} />;
   return (
     <>
-      {ward === '' ? <CardUses /> : null}
-      {cards.kind === 'failed' ? null : (
-        <NewsPanel state={news} baseOf={() => base}>
+      {cards.kind === 'failed' && !hasChanges ? (
+        advice
+      ) : (
+        <NewsPanel state={news} baseOf={() => base} advice={advice}>
           <Link to={`${base}/accesses`}>{t('news.accesses')}</Link>
         </NewsPanel>
       )}
+      {ward === '' ? <Dependants /> : null}
       {children}
+      {ward === '' ? <CardUses /> : null}
       <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient={ward} />} />
-      {ward === '' ? (
-        <>
-          <FirstSteps hasNoReadings={hasNoReadings} hasProposal={view.assignments > 0} />
-          <Dependants />
-        </>
-      ) : null}
+      {ward === '' ? <FirstSteps hasNoReadings={hasNoReadings} hasProposal={view.assignments > 0} /> : null}
       {/* Report a failure to open the record only once. */}
       <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
           <div class="grid home-cards">
             <div class="stack">
-              <HomeMeasurements base={base} latest={measurements} />
+              <Lists sections={sections} gap={gap} base={base} />
             </div>
             <div class="stack">
               {gap === 'coming' ? null : (
@@ -78,18 +84,65 @@ export function HomeCards({ ward, view, reloadAlerts, children }: CardsProps) {
                   isComplete={gap === null}
                 />
               )}
-              <KeyInformationSections
-                sections={sections.filter(
-                  ({ section }) => section === 'allergies' || section.startsWith('drugs'),
-                )}
-                gap={gap}
-                base={base}
-              />
+              <FoldedOnPhone
+                title={
+                  latest.kind === 'ready'
+                    ? valuesTitle([...latest.value.vitals, ...latest.value.results])
+                    : undefined
+                }
+              >
+                <HomeMeasurements base={base} latest={measurements} />
+              </FoldedOnPhone>
             </div>
           </div>
         )}
       </CallResult>
+      <AlertPanels state={alerts} patient={ward} only="rest" />
     </>
+  );
+}
+
+/** The medicines, and then the allergies. */
+function Lists({
+  sections,
+  gap,
+  base,
+}: Pick<KeyInformationView, 'sections'> & { gap: MissingReason | null; base: string }) {
+  const ended = sections.filter(({ section }) => section === 'drugs-ended');
+  const medicines = sections.filter((one) => one.section.startsWith('drugs') && !ended.includes(one));
+  const allergies = sections.filter(({ section }) => section === 'allergies');
+  return (
+    <>
+      <KeyInformationSections sections={medicines} gap={gap} base={base} />
+      {ended.length === 0 ? null : (
+        <FoldedOnPhone title={formatPhrase({ word: 'section.drugs-ended' })}>
+          <KeyInformationSections sections={ended} base={base} />
+        </FoldedOnPhone>
+      )}
+      <KeyInformationSections sections={allergies} gap={gap} base={base} />
+    </>
+  );
+}
+
+function valuesTitle(values: readonly { flags: readonly ResultFlag[] }[]): string {
+  const title = t('patient.home.values');
+  const number = values.filter(({ flags }) => flags.length > 0).length;
+  return number === 0 ? title : t('patient.home.values.flagged', { title, number });
+}
+
+/** Cards that a narrow screen shows only on request, unless they have no `title`. Wide screens and print always show them. */
+function FoldedOnPhone({ title, children }: { title: string | undefined; children: ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div class="home-fold">
+      {title === undefined ? null : (
+        <button type="button" class="panel" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {title}
+          <Icon name="next" />
+        </button>
+      )}
+      {children}
+    </div>
   );
 }
 
@@ -133,9 +186,16 @@ function Dependants() {
   const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
   return wards.length === 0 ? null : (
     <>
-      {wards.map(({ patient, patientName }) => (
-        <CardUses key={patient} ward={patient} name={personNameText(patientName, patient)} />
-      ))}
+      {wards.map(({ patient, patientName, hasKeys }) => {
+        const name = personNameText(patientName, patient);
+        return (
+          <Fragment key={patient}>
+            {hasKeys ? <WardChanges patient={patient} name={name} /> : null}
+            {hasKeys ? <ProfileTasks ward={patient} name={name} /> : null}
+            <CardUses ward={patient} name={name} />
+          </Fragment>
+        );
+      })}
       <Panel title={t('ties.guardian.wards')} icon="people">
         <List>
           {wards.map(({ patient, patientName, hasKeys }) => (
@@ -150,4 +210,11 @@ function Dependants() {
       </Panel>
     </>
   );
+}
+
+/** A ward's changes on the guardian's own home page. Renders nothing while there are none. */
+function WardChanges({ patient, name }: { patient: string; name: string }) {
+  const news = useCall('news.list', { patient });
+  if (news.kind === 'loading' || (news.kind === 'ready' && news.value.charts.length === 0)) return null;
+  return <NewsPanel state={news} baseOf={patientBase} name={name} />;
 }

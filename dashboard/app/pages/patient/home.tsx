@@ -82,12 +82,11 @@ function Home({ ward, title, children }: { ward: string; title: string; children
                 </p>
               </Notice>
             )}
-            <ProfileTasks
-              ward={ward}
-              known={{ '/requests': view.requests, '/doctors': view.assignments, '/emergency': 0 }}
-            />
-            <LazyCards ward={ward} view={view} reloadAlerts={alerts.reload}>
-              <AlertPanels state={alerts} patient={ward} only="rest" />
+            <LazyCards ward={ward} view={view} alerts={alerts}>
+              <ProfileTasks
+                ward={ward}
+                known={{ '/requests': view.requests, '/doctors': view.assignments, '/emergency': 0 }}
+              />
             </LazyCards>
             <ProofStatus {...view.proof} />
           </>
@@ -105,6 +104,12 @@ function LazyCards(props: CardsProps) {
     [],
   );
   if (module === undefined) return <Loading step={undefined} />;
-  if (module === 'failed') return <Notice tone="halt" text={t('patient.home.failed')} />;
+  if (module === 'failed')
+    return (
+      <>
+        <Notice tone="halt" text={t('patient.home.failed')} />
+        {props.children}
+      </>
+    );
   return <module.HomeCards {...props} />;
 }

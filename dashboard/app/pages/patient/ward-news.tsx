@@ -3,13 +3,9 @@ import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { ProfileTasks } from './profile-tasks.tsx';
 import { LoadFailure } from '../common/load-failure.tsx';
 
-/**
- * Shows a guardian the urgent values and pending tasks of each ward. The urgent values are also sent by
- * e-mail.
- */
+/** Shows a guardian the urgent values of each ward. They are also sent by e-mail. */
 export function WardNews() {
   const state = useCall('patient.listGuardians', undefined);
   if (state.kind === 'failed') return <LoadFailure of={state} />;
@@ -17,7 +13,7 @@ export function WardNews() {
   return (
     <>
       {wards.map(({ patient, patientName, hasKeys }) => {
-        const View = hasKeys ? OpenWard : LockedWard;
+        const View = hasKeys ? PatientAlerts : LockedWard;
         return <View key={patient} patient={patient} name={personNameText(patientName, patient)} />;
       })}
     </>
@@ -27,15 +23,6 @@ export function WardNews() {
 interface Ward {
   patient: string;
   name: string;
-}
-
-function OpenWard({ patient, name }: Ward) {
-  return (
-    <>
-      <PatientAlerts patient={patient} name={name} />
-      <ProfileTasks ward={patient} name={name} />
-    </>
-  );
 }
 
 function LockedWard({ patient, name }: Ward) {

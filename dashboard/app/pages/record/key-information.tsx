@@ -25,6 +25,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
+import { MedicineDose, MedicineName } from './medicine-line.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
@@ -228,12 +229,7 @@ function Section({
               class={line.isItem && i >= shown ? 'print-only' : undefined}
             >
               {line.kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
-              <Line
-                line={line}
-                isMedicine={section.startsWith('drugs')}
-                {...context}
-                scope={isReadOnly ? undefined : scope}
-              />
+              <Line line={line} section={section} {...context} scope={isReadOnly ? undefined : scope} />
             </li>
           ))}
         </ul>
@@ -254,22 +250,21 @@ function lineKey(lines: KeyInformationSectionView['lines'], at: number): string 
 }
 
 /** One entry, with its author and the actions available to the reader. */
-function Line(
-  props: LineContext & { line: KeyInformationSectionView['lines'][number]; isMedicine: boolean },
-) {
-  const { line, base, scope, names, withheld = [], isMedicine } = props;
+function Line(props: LineContext & { line: KeyInformationSectionView['lines'][number]; section: string }) {
+  const { line, base, scope, names, withheld = [], section } = props;
   const { kind, text, head, record, isItem, entryKind, isCorrection, merged = [record] } = line;
+  const isTaken = section === 'drugs' && !isCorrection;
   const keptOut = merged.filter((id) => withheld.includes(id)).length;
   const authors = line.authors?.map((one) => ({ ...one, name: names?.[one.writer] ?? '' })) ?? [];
   return (
     <>
       {record === '' || base === undefined ? (
         <span class={isItem ? undefined : 'sentence'}>
-          <LineText {...line} />
+          <LineText {...line} isTaken={isTaken} />
         </span>
       ) : (
         <a href={`${base}/records/${record}`}>
-          <LineText {...line} />
+          <LineText {...line} isTaken={isTaken} />
         </a>
       )}
       {authors.length === 0 ? null : (
@@ -287,7 +282,7 @@ function Line(
                 <CorrectionAnswers
                   {...{ scope, record }}
                   text={formatPhrase(text)}
-                  medicine={isMedicine ? formatPhrase(head ?? text) : undefined}
+                  medicine={section.startsWith('drugs') ? formatPhrase(head ?? text) : undefined}
                 />
               )}
             </span>
@@ -298,19 +293,20 @@ function Line(
   );
 }
 
-/** Emphasises the name. A medicine has its dose on the next line, because its name often has an amount too. */
-function LineText(line: Pick<KeyInformationSectionView['lines'][number], 'text' | 'head' | 'medicine'>) {
+/** Emphasises the name, or the dose of a medicine that is being taken. */
+function LineText(
+  line: Pick<KeyInformationSectionView['lines'][number], 'text' | 'head' | 'medicine'> & { isTaken: boolean },
+) {
   const [text, head] = [formatPhrase(line.text), formatPhrase(line.head ?? '')];
-  if (line.medicine !== undefined) {
-    const { dose, details, warning } = line.medicine;
+  if (line.medicine !== undefined)
     return (
       <span class="medicine">
-        <span class="medicine-name">{head}</span> <span class="medicine-dose">{formatPhrase(dose)}</span>{' '}
-        <span class="medicine-warning sentence">{formatPhrase(warning)}</span>{' '}
-        <span class="medicine-details sentence">{formatPhrase(details)}</span>
+        <MedicineName line={line.medicine} isTaken={line.isTaken}>
+          {head}
+        </MedicineName>{' '}
+        <MedicineDose line={line.medicine} isTaken={line.isTaken} />
       </span>
     );
-  }
   // Search for the name, because an Arabic line begins with a direction mark.
   const start = text.indexOf(head);
   if (head === '' || start === -1) return <>{text}</>;

@@ -4,6 +4,7 @@ import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { MedicineDose, MedicineName } from './medicine-line.tsx';
 import { InlineText } from './text-lines.tsx';
 
 /** Maximum characters of a letter shown in a list. The letter's own page shows the full text. */
@@ -25,8 +26,10 @@ export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: 
   );
 }
 
-/** The resource's value, struck through if it is void. `isExcerpt` shortens a letter. */
+/** The resource's value, struck through if it is void. `isExcerpt` shortens a letter, and gives a medicine its line. */
 export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
+  if (read.medicine && isExcerpt)
+    return <MedicineDose line={read.medicine} isTaken={read.medicine.isTaken} />;
   const whole = resourceValueText(read);
   const isCut = isExcerpt && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
   const text = isCut ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
@@ -41,8 +44,14 @@ export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =
 
 /** The resource's title, struck through if it is void. */
 export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
-  const { type, struck } = read;
+  const { type, struck, medicine } = read;
   const text = resourceTitleText(read) || type || t('clinical.untitled');
+  if (medicine)
+    return (
+      <MedicineName line={medicine} isTaken={medicine.isTaken}>
+        {text}
+      </MedicineName>
+    );
   return struck === null ? <>{text}</> : <s>{text}</s>;
 }
 

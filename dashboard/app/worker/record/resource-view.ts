@@ -12,6 +12,7 @@ import {
   changeOf,
   displayResource,
   isOpenMedication,
+  medicineVersionOf,
   type LineAuthor,
   type ResourceDisplay,
   headPhrase,
@@ -27,6 +28,7 @@ import {
   type RecordContext,
   type Resource,
   type ResultFlag,
+  type MedicineVersion,
   type UncheckedReason,
 } from '#client/clinical';
 import { equalBytes, toHex } from '#crypto';
@@ -70,6 +72,8 @@ export interface ResourceDisplayView {
   /** The author according to the ledger. */
   author?: LineAuthor;
   entryKind?: EntryKind;
+  /** Set for a medicine that has not ended. Lists show it instead of `value`. */
+  medicine?: MedicineVersion;
   /** Set if a merge that was undone copied it. */
   mayBeOtherPatient?: true;
   /** For the patient's or a guardian's correction: the hex id of the clinician's entry. */
@@ -126,12 +130,14 @@ export function resourceDisplayView(
     displayContext.correctionsOf(resource)[0],
   ].map((other) => authorshipOf(other)?.record);
   const entryKind = isVoid || corrects ? undefined : openEntryKind(resource, display, displayContext);
+  const medicine = entryKind && medicineVersionOf(resource, displayContext);
   // A patient's "entered in error" correction of a clinician's entry is itself a valid statement, so it must
   // not be struck out.
   const isStruck = isVoid && corrects === undefined;
   return {
     ...(author && { author: { kind: author.kind, writer: author.writer, isImported: author.isImported } }),
     ...(entryKind && { entryKind }),
+    ...(medicine && { medicine }),
     ...(mayBeOtherPatient(resource) && { mayBeOtherPatient: true }),
     ...(corrects && { corrects }),
     ...(correction && { correction }),

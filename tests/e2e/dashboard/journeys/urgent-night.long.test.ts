@@ -124,7 +124,8 @@ describe('an urgent pulse reading at night', () => {
     const acknowledge = coverPage.getByRole('button', { name: uiText('urgent.banner.this') });
     await activate(acknowledge);
     await acknowledge.waitFor({ state: 'detached' });
-    await patientPage.getByText(/Seen by .*Bob Whitfield/).waitFor();
+    await patientPage.getByText(/acknowledged by .*Bob Whitfield/).waitFor();
+    await patientPage.getByText(uiText('urgent.patient.seen.advice')).waitFor();
   });
 
   it('an open page shows the next urgent value without a reload', async () => {

@@ -1,0 +1,28 @@
+/** The order of a chart's changes, and which of them are folded away. */
+import { isClinicianKind } from '#client/clinical';
+import type { NewsRow } from '../../worker/news.ts';
+
+const ROWS_SHOWN = 6;
+const NOTES_SHOWN = 3;
+/** Other changes that are shown below instructions. */
+const OTHERS_SHOWN = 2;
+
+export interface ArrangedNews {
+  /** The clinicians' medicines, all of them, and then their newest notes. */
+  instructions: NewsRow[];
+  others: NewsRow[];
+  folded: NewsRow[];
+}
+
+/** @param rows newest first */
+export function arrangeNews(rows: readonly NewsRow[], isForPatient: boolean): ArrangedNews {
+  const given = (kind: NewsRow['kind']): NewsRow[] =>
+    rows.filter((row) => isForPatient && row.kind === kind && isByClinician(row));
+  const instructions = [...given('medicine'), ...given('note').slice(0, NOTES_SHOWN)];
+  const rest = rows.filter((row) => !instructions.includes(row));
+  const count = instructions.length === 0 ? ROWS_SHOWN : OTHERS_SHOWN;
+  return { instructions, others: rest.slice(0, count), folded: rest.slice(count) };
+}
+
+const isByClinician = ({ author, action }: NewsRow): boolean =>
+  isClinicianKind(author.kind) && action !== 'imported';
