@@ -90,7 +90,7 @@ export async function findLeftOut(
     for (const hit of hits) if (!trimmed.has(idOf(hit))) inside.add(entryIdOf(hit));
   }
 
-  const display = keyContext(patient, reading, nowMs);
+  const display = { ...keyContext(patient, reading, nowMs), calendar: 'everywhere' } as const;
   const hits = new Map(reading.records.map((record) => [parseRecordResource(record), record.hit]));
   const isKeptOut = (resource: Resource): boolean => {
     const id = hits.get(resource)?.recordId;
