@@ -7,7 +7,7 @@ const NOTES_SHOWN = 3;
 /** Other changes that are shown below instructions. */
 const OTHERS_SHOWN = 2;
 
-export interface ArrangedNews {
+interface ArrangedNews {
   /** The clinicians' medicines, all of them, and then their newest notes. */
   instructions: NewsRow[];
   others: NewsRow[];
