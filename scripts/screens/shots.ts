@@ -70,7 +70,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     emergency: '/doctor/emergency',
     cover: '/doctor/cover',
   }),
-  ...screenshotsAs('bob-whitfield', 'doctor', {
+  ...screenshotsAs('noor-jansen', 'doctor', {
     shared: '/doctor/patients',
     share: { path: '/doctor/patients', follow: '/doctor/shared/' },
   }),

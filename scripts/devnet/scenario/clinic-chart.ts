@@ -16,6 +16,7 @@ import {
   type Authored,
 } from '#client/clinical';
 import { FHIR_FIXTURES } from '../entry-points.ts';
+import { lastAppointment } from './clinic-documents.ts';
 import { clinicIdentifier, type ClinicPerson } from './clinic-people.ts';
 import {
   CHART_PROFILES,
@@ -121,6 +122,7 @@ function* authored(
       criticality,
       code: { coding: [{ system: SNOMED, code, display }], text: display },
       patient: subject,
+      recordedDate: lastAppointment(init.endMs),
       reaction: [{ manifestation: [{ text: manifestation }] }],
     };
   }

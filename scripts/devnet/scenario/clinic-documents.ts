@@ -7,6 +7,10 @@ import { seededDraws } from './seeded-random.ts';
 import { CHART_PROFILES } from './clinic-profiles.ts';
 import { resourceRecord, type UploadRecord } from '#client/sdk';
 
+/** The time of the appointment at which the documents were written and the allergies were reviewed. */
+export const lastAppointment = (endMs: number): string =>
+  new Date(endMs - 5 * DAY_MS + 10 * HOUR_MS).toISOString();
+
 /** Generates a doctor's letter (PDF) or an ECG strip (PNG), as a DocumentReference and a Binary. */
 export function generateDocuments(init: {
   patient: string;
@@ -16,7 +20,7 @@ export function generateDocuments(init: {
   plan: { seed: string; endMs: number };
 }): UploadRecord[] {
   const { patient, kind, person, plan } = init;
-  const date = new Date(plan.endMs - 5 * DAY_MS + 10 * HOUR_MS).toISOString();
+  const date = lastAppointment(plan.endMs);
   const file =
     kind === 'ecg'
       ? { contentType: 'image/png', title: 'ECG strip, lead II', bytes: ecgPng(`${plan.seed}/${patient}`) }

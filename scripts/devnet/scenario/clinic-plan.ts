@@ -206,7 +206,7 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       name: 'second-opinion',
       patient: 'ove-lindqvist',
       issuer: 'alice-berg',
-      delegate: 'bob-whitfield',
+      delegate: 'noor-jansen',
       categories: ['vital-signs'],
       months: [...months],
       message: 'Second opinion on the heart rate: please share last month’s vital signs.',

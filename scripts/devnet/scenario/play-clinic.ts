@@ -1,5 +1,5 @@
 import { DAY_MS } from '#base';
-import { deviceAnswer } from '#client/sdk';
+import { deviceAnswer, deviceMonths } from '#client/sdk';
 import type { CliIo } from '#cli';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';
@@ -18,6 +18,8 @@ import { playTeams } from './play-teams.ts';
 import { approvalsNeeded } from '#consensus/ledger';
 
 const GUARDIANSHIP_MS = 365 * DAY_MS;
+/** Long enough that no patient is asked to extend a device while somebody tries the clinic. */
+const DEVICE_MONTHS_AHEAD = 6;
 
 export interface ScenarioContext {
   readonly cast: ScenarioCast;
@@ -205,7 +207,8 @@ async function playWearables({ cast, plan, report, signal }: ScenarioContext, da
       const patient = cast.id(account);
       const client = cast.client(account);
       const answer = deviceAnswer(client.backend, { chainId: client.chainId, patient }, device.keys);
-      const enrolled = { ...answer, categories: ['vital-signs'], months: plan.months };
+      const months = [...new Set([...plan.months, ...deviceMonths(plan.endMs, DEVICE_MONTHS_AHEAD)])];
+      const enrolled = { ...answer, categories: ['vital-signs'], months };
       await client.care.enrolDevice(enrolled, { signal });
       const records = wearableMonth({ ...plan, startMs, device: name, patient, writer: device.keys.id });
       await device.client().records.upload({ patient, records }, { signal });

@@ -29,7 +29,7 @@ const GUARDIAN = 'grace-okafor';
 const WARD = 'carlos-ferreira';
 const DOCTOR = 'alice-berg';
 /** A doctor who has received a share. */
-const DELEGATE = 'bob-whitfield';
+const DELEGATE = 'noor-jansen';
 const ADMINISTRATOR = 'north-admin-1';
 /** An administrator whose institution has a care team. */
 const TEAM_ADMINISTRATOR = 'south-admin-1';
