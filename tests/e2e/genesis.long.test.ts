@@ -241,7 +241,7 @@ it(
     // No other institution's administrator has signed in yet.
     await office.getByRole('link', { name: uiText('administrator.decide.unasked') }).waitFor();
     await press(office, uiText('administrator.decide.submit'));
-    await office.locator('details.commit-line').waitFor();
+    await office.locator('main .notice[data-tone=good]').waitFor();
     await waitForApproval(patient, 'patient');
     await browser.close();
     passed += 1;

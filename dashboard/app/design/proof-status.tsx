@@ -60,44 +60,11 @@ export function ProofStatus({ gap, height, signers, total }: Proof) {
   );
 }
 
-/** Shows that a change is being saved, and then keeps the details of its commit one click away. */
-export function CommitStatus({
-  isSaved,
-  height,
-  stored,
-  total,
-}: {
-  isSaved?: boolean;
-  height?: number | undefined;
-  /** Null if the record already existed, in which case its replicas were not counted. */
-  stored?: number | null | undefined;
-  total?: number;
-}) {
-  if (height === undefined)
-    return (
-      <p class="commit-line">
-        {isSaved === false ? null : `${t('design.commit.saved')} `}
-        {t('design.commit.waiting')}
-      </p>
-    );
-  return (
-    <details class="commit-line">
-      <summary>{t('design.proof')}</summary>
-      <p>{t('design.commit.details')}</p>
-      {stored == null || total === undefined ? null : <p>{t('design.commit.stored', { stored, total })}</p>}
-    </details>
-  );
-}
-
 /** Confirms that `what` was committed; renders nothing until then. Screen readers announce it. */
 export function CommitNotice({ height, what }: { height: number | undefined; what?: string }) {
   return (
     <div role="status">
-      {height === undefined ? null : (
-        <Notice tone="good" title={what ?? t('design.commit.agreed')}>
-          <CommitStatus isSaved={false} height={height} />
-        </Notice>
-      )}
+      {height === undefined ? null : <Notice tone="good" title={what ?? t('design.commit.agreed')} />}
     </div>
   );
 }

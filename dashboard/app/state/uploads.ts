@@ -33,8 +33,6 @@ export interface DocumentUpload {
   readonly step?: ProgressStep | undefined;
   readonly error?: CallError | undefined;
   readonly written?: UploadResult | undefined;
-  /** The block in which the erasure of its stored parts was committed. */
-  readonly erasedHeight?: number | undefined;
 }
 
 /** The number of bytes uploaded between progress saves. */
@@ -189,7 +187,7 @@ export async function discardUpload(id: string): Promise<void> {
   await rememberUpload(id, undefined);
   // If nothing was stored, just remove it from the list.
   if (height === null) uploads.value = uploads.value.filter((each) => each.id !== id);
-  else change(id, { state: 'discarded', erasedHeight: height });
+  else change(id, { state: 'discarded' });
 }
 
 let person: string | undefined;

@@ -79,7 +79,7 @@ describe('the patient’s home', () => {
     const dialog = page.getByRole('dialog');
     await dialog.getByText(uiText('patient.doctors.accept.does')).waitFor();
     await dialog.getByRole('button', { name: uiText('patient.doctors.accept') }).click();
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     expect((await all.alice.care.patients(all.alice.keys.id))[0]).toMatchObject({
       status: 'active',
       hasKeys: true,
@@ -107,8 +107,6 @@ describe('adding records', () => {
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82,5');
     await button(uiText('patient.reading.add')).click();
     await page.getByText(uiText('patient.reading.added')).waitFor();
-    expect(await page.locator('.commit-line').textContent()).toMatch(/agreed on this change/);
-    expect(await page.locator('.commit-line').textContent()).toMatch(/Stored at [234] of 4 institutions/);
     await page.getByRole('link', { name: uiText('patient.reading.see') }).click();
     await heading('Blood pressure').waitFor();
     await page.locator('.plot-canvas canvas').first().waitFor();
@@ -245,7 +243,7 @@ describe('sharing', () => {
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.matches('dialog h2'))).toBe(true);
     await dialog.getByRole('button', { name: uiText('sharing.revoke') }).click();
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await page.getByText(uiText('access.shares.none')).waitFor();
     await page
       .getByText(/^Stopped$/)

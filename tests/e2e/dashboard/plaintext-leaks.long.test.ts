@@ -120,7 +120,7 @@ describe('entering secret text in the browser', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.doctors.accept') })
       .click();
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await navigateInApp(page, '/patient/records?form=reading');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82');

@@ -75,7 +75,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
         await hear(uiText('administrator.decide.namesake'));
         await press(uiText('administrator.decide.submit'));
       }
-      await hear(uiText('design.commit.details'));
+      await hear(uiText('administrator.decided.approved.text'));
     }
     await navigateAndWait(desk, second.replace('approvals', 'people'));
     await desk.getByText(uiText('administrator.person.unfindable')).waitFor();
@@ -138,6 +138,6 @@ async function recover(fixture: ClinicFixture): Promise<void> {
   await office.menu(uiText('administrator.people.menu'), uiText('administrator.recovery.menu'));
   await office.attach(uiText('administrator.recovery.file'), await file.path());
   await office.press(uiText('administrator.recovery.submit'));
-  await office.hear(uiText('design.commit.details'));
+  await office.hear(uiText('design.commit.agreed'));
   await desk.getByRole('rowheader', { name: 'MCCULLOUGH, Luna' }).waitFor();
 }

@@ -22,7 +22,7 @@ function administratorWorkflow(): void {
       await hear(uiText('administrator.decide.choice.missing'));
       await choose(uiText('administrator.decide.approve'));
       await press(uiText('administrator.decide.submit'));
-      await hear(uiText('design.commit.details'));
+      await hear(uiText('administrator.decided.approved.text'));
       await follow(uiText('administrator.slip.make'));
       const slip = page.getByRole('region', { name: uiText('administrator.slip.title') });
       await slip.waitFor();
@@ -249,7 +249,7 @@ function studyWorkflow(): void {
     await navigateAndWait(patient, '/patient/sharing');
     await ove.press(/^Withdraw: .*Iqbal/i);
     await ove.press(uiText('study.withdraw'));
-    await patient.locator('details.commit-line').waitFor();
+    await patient.locator('main .notice[data-tone=good]').waitFor();
 
     await navigateAndWait(researcher, '/researcher/studies/BP-2027-1');
     expect(await researcher.getByRole('table').innerText()).toContain(uiText('researcher.status.withdrawn'));

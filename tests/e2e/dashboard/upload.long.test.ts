@@ -86,7 +86,6 @@ describe('a document of 40 MB in the browser', () => {
       { timeoutMs: WAIT_MS },
     );
     expect(done).toBe(true);
-    expect(await page.locator('.commit-line').textContent()).toMatch(/Stored at [234] of 4 institutions/);
     // 43 file blocks plus headers, lists and a manifest: the 16 blocks of the committed part were not sent
     // again.
     expect(fixture.blocksAt() - blocks).toBeLessThan(43);

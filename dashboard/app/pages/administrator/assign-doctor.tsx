@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitStatus,
   EmptyState,
   ErrorMessage,
   fieldErrorIf,
@@ -110,9 +109,7 @@ function Choice({
     <Form onSubmit={submit} problems={problems}>
       {height === undefined ? null : (
         <FocusOnMount key={height}>
-          <Notice tone="good" {...titleAndText('administrator.assign.done')}>
-            <CommitStatus height={height} />
-          </Notice>
+          <Notice tone="good" {...titleAndText('administrator.assign.done')} />
         </FocusOnMount>
       )}
       {finder('doctor', ({ id }) => setDoctor(id))}

@@ -1,7 +1,6 @@
 import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
-  CommitStatus,
   ErrorMessage,
   fieldErrorIf,
   FocusOnMount,
@@ -81,7 +80,7 @@ function Decision({
   decided: Decided & { choice: Choice };
   role: string;
 }) {
-  const { choice, remaining, height } = decided;
+  const { choice, remaining } = decided;
   const key =
     choice === 'refuse' ? ('refused' as const) : remaining > 0 ? ('half' as const) : ('approved' as const);
   return (
@@ -90,7 +89,6 @@ function Decision({
       title={t(`administrator.decided.${key}`, { count: remaining })}
     >
       <p>{t(`administrator.decided.${key}.text`)}</p>
-      <CommitStatus height={height} />
       {key === 'approved' ? (
         <div class="actions">
           <Link kind="secondary" to={`/administrator/people/${id}/slip`}>

@@ -2,7 +2,6 @@ import '../common/common.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitStatus,
   ErrorMessage,
   FocusOnMount,
   Link,
@@ -34,7 +33,7 @@ export function MovePage({ id }: { id: string }) {
         <MoveRequestPanel id={id} onReceived={setHeight} />
       ) : (
         <FocusOnMount>
-          <Received id={id} height={height} />
+          <Received id={id} />
         </FocusOnMount>
       )}
       <p>
@@ -44,10 +43,9 @@ export function MovePage({ id }: { id: string }) {
   );
 }
 
-function Received({ id, height }: { id: string; height: number }) {
+function Received({ id }: { id: string }) {
   return (
     <Notice tone="good" title={t('administrator.move.done')}>
-      <CommitStatus height={height} />
       <div class="actions">
         <Link kind="secondary" to={`/administrator/people/${id}`}>
           {t('administrator.move.done.person')}

@@ -14,7 +14,6 @@ import {
 import {
   Button,
   CheckboxesField,
-  CommitStatus,
   fieldErrorIf,
   Notice,
   RadiosField,
@@ -133,10 +132,9 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
         settling,
         saturationScale: typed['scale'] === '2' ? (2 as const) : (1 as const),
       })}
-      onSent={({ height }) =>
+      onSent={() =>
         onSaved(
           <Notice tone="good" title={t('urgent.limits.saved')}>
-            <CommitStatus height={height} />
             <UnreachedNotice patient={patient} />
           </Notice>,
         )

@@ -1,13 +1,5 @@
 import { useState } from 'preact/hooks';
-import {
-  CommitStatus,
-  EmptyState,
-  FocusOnMount,
-  Link,
-  Literal,
-  Notice,
-  PageLayout,
-} from '../../design/index.ts';
+import { EmptyState, FocusOnMount, Link, Literal, Notice, PageLayout } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -79,7 +71,7 @@ function DelegateForm({ recipients, named }: FormProps & { named: { id: string; 
   const share = async (input: ShareInput, recipientName: string): Promise<boolean> => {
     const result = await delegate.run({ ...input, patient });
     const name = personNameText(recipientName, input.delegate);
-    if (result !== undefined) setDone({ ...result, patient, name });
+    if (result !== undefined) setDone({ patient, name });
     return result !== undefined;
   };
   return (
@@ -100,17 +92,15 @@ function DelegateForm({ recipients, named }: FormProps & { named: { id: string; 
 }
 
 interface SharedProps {
-  height: number;
   patient: string;
   /** The recipient's name. */
   name: string;
 }
 
-function Shared({ height, patient, name }: SharedProps) {
+function Shared({ patient, name }: SharedProps) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={t('doctor.delegate.done')} text={t('doctor.delegate.done.text', { name })}>
-        <CommitStatus height={height} />
         <div class="actions">
           <Link to={`/doctor/patients/${patient}`} kind="primary">
             {t('entry.back')}

@@ -5,7 +5,6 @@ import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
   CommitNotice,
-  CommitStatus,
   FocusOnMount,
   Literal,
   Loading,
@@ -86,7 +85,6 @@ export function Page() {
     >
       {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
-          <CommitStatus height={height} />
           <p>{t('doctor.emergency.done.text')}</p>
         </Notice>
       )}

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitStatus,
   EmptyState,
   fieldErrorIf,
   Link,
@@ -31,7 +30,6 @@ export function Page() {
     return (
       <PageLayout title={t('doctor.request.title')}>
         <Notice tone="good" title={t('doctor.request.done')}>
-          <CommitStatus height={height} />
           <p>
             <Link to="/doctor/requests">{t('doctor.requests.title')}</Link>
           </p>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { CommitStatus, Notice } from '../../design/index.ts';
+import { Notice } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { FormResult } from '../../worker/record/write-records.ts';
@@ -20,7 +20,6 @@ export function SavedNotice(props: {
   return (
     <>
       <Notice tone="good" title={title}>
-        <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
         {props.children}
       </Notice>
       {summaryOf === undefined || summaryOf.grant ? null : (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { CommitStatus, EmptyState, FocusOnMount, Link, Notice, PageLayout } from '../../design/index.ts';
+import { EmptyState, FocusOnMount, Link, Notice, PageLayout } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
@@ -44,17 +44,16 @@ export function Page({ parameters }: PageProps) {
           }
         </CallResult>
       ) : (
-        <Shared {...done} list={list} patient={patient} />
+        <Shared list={list} patient={patient} />
       )}
     </PageLayout>
   );
 }
 
-function Shared({ height, list, patient }: { patient: string; height: number; list: string }) {
+function Shared({ list, patient }: { patient: string; list: string }) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={textFor(patient, 'patient.share.done')}>
-        <CommitStatus height={height} isSaved={false} />
         <p>
           <Link to={list}>{textFor(patient, 'access.link')}</Link>
         </p>

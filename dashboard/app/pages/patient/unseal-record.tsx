@@ -1,6 +1,6 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Button, CommitStatus, Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
+import { Button, Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -35,7 +35,6 @@ export function Page() {
       <div role="status">
         {isDone ? (
           <Notice tone="good" title={t('sealed.done')}>
-            {height === null ? null : <CommitStatus isSaved={false} height={height} />}
             <Link to="/patient">{t('sealed.home')}</Link>
           </Notice>
         ) : null}

@@ -1,7 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
-  CommitStatus,
   Dialog,
   ErrorMessage,
   fieldErrorIf,
@@ -40,7 +39,7 @@ export function UploadList({ chart: { chartRef, base } }: { chart: ChartLocation
 }
 
 function UploadItem({ upload, base }: { upload: DocumentUpload; base: string }) {
-  const { state, title, step, error, written, erasedHeight } = upload;
+  const { state, title, step, error, written } = upload;
   if (state === 'done' && written !== undefined) {
     return (
       <div role="status">
@@ -49,7 +48,6 @@ function UploadItem({ upload, base }: { upload: DocumentUpload; base: string }) 
             <Literal>{title}</Literal>
           </p>
           {written.text === undefined ? null : <p>{t(`patient.document.text.${written.text}`)}</p>}
-          <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           <Link to={`${base}/records/${written.id}`}>{t('patient.document.open')}</Link>
         </Notice>
       </div>
@@ -62,7 +60,6 @@ function UploadItem({ upload, base }: { upload: DocumentUpload; base: string }) 
           <p>
             <Literal>{title}</Literal>
           </p>
-          <CommitStatus isSaved={false} height={erasedHeight} />
         </Notice>
       </div>
     );

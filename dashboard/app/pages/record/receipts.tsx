@@ -1,4 +1,4 @@
-import { Button, CommitStatus, DownloadButton, Literal, Notice, Time } from '../../design/index.ts';
+import { Button, DownloadButton, Literal, Notice, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OpeningReceipts, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -41,7 +41,7 @@ export function ShareReceipts({ grant }: { grant: string }) {
  * told.
  */
 export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text: string }) {
-  const { count, receipts, liars, refusals, height } = opened;
+  const { count, receipts, liars, refusals } = opened;
   return (
     <Notice tone={count === 0 ? 'wait' : 'plain'} title={t('doctor.opened.title', { count })}>
       <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>
@@ -58,7 +58,6 @@ export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text:
       {receipts.length === 0 ? null : (
         <details class="no-print">
           <summary>{t('doctor.opened.details')}</summary>
-          <CommitStatus isSaved={false} height={height} />
           <div class="actions">
             {receipts.map(({ name, bytes }, i) => (
               <DownloadButton

@@ -4,7 +4,6 @@ import './key-information.css';
 import { authorNamePhrase } from '#client/clinical';
 import { useEffect, useState } from 'preact/hooks';
 import {
-  CommitStatus,
   DownloadButton,
   GapNotice,
   Link,
@@ -312,7 +311,7 @@ function rowsOf(record: RecordView) {
 
 /** Technical details, for operators and for exports to other systems. */
 function Technical({ record }: { record: RecordView }) {
-  const { period, read, mediaType, bytes, height, json, attachments, file } = record;
+  const { period, read, mediaType, bytes, json, attachments, file } = record;
   // The size of the document, not of the resource that refers to it.
   const size = file?.bytes ?? (attachments.reduce((sum, one) => sum + one.bytes.length, 0) || bytes);
   return (
@@ -333,7 +332,6 @@ function Technical({ record }: { record: RecordView }) {
             },
           ]}
         />
-        <CommitStatus isSaved={false} height={height} />
         {json === null ? null : (
           <>
             <p class="soft small">{t('record.source.note')}</p>

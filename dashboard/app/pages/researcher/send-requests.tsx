@@ -1,15 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import {
-  Button,
-  CommitStatus,
-  ErrorMessage,
-  Link,
-  Notice,
-  ProgressBar,
-  Table,
-  Tag,
-} from '../../design/index.ts';
+import { Button, ErrorMessage, Link, Notice, ProgressBar, Table, Tag } from '../../design/index.ts';
 import { lastPerson } from '../../state/session.ts';
 import { trackWrite } from '../../state/unsaved-writes.ts';
 import { call } from '../../worker/rpc/call.ts';
@@ -66,14 +57,12 @@ export function SendRequests(props: {
 }) {
   const { requests, onFinished, onMore } = props;
   const { results, stopped, isRunning, goOn } = useSending(requests, onFinished);
-  const heights = results.filter((result) => typeof result === 'number');
-  const [sent, total] = [heights.length, requests.length];
+  const [sent, total] = [results.filter((result) => typeof result === 'number').length, requests.length];
   return (
     <>
       <div role="status">
         {isRunning ? null : (
           <Notice tone={sent === total ? 'good' : 'wait'} title={t('researcher.ask.done', { sent, total })}>
-            {sent === 0 ? null : <CommitStatus height={heights.at(-1)} />}
             <p>
               {t('researcher.ask.done.text')}{' '}
               <Link to="/researcher/requests">{t('researcher.requests.title')}</Link>

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitStatus,
   DraftNotice,
   fieldErrorIf,
   Form,
@@ -90,11 +89,7 @@ function Fields({ patient, choices, homeTeams, isHomeDoctor, onSaved }: FieldsPr
     form.clear();
     // Leave the chart, because a handover can end this doctor's access to it.
     if (kind === 'home') return navigate('/doctor/patients?handed-over');
-    onSaved(
-      <Notice tone="good" {...titleAndText('team.refer.done')}>
-        <CommitStatus height={done.height} />
-      </Notice>,
-    );
+    onSaved(<Notice tone="good" {...titleAndText('team.refer.done')} />);
   };
   return (
     <Form isCompact onSubmit={submit} problems={problems}>

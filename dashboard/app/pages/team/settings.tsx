@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import {
   CheckboxesField,
-  CommitStatus,
   EmptyState,
   fieldErrorIf,
   FocusOnMount,
@@ -54,7 +53,6 @@ export function Page({ parameters: { team = '' } }: PageProps) {
             ) : (
               <FocusOnMount>
                 <Notice tone="wait" {...titleAndText('team.form.done')}>
-                  <CommitStatus isSaved={false} height={height} />
                   <p>
                     <Link to="/administrator/pending">{t('team.pending.title')}</Link>
                   </p>

@@ -59,7 +59,6 @@ export async function saveAppointment(
     return replaceRecord(chart, before, resource, act);
   }
   return toWriteResult(
-    chart,
     await chartOf(chart).create(appointmentResource(entry, by), { ...chart.options, ...act }),
   );
 }

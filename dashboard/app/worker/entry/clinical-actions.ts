@@ -29,7 +29,7 @@ export async function changeEntry(context: WorkerContext, input: ChangeInput): P
     : action === 'dose'
       ? chart.changeDose(medicine, { ...change, dose }, options)
       : chart[action](seen(), change, options));
-  return toWriteResult(access, written);
+  return toWriteResult(written);
 }
 
 export async function answerCorrection(
@@ -39,7 +39,6 @@ export async function answerCorrection(
   const access = await requireWriteAccess(context, patient);
   const answer = isAccepted ? 'acceptCorrection' : 'rejectCorrection';
   return toWriteResult(
-    access,
     await chartOf(access)[answer](parseHexId(record), { ...access.options, key: submission }),
   );
 }
@@ -51,5 +50,5 @@ export async function confirmMedication(
 ): Promise<WriteResult> {
   const access = await requireWriteAccess(context, patient);
   const written = await chartOf(access).confirmMedication({ seen: seen.map(parseHexId) }, access.options);
-  return toWriteResult(access, written);
+  return toWriteResult(written);
 }

@@ -221,10 +221,7 @@ export async function replaceRecord(
   resource: Resource,
   act: SubmissionKey,
 ): Promise<WriteResult> {
-  return toWriteResult(
-    chart,
-    await chartOf(chart).update(before.hit, resource, { ...chart.options, ...act }),
-  );
+  return toWriteResult(await chartOf(chart).update(before.hit, resource, { ...chart.options, ...act }));
 }
 
 /** Whether the latest entry is still missing from the patient's emergency summary. */

@@ -125,7 +125,6 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
   const seen = input.answers;
   const answers = seen === null ? null : seen ? parseHexId(seen) : undefined;
   return toWriteResult(
-    chart,
     await chart.client.messages.send(
       chartOf(chart),
       { text: input.text, answers, key: input.submission },

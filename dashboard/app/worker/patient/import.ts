@@ -9,7 +9,6 @@ import {
   type UndoneImport,
 } from '#client/sdk';
 import { loadFastGroup } from '../account/worker-backend.ts';
-import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -18,7 +17,6 @@ import { closeLastImport, loadLastImport, openBrowserJournal } from './import-jo
 export interface BrowserImportReport extends ImportReport {
   /** The file's name, which also names its journal. */
   name: string;
-  institutions: number;
 }
 
 export interface ImportPreviewInput extends WriteTarget {
@@ -81,7 +79,7 @@ export async function importFile(
     if (latest === undefined || !(signal.aborted || latest.failure)) throw error;
     return latest;
   });
-  return { ...report, name, institutions: currentInstitutions(client).length };
+  return { ...report, name };
 }
 
 /** Null if there is nothing to undo. */

@@ -2,7 +2,6 @@ import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { canBeInline, discardDocumentFile, type FileProgress } from '#client/sdk';
 import type { TextCoverage } from '#client/clinical';
-import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -70,9 +69,8 @@ export async function uploadDocument(
       // Retry only multipart uploads, because only they can show that they are waiting for the node.
       ...(!canBeInline(file.type, file.size) && { patienceMs: RETRY_TIMEOUT_MS }),
     });
-    const { recordId, height, holders, text } = added;
-    const institutions = added.upload?.institutions ?? currentInstitutions(access.client).length;
-    return { id: toHex(recordId), height, holders, institutions, ...(text && { text }) };
+    const { recordId, height, text } = added;
+    return { id: toHex(recordId), height, ...(text && { text }) };
   } finally {
     signal.removeEventListener('abort', unpause);
     unpause();

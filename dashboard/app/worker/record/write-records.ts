@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import { ClientError, type NewEntry, type UploadedRecord } from '#client/sdk';
 import { forgetWrites } from '../browser-store/unsaved-writes.ts';
-import { currentInstitutions } from '../institutions.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
 
@@ -9,9 +8,6 @@ import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
 export interface WriteResult {
   id: string;
   height: number;
-  /** The number of institutions that signed a storage receipt; null if the record already existed. */
-  holders: number | null;
-  institutions: number;
 }
 
 interface StoredForm extends WriteResult {
@@ -46,18 +42,13 @@ export async function saveOrQueue(
   ]);
   if (result !== undefined && 'pending' in result) return result;
   return {
-    ...toWriteResult(chart, result?.[0]),
+    ...toWriteResult(result?.[0]),
     records: result?.map(({ recordId }) => toHex(recordId)) ?? [],
     news2: result?.find(({ screening }) => screening?.news2)?.screening?.news2,
   };
 }
 
-export function toWriteResult({ client }: ChartAccess, written: UploadedRecord | undefined): WriteResult {
+export function toWriteResult(written: UploadedRecord | undefined): WriteResult {
   if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
-  return {
-    id: toHex(written.recordId),
-    height: written.height,
-    holders: written.holders,
-    institutions: currentInstitutions(client).length,
-  };
+  return { id: toHex(written.recordId), height: written.height };
 }

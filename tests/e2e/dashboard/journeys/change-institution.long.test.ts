@@ -43,7 +43,7 @@ async function ask(page: Page): Promise<void> {
   await press(page, uiText('design.continue'));
   await page.getByText('Only you and the administrators at').waitFor();
   await press(page, uiText('ties.moving.submit'));
-  await page.locator('details.commit-line').waitFor();
+  await page.locator('main .notice[data-tone=good]').waitFor();
   await page.getByRole('heading', { name: uiText('ties.moving.waiting', { name: 'south' }) }).waitFor();
 }
 
@@ -59,7 +59,7 @@ describe("a patient's move to another institution", () => {
     await press(page, uiText('ties.moving.stay'));
     await press(page.getByRole('dialog'), uiText('ties.moving.stay.action'));
     await page.getByRole('button', { name: uiText('ties.moving.begin') }).waitFor();
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await ask(page);
     await page.context().close();
   });
@@ -96,7 +96,7 @@ describe("a patient's move to another institution", () => {
     await press(page, uiText('administrator.move.look'));
     await page.getByText(uiText('administrator.move.clear')).waitFor();
     await activate(receive);
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await activate(page.getByRole('link', { name: uiText('administrator.move.done.person') }));
     await page.getByRole('link', { name: uiText('administrator.assign.title') }).waitFor();
     await page.context().close();

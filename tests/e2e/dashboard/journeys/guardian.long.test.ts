@@ -104,7 +104,7 @@ describe('a guardian', () => {
       'ROTH, Gwen',
     );
     await press(first, uiText('ties.guardian.office.submit'));
-    await first.locator('details.commit-line').waitFor();
+    await first.locator('main .notice[data-tone=good]').waitFor();
     await first.getByRole('cell', { name: uiText('ties.guardian.state.proposed') }).waitFor();
     expect(await first.getByRole('button', { name: 'Confirm: KELLER, Pia' }).count()).toBe(0);
     expect(await axeViolations(first)).toEqual([]);
@@ -113,7 +113,7 @@ describe('a guardian', () => {
     const second = await officeOf(1);
     await press(second, 'Confirm: KELLER, Pia');
     await press(second.getByRole('dialog'), uiText('ties.guardian.office.sign'));
-    await second.locator('details.commit-line').waitFor();
+    await second.locator('main .notice[data-tone=good]').waitFor();
     await second.getByRole('cell', { name: /^Waiting until/ }).waitFor();
     await second.context().close();
   });
@@ -139,7 +139,7 @@ describe('a guardian', () => {
 
     await press(page, `${uiText('alerts.accept-guardian')}: ROTH, Gwen`);
     await press(page.getByRole('dialog'), uiText('alerts.accept-guardian.action'));
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await navigateAndWait(hers, '/patient');
     await navigateAndWait(hers, '/patient/profiles');
     await activate(wards.getByRole('link', { name: uiText('profile.open') }));
@@ -166,7 +166,7 @@ describe('a guardian', () => {
     await navigateAndWait(hers, '/patient/profiles');
     await press(hers, 'Stop being guardian: KELLER, Pia');
     await press(hers.getByRole('dialog'), uiText('ties.guardian.lay-down.action'));
-    await hers.locator('details.commit-line').waitFor();
+    await hers.locator('main .notice[data-tone=good]').waitFor();
     await navigateAndWait(hers, `/patient/wards/${ward}`);
     await hers.getByText(uiText('ties.guardian.ward.not')).waitFor();
     await navigateAndWait(hers, `/patient/wards/${ward}/records?form=reading`);

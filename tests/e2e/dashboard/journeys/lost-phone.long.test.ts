@@ -70,7 +70,7 @@ async function startAt(page: Page, request: { file: string; letters: string }): 
   // The administrator and the patient compare the same fingerprint.
   await page.locator('.summary').getByText(request.letters).waitFor();
   await press(page, uiText('administrator.recovery.submit'));
-  await page.locator('details.commit-line').waitFor();
+  await page.locator('main .notice[data-tone=good]').waitFor();
 }
 
 describe('a lost phone', () => {
@@ -90,7 +90,7 @@ describe('a lost phone', () => {
     await navigateAndWait(page, '/patient/sharing');
     await press(page, 'Accept: Alice Brunner');
     await press(page.getByRole('dialog'), 'Accept');
-    await page.locator('details.commit-line').waitFor();
+    await page.locator('main .notice[data-tone=good]').waitFor();
     await navigateAndWait(page, '/account/recovery');
     await typeInto(
       page.getByLabel(uiText('account.recovery.code')),

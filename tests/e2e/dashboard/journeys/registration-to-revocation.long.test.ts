@@ -73,7 +73,7 @@ describe('from registration to revocation', () => {
     await navigateAndWait(administrator, `/administrator/people/${mariaId}/assign`);
     await tickCheckbox(administrator.getByLabel('Alice Berg'));
     await activate(administrator.getByRole('button', { name: /^Propose/ }));
-    await administrator.locator('details.commit-line').waitFor();
+    await administrator.locator('main .notice[data-tone=good]').waitFor();
     await navigateAndWait(of(alice), `/doctor/patients/${mariaId}`);
     await of(alice).locator('.failure').waitFor();
     expect(await of(alice).locator('main').innerText()).not.toContain('Keller');
@@ -85,7 +85,7 @@ describe('from registration to revocation', () => {
         .getByRole('dialog')
         .getByRole('button', { name: uiText('patient.doctors.accept') }),
     );
-    await of(maria).locator('details.commit-line').waitFor();
+    await of(maria).locator('main .notice[data-tone=good]').waitFor();
   });
 
   it('the patient adds readings, and her doctor finds them by a prefix search and sees the proof explained', async () => {

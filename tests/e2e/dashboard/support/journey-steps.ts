@@ -139,7 +139,7 @@ export async function approveApplication(page: Page, id: string): Promise<void> 
   await tickCheckbox(page.getByLabel(uiText('administrator.decide.approve'), { exact: true }));
   await press(page, uiText('administrator.decide.submit'));
   const [agreed, unasked] = [
-    page.locator('details.commit-line'),
+    page.locator('main .notice[data-tone=good]'),
     page.getByRole('link', { name: uiText('administrator.decide.unasked') }),
   ];
   await agreed.or(unasked).waitFor();

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { UncheckedReason } from '#client/clinical';
-import { CommitStatus, Link, Notice, SummaryList } from '../../../design/index.ts';
+import { Link, Notice, SummaryList } from '../../../design/index.ts';
 import type { BrowserImportReport } from '../../../worker/patient/import.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { numberText } from '../../../i18n/format.ts';
@@ -26,15 +26,7 @@ export function ImportResultNotice({
         title={titleOf(report)}
       >
         {report.failure === undefined ? null : <p>{failureText(report.failure)}</p>}
-        {report.height === null ? null : (
-          <>
-            <CommitStatus
-              height={report.height}
-              {...(report.holders !== null && { stored: report.holders, total: report.institutions })}
-            />
-            <Link to={chartPath}>{t('patient.import.see')}</Link>
-          </>
-        )}
+        {report.height === null ? null : <Link to={chartPath}>{t('patient.import.see')}</Link>}
       </Notice>
       {report.urgent === 0 ? null : (
         <Notice tone="halt" text={t('patient.import.urgent', { count: report.urgent })} />
