@@ -1,5 +1,5 @@
 import { Button, Link, PageLayout } from '../design/index.ts';
-import { currentPath, navigate } from '../router/location.ts';
+import { currentPath, currentQuery, navigate } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -34,7 +34,9 @@ export function SignInRequired() {
   return (
     <PageLayout title={t('shell.sign-in-first.title')}>
       <p>{t('shell.sign-in-first.text')}</p>
-      <Button onClick={() => navigate(`/?next=${encodeURIComponent(currentPath.value)}`)}>
+      <Button
+        onClick={() => navigate(`/?next=${encodeURIComponent(currentPath.value + currentQuery.value)}`)}
+      >
         {t('shell.sign-in')}
       </Button>
     </PageLayout>
