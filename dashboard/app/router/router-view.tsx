@@ -1,12 +1,12 @@
 import { effect, signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ErrorMessage, Loading } from '../design/index.ts';
+import { Loading } from '../design/index.ts';
+import { NotLoaded } from '../pages/common/load-failure.tsx';
 import { NotFound, SignInRequired, WrongRole } from '../shell/fallback-pages.tsx';
 import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { ALERTS_PATH, incompletePaths, lockedUpdates, totalTaskCount } from '../state/tasks.ts';
-import { CallError } from '../worker/rpc/call-error.ts';
 import { language, loadDeferredTexts, loadStaffTexts, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
 import { currentPath } from './location.ts';
@@ -38,7 +38,7 @@ export function RouterView() {
   if (access === 'other-role') return <WrongRole />;
   if (loaded.kind !== 'shown' || loaded.route !== match.route) {
     if (loaded.kind !== 'failed' && connectionState.value !== 'lost') return <Loading />;
-    return <ErrorMessage error={new CallError({ code: 'unreachable', facts: {} })} onRetry={loaded.retry} />;
+    return <NotLoaded onRetry={loaded.retry} />;
   }
   return <loaded.Page key={key} parameters={match.parameters} />;
 }

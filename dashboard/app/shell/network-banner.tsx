@@ -1,10 +1,9 @@
 import { Icon } from '../design/index.ts';
 import { currentPath } from '../router/location.ts';
 import { connectionState, lastEventAtMs, networkStatus } from '../state/network.ts';
-import { failedReloads, liveState } from '../state/live.ts';
+import { failedReloads, liveState, unreachedParts } from '../state/live.ts';
 import { session } from '../state/session.ts';
-import { WORKLIST_PATH } from '../state/tasks.ts';
-import { worklist } from '../state/worklist.ts';
+import { isWorklistStale } from '../state/worklist.ts';
 import { minuteText, timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -46,22 +45,29 @@ function viewAge(): string[] {
 }
 
 function sentences(): string[] {
+  const outage = outageSentences();
+  // The Network page has the outage as its own headline.
+  if (outage.length > 0) return currentPath.value === '/network' ? [] : outage;
+  if (isWorklistStale.value) return [t('shell.network.unchecked'), t('shell.network.unchecked.text')];
+  if (unreachedParts.value.length > 0)
+    return [t('error.unreachable.message'), t('error.unreachable.safe'), t('error.unreachable.action')];
+  if (liveState.value === 'lost' || liveState.value === 'stale')
+    return [t('shell.network.behind'), t(`shell.network.behind.${liveState.value}`)];
+  if (failedReloads.value.length > 0) return [t('shell.network.behind'), t('shell.network.behind.lost')];
+  return [];
+}
+
+function outageSentences(): string[] {
   if (connectionState.value === 'lost') {
-    const headline = t(navigator.onLine ? 'shell.away.title' : 'shell.away.offline');
     const since = lastEventAtMs.value;
     return [
-      headline,
+      t(navigator.onLine ? 'shell.away.title' : 'shell.away.offline'),
       since === 0 ? t('shell.network.lost') : t('shell.network.lost.since', { time: timeText(since) }),
+      ...(isWorklistStale.value ? [t('shell.network.unchecked')] : []),
       t(session.value.kind === 'signed-in' ? 'shell.away.drafts' : 'shell.away.signed-out'),
     ];
   }
   if (networkStatus.value?.condition === 'stopped') return [t('shell.network.stopped'), ...viewAge()];
   if (networkStatus.value?.condition === 'syncing') return [t('shell.network.syncing'), ...viewAge()];
-  // The worklist page shows its own staleness notice.
-  if (worklist.value?.isStale === true && currentPath.value !== WORKLIST_PATH)
-    return [t('shell.network.unchecked'), t('shell.network.unchecked.text')];
-  if (liveState.value === 'lost' || liveState.value === 'stale')
-    return [t('shell.network.behind'), t(`shell.network.behind.${liveState.value}`)];
-  if (failedReloads.value.length > 0) return [t('shell.network.behind'), t('shell.network.behind.lost')];
   return [];
 }

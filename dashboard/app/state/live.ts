@@ -14,6 +14,8 @@ export const changedAtMs = signal<number | undefined>(undefined);
 
 /** The reads on this page whose reload has failed, and that still show an earlier result. */
 export const failedReloads = signal<readonly object[]>([]);
+/** The parts of this page that show nothing, because they could not reach the node. */
+export const unreachedParts = signal<readonly { retry: () => void }[]>([]);
 /** The patient of each share whose chart has been open. */
 export const patientsByGrant = new Map<string, string>();
 

@@ -2,10 +2,19 @@ import { computed, signal } from '@preact/signals';
 import type { AlertView } from '../worker/alerts/alert-view.ts';
 import type { ChartWork, WorklistView } from '../worker/alerts/worklist.ts';
 import { call } from '../worker/rpc/call.ts';
+import { liveState } from './live.ts';
+import { connectionState } from './network.ts';
 import { session } from './session.ts';
 
 /** The signed-in doctor's worklist. `isStale`: the last attempt to refresh it failed. */
 export const worklist = signal<(WorklistView & { isStale?: boolean }) | undefined>(undefined);
+
+/** Whether a clinician could miss a new urgent value, because this page cannot refresh the worklist. */
+export const isWorklistStale = computed(
+  () =>
+    worklist.value !== undefined &&
+    (worklist.value.isStale === true || connectionState.value === 'lost' || liveState.value === 'lost'),
+);
 
 export interface ChartAlert {
   chart: ChartWork;

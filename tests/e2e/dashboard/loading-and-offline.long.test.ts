@@ -370,7 +370,8 @@ describe('when the node is unreachable', () => {
       .getByRole('link', { name: uiText('shell.footer.verify') })
       .first()
       .click();
-    await page.getByText(uiText('error.unreachable.message')).waitFor();
+    await page.getByText(uiText('design.not-loaded')).waitFor();
+    expect(await page.locator('.failure').count()).toBe(0);
     const again = await startTestDashboard({
       services: served.services,
       options: { assets, port: served.port },

@@ -185,10 +185,8 @@ describe('the live view', () => {
     const { page } = await open(urlOf(served));
     await eventually(() => textOf(page, '#headline')).toContain('working');
     await served.dashboard.stop();
-    await eventually(() => textOf(page, '#connection')).toMatch(
-      /We can’t reach your institution\. Reconnecting/,
-    );
-    expect(await textOf(page, '#headline')).toBe('This node isn’t responding');
+    await eventually(() => textOf(page, '#headline')).toBe('This node isn’t responding');
+    expect(await textOf(page, '#connection')).toBe('');
     const again = createDashboard({
       services: served.services,
       backend,
@@ -200,7 +198,6 @@ describe('the live view', () => {
     await again.start();
     closers.push(() => again.stop());
     await eventually(() => textOf(page, '#headline')).toContain('working');
-    await eventually(() => textOf(page, '#connection')).toBe('');
   });
 
   it('explains why no data is available yet', async () => {

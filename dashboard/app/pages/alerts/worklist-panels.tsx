@@ -6,8 +6,14 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { dateText, minuteText, recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { connectionState } from '../../state/network.ts';
-import { alertGroups, chartPath, worklist, type AlertGroup, type ChartAlert } from '../../state/worklist.ts';
+import {
+  alertGroups,
+  chartPath,
+  isWorklistStale,
+  worklist,
+  type AlertGroup,
+  type ChartAlert,
+} from '../../state/worklist.ts';
 import type { ChartWork, HiddenAlert, ListedChart } from '../../worker/alerts/worklist.ts';
 import { patientNameText } from '../common/name-text.ts';
 import { PatientDoctors } from '../doctor/phone-list.tsx';
@@ -25,9 +31,9 @@ const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert
 
 const charts = (): ChartWork[] => worklist.value?.charts ?? [];
 
-/** Patients whose check failed, or whose keys the doctor lacks. */
+/** Patients whose check failed, or whose keys the doctor lacks. The network banner reports a failure for everybody. */
 const unchecked = (): ListedChart[] => [
-  ...charts().filter(({ isIncomplete }) => isIncomplete),
+  ...charts().filter(({ isIncomplete }) => isIncomplete && !isWorklistStale.value),
   ...(worklist.value?.withoutKeys ?? []),
 ];
 
@@ -46,20 +52,17 @@ function Unchecked() {
 
 /** The empty state. It says "None" only if every record was searched and the list is up to date. */
 function Nothing({ text }: { text: string }) {
-  const list = worklist.value;
-  if (list?.isStale === true || connectionState.value === 'lost') return null;
-  return list?.isWhole === true ? <p class="soft">{text}</p> : <Loading />;
+  if (isWorklistStale.value) return <p class="soft">{t('urgent.stale')}</p>;
+  return worklist.value?.isWhole === true ? <p class="soft">{text}</p> : <Loading />;
 }
 
 export function UrgentPanel() {
   const groups = alertGroups.value;
   const hidden = worklist.value?.hidden ?? [];
   const count = groups.length + hidden.length;
-  const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
   return (
     <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
       <Panel title={t('urgent.title')} icon="urgent">
-        {isStale ? <Notice tone="halt" text={t('urgent.stale')} /> : null}
         {count === 0 ? (
           <Nothing text={t(isEverybodyChecked() ? 'urgent.none' : 'urgent.partly-checked')} />
         ) : null}

@@ -3,11 +3,11 @@ import './workspace.css';
 import { signal } from '@preact/signals';
 import type { ComponentChildren, ComponentType } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Button, ErrorMessage, FocusOnMount, Literal, Loading, Notice } from '../../design/index.ts';
+import { Button, FocusOnMount, Literal, Loading, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { connectionState } from '../../state/network.ts';
-import { CallError } from '../../worker/rpc/call-error.ts';
+import { NotLoaded } from '../common/load-failure.tsx';
 import { FormHeading } from '../common/draft-form.tsx';
 import { chartPath, type ChartLocation } from '../record/chart-location.ts';
 import {
@@ -140,7 +140,7 @@ function Content({ chart, open: { form, record, close } }: { chart: ChartLocatio
     );
   if (Form !== undefined) return <Form chart={chart} record={record} onSaved={onSaved} />;
   if (!hasFailed) return <Loading />;
-  return <ErrorMessage error={new CallError({ code: 'unreachable', facts: {} })} onRetry={retry} />;
+  return <NotLoaded onRetry={retry} />;
 }
 
 /** Loads a form's code, and tries again when the connection returns. */
