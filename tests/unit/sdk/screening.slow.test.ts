@@ -106,6 +106,21 @@ describe("a doctor's lists", () => {
     );
   });
 
+  it('results to review are in the order of their dates, whenever they were written', async () => {
+    const { alice, patient, write, toReview } = await ward();
+    const daysAgo = (days: number) => new Date(Date.now() - days * 86_400_000).toISOString();
+    const taken = (days: number) => result('600-7', 'Growth', { effectiveDateTime: daysAgo(days) });
+    const [fifth, first, ninth] = await write([5, 1, 9].map(taken));
+    const [seventh] = await write([taken(7)]);
+    const { results } = await openResultsToReview(fakeWorkerContext(alice, 'doctor'), {
+      patient: toHex(patient),
+      records: await toReview(),
+    });
+    expect(results.map(({ id }) => id)).toEqual(
+      [first, fifth, seventh, ninth].map((one) => toHex(one!.recordId)),
+    );
+  });
+
   it('a value that a correction makes urgent raises an alert, and adding a label later does not raise it again', async () => {
     const { maria, alice, patient, write, alerts } = await ward();
     const [first] = await write([result('2823-3', [4.5, 'mmol/L'])]);

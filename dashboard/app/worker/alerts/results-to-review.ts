@@ -15,7 +15,7 @@ export const RESULTS_SHOWN_MAX = 20;
 const RESULTS_OPENED_MAX = 200;
 
 export interface ResultsToReview {
-  /** Newest first within each share. Ids are hex. */
+  /** Newest first, by the date that each result shows. Ids are hex. */
   results: {
     id: string;
     grant: string | null;
@@ -77,22 +77,31 @@ export async function openResultsToReview(
           read: resourceDisplayView(report, displayContext),
         });
     }
-    for (const record of opened) {
+    const found = opened.flatMap((record) => {
       const resource = parseRecordResource(record);
-      const report = resource && reports.get(parentsOf(resource, displayContext).at(-1));
-      const isBegun = report !== undefined && results.some((one) => one.report === report);
-      if (resource && (results.length < RESULTS_SHOWN_MAX || isBegun))
-        results.push({
-          id: toHex(record.hit.recordId),
-          grant,
-          read: resourceDisplayView(resource, displayContext),
-          isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
-          report,
-        });
+      if (!resource) return [];
+      return {
+        id: toHex(record.hit.recordId),
+        grant,
+        read: resourceDisplayView(resource, displayContext),
+        isCorrected: isReplaced(record.hit) || successors.has(toHex(record.hit.recordId)),
+        report: reports.get(parentsOf(resource, displayContext).at(-1)),
+      };
+    });
+    for (const result of found.toSorted(newestFirst)) {
+      const isBegun = result.report !== undefined && results.some(({ report }) => report === result.report);
+      if (results.length < RESULTS_SHOWN_MAX || isBegun) results.push(result);
     }
   }
-  return { results, settled, left: new Set(records).size - wanted.size - results.length };
+  const left = new Set(records).size - wanted.size - results.length;
+  return { results: results.toSorted(newestFirst), settled, left };
 }
+
+type Result = ResultsToReview['results'][number];
+
+/** An import writes years of results at once, so the time of writing gives no order. Undated results come last. */
+const newestFirst = (a: Result, b: Result): number =>
+  (Date.parse(b.read.written) || 0) - (Date.parse(a.read.written) || 0);
 
 /** Opens the reports and specimens that were written together with these results. */
 async function openReports(chart: ChartAccess, results: readonly Hit[]): Promise<OpenedRecord[]> {
