@@ -8,18 +8,18 @@ import { measureText } from './cohort.tsx';
 
 type Trend = OutputOf<'researcher.exportStudy'>['trends'][number];
 
-/** Plots one measure of the cohort over time, above the number of participants behind each point. */
+/** Plots one measure of the cohort over time. */
 export function CohortPlot({ trends }: { trends: readonly Trend[] }) {
   const [chosen, setChosen] = useState('0');
   const trend = trends[Number(chosen)];
-  const series = useMemo(() => (trend === undefined ? [] : seriesOf(trend)), [trend]);
+  const series = useMemo(() => (trend === undefined ? [] : [seriesOf(trend)]), [trend]);
   if (trend === undefined) return null;
   return (
     <div>
       <SelectField
         name="measure"
         label={t('researcher.plot')}
-        hint={t(`researcher.plot.${trend.interval}`)}
+        hint={`${t(`researcher.plot.${trend.interval}`)} ${participantsText(trend)}`}
         value={chosen}
         onChange={setChosen}
         options={trends.map(({ code, name, unit }, i) => ({
@@ -32,16 +32,20 @@ export function CohortPlot({ trends }: { trends: readonly Trend[] }) {
   );
 }
 
-function seriesOf({ code, name, unit, points }: Trend): PlotSeries[] {
-  const plot = (label: string, shownUnit: string, statistic: 'mean' | 'count'): PlotSeries => ({
+function seriesOf({ code, name, unit, points }: Trend): PlotSeries {
+  const label = measureText(code, name);
+  return {
     label,
-    unit: shownUnit,
+    unit: currentLocale().unit(unit),
     isByDay: true,
     timesMs: points.map(({ timeMs }) => timeMs),
-    lines: [{ label, values: points.map((point) => point[statistic]) }],
-  });
-  return [
-    plot(measureText(code, name), currentLocale().unit(unit), 'mean'),
-    plot(t('researcher.participants'), '', 'count'),
-  ];
+    lines: [{ label, values: points.map(({ mean }) => mean) }],
+  };
+}
+
+/** A mean can jump only because fewer people are behind it, so the reader is told whether their number varies. */
+function participantsText({ points }: Trend): string {
+  const counts = [...new Set(points.map(({ count }) => count))];
+  const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
+  return t(fewest === most ? 'researcher.plot.people' : 'researcher.plot.people.range', { fewest, most });
 }
