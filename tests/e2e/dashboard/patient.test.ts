@@ -282,15 +282,13 @@ describe('who has seen my data', () => {
     const line = page.getByRole('link', {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
     });
-    await line.waitFor();
-    const item = page.getByRole('listitem').filter({ has: line });
-    expect(await item.innerText()).toContain('recorded by the network');
-    const searched = page
-      .getByRole('listitem')
-      .filter({ hasText: uiText('patient.act.access.search', { name: 'Bob Whitfield' }) });
-    expect(await searched.innerText()).toContain(uiText('patient.accesses.certainty.word'));
+    await page.getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield', count: 1 })).click();
+    await page
+      .getByRole('link', { name: uiText('patient.act.access.search', { name: 'Bob Whitfield' }) })
+      .waitFor();
     await line.click();
     await heading(uiText('patient.line.title')).waitFor();
+    await page.getByText(uiText('patient.accesses.certainty.construction'), { exact: true }).waitFor();
     await page.getByText(uiText('patient.line.unknown')).waitFor();
     await page.getByText(uiText('patient.line.proof')).click();
     expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);

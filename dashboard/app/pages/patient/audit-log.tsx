@@ -9,7 +9,6 @@ import {
   Panel,
   ProofStatus,
   Chips,
-  Tag,
   Time,
 } from '../../design/index.ts';
 import { saveFile } from '../../design/save-file.ts';
@@ -19,9 +18,9 @@ import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
-import { automaticChecks, distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
+import { automaticChecks, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { actorText, auditEntryText, isViewingEntry, recipientFacts } from './audit-text.ts';
+import { actorText, auditEntryText, isViewingEntry, recipientFacts, visitText } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -176,7 +175,6 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
   const [newest] = rows;
   if (newest === undefined) return null;
   const role = ROLES.find((one) => one === newest.actorRole);
-  const records = distinctRecords(rows);
   return (
     <li>
       {rows.length === 1 ? (
@@ -185,7 +183,7 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
         </a>
       ) : (
         <details>
-          <summary class="line-title">{auditEntryText({ ...newest, records })}</summary>
+          <summary class="line-title">{visitText(newest, rows)}</summary>
           <Entries rows={rows} />
         </details>
       )}
@@ -203,9 +201,6 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
             {t('patient.recipient.label', { label })} <Literal>{text}</Literal>
           </span>
         ))}
-        <Tag tone={newest.assurance === 'word' ? 'busy' : 'plain'}>
-          {t(`patient.accesses.certainty.${newest.assurance}`)}
-        </Tag>
       </span>
     </li>
   );

@@ -1,4 +1,5 @@
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
+import { summarizeVisit } from '../../worker/patient/visits.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 import { personNameText } from '../common/name-text.ts';
@@ -36,6 +37,13 @@ export function auditEntryText(row: AuditEntryView): string {
   const facts = { name, subject, kind: row.kind, count: row.records.length };
   const other = [row.kind, row.action].includes('unknown') ? 'patient.act.unknown' : 'patient.act.other';
   return textFor(row.ward, (key as ActKey | undefined) ?? other, facts);
+}
+
+/** The entries of one visit as a sentence. */
+export function visitText(newest: AuditEntryView, visit: readonly AuditEntryView[]): string {
+  const { records, hasSearch } = summarizeVisit(visit);
+  if (!hasSearch || records.length === 0) return auditEntryText({ ...newest, records });
+  return textFor(newest.ward, 'patient.accesses.visit', { name: actorText(newest), count: records.length });
 }
 
 const PURPOSES = ['TREAT', 'ETREAT', 'HPAYMT', 'HOPERAT', 'HRESCH', 'PUBHLTH', 'PATRQT'] as const;

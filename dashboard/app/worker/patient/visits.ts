@@ -5,11 +5,15 @@ import type { AuditEntryView } from './audit-entries.ts';
  * One person's actions within this time are grouped into one visit, since reading a record takes many steps.
  */
 const VISIT_MS = 30 * MINUTE_MS;
-const IN_STEPS = /^access\.(request|search|report(open|search))$/;
+
+const isOpening = ({ kind, action }: AuditEntryView): boolean =>
+  /^access\.(request|reportopen)$/.test(kind + action);
+const isSearch = ({ kind, action }: AuditEntryView): boolean =>
+  /^access\.(search|reportsearch)$/.test(kind + action);
 
 /**
- * Groups consecutive audit entries that belong to one visit, newest first. One team's `checks` form a group until another
- * entry comes between them.
+ * Groups one person's searches and openings into visits, newest first. Every other act, such as printing, has a row of its
+ * own. One team's `checks` form a group until another entry comes between them.
  */
 export function groupIntoVisits(
   rows: readonly AuditEntryView[],
@@ -26,11 +30,14 @@ export function groupIntoVisits(
       continue;
     }
     runs.clear();
-    const act = `${row.kind}${row.action}`;
-    const key = `${row.actor}/${act}/${row.grant}/${JSON.stringify(row.recipient)}`;
+    if (!isOpening(row) && !isSearch(row)) {
+      visits.push([row]);
+      continue;
+    }
+    const key = `${row.actor}/${JSON.stringify(row.recipient)}`;
     const visit = latest.get(key);
     const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - row.timeMs;
-    if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(row);
+    if (visit !== undefined && sinceMs < VISIT_MS) visit.push(row);
     else {
       const begun = [row];
       visits.push(begun);
@@ -60,7 +67,10 @@ export function automaticChecks(rows: readonly AuditEntryView[]): Set<number> {
   return new Set(rows.filter((row) => isTeamKeyRequest(row) && isAlone(row)).map(({ position }) => position));
 }
 
-/** The records of a visit, without duplicates. */
-export const distinctRecords = (visit: readonly AuditEntryView[]): string[] => [
-  ...new Set(visit.flatMap(({ records }) => records)),
-];
+/** The records that a visit opened, without duplicates, and whether it also searched. */
+export const summarizeVisit = (
+  visit: readonly AuditEntryView[],
+): { records: string[]; hasSearch: boolean } => ({
+  records: [...new Set(visit.filter(isOpening).flatMap(({ records }) => records))],
+  hasSearch: visit.some(isSearch),
+});

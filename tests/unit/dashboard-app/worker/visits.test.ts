@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import {
   automaticChecks,
-  distinctRecords,
   groupIntoVisits,
+  summarizeVisit,
 } from '../../../../dashboard/app/worker/patient/visits.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
@@ -23,7 +23,7 @@ it('the list counts each record of a visit once', async () => {
 
   const { rows } = await loadAuditEntries(ownChartAccess(context), 50);
   const [visit, ...others] = groupIntoVisits(rows.filter(isOpening));
-  expect([visit?.length, distinctRecords(visit!).length, others]).toEqual([2, 5, []]);
+  expect([visit?.length, summarizeVisit(visit!).records.length, others]).toEqual([2, 5, []]);
 });
 
 it('groups a team’s automatic key checks into one row, but lists each read and its key request separately', () => {
@@ -45,4 +45,31 @@ it('groups a team’s automatic key checks into one row, but lists each read and
   expect([...checks]).toEqual([7, 6, 1, 0]);
   const groups = groupIntoVisits(rows, checks).map((group) => group.map(({ position }) => position));
   expect(groups).toEqual([[7, 6], [5], [4], [3], [2], [1, 0]]);
+});
+
+it('one visit has a reader’s searches and openings under every share, and no other act, reader or recipient', () => {
+  const bob = { actor: 'bob', action: '', grant: 'first', recipient: null, records: [] };
+  const rows = [
+    { ...bob, kind: 'access.request', records: ['yesterday'], timeMs: -86_400_000 },
+    { ...bob, kind: 'access.search' },
+    { ...bob, kind: 'access.search', grant: 'second' },
+    { ...bob, kind: 'access.request', records: ['a', 'b'] },
+    { ...bob, kind: 'access.report', action: 'print' },
+    { ...bob, kind: 'access.report', action: 'export', records: ['a'] },
+    { ...bob, kind: 'access.request', records: ['a'], actor: 'rita' },
+    { ...bob, kind: 'access.report', action: 'open', records: ['d'], recipient: { user: 'pharmacy' } },
+    { ...bob, kind: 'access.request', records: ['b', 'c'], grant: 'second' },
+  ]
+    .map((row, position) => ({ timeMs: position * 60_000, ...row, position }))
+    .toReversed();
+  const visits = groupIntoVisits(rows);
+  expect(visits.map((visit) => visit.map(({ position }) => position))).toEqual([
+    [8, 3, 2, 1],
+    [7],
+    [6],
+    [5],
+    [4],
+    [0],
+  ]);
+  expect(summarizeVisit(visits[0]!)).toEqual({ records: ['b', 'c', 'a'], hasSearch: true });
 });
