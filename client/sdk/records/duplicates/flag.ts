@@ -1,8 +1,10 @@
 /**
  * The alert in a surviving record which warns that a duplicate's entries, such as allergies, have not been copied yet.
  * Programs of release 0.4.0 and earlier know no other warning, and it is also shown while the closure awaits approval.
+ * The duplicate gets the same alert, because until then its readers have no other sign of the second record.
  */
 import { toHex } from '#crypto';
+import { hasReason } from '#node/api';
 import { at, CATEGORIES, isClinicianKind, type Resource } from '#client/clinical';
 import type { Records } from '../store/records.ts';
 import { resourceRecord, tryParseResource } from '../store/resource-record.ts';
@@ -59,6 +61,20 @@ export async function setDuplicateFlag(
   if (isActive === active.length > 0) return;
   const versions: UploadRecord[] = isActive ? [record] : active.map((amends) => ({ ...record, amends }));
   await records.upload({ patient: survivor, records: versions }, options);
+}
+
+/** Raises the alert in both records. A duplicate that is already closed refuses it, and reports a gap instead. */
+export async function raiseDuplicateFlags(
+  records: Pick<Records, 'search' | 'upload'>,
+  { duplicate, survivor }: Pair,
+  options: CallOptions,
+): Promise<void> {
+  await setDuplicateFlag(records, { duplicate, survivor, isActive: true }, options);
+  try {
+    await setDuplicateFlag(records, { duplicate: survivor, survivor: duplicate, isActive: true }, options);
+  } catch (error) {
+    if (!hasReason(error, 'record-merged')) throw error;
+  }
 }
 
 /** Warns that a merge is being undone. Its copies stay, so the doctor who has dealt with them ends this alert. */

@@ -54,6 +54,22 @@ it('shows a gap to every reader until the entries are copied, and again after an
     });
 });
 
+it('warns in both charts while the closure awaits approval, and copies neither alert', async () => {
+  using scene = await openScene();
+  const { world, patient, twin, gp, chief } = scene;
+  const activeAlerts = async (reader, id) => {
+    const { resources } = await reader.searchResources({ patient: id, type: 'Flag' });
+    return resources.filter(({ status }) => status === 'active').length;
+  };
+  const closure = { reason: 'duplicate', survivor: patient } as const;
+  await gp.cards.close(twin, closure);
+  expect([await activeAlerts(chief, twin), await activeAlerts(gp, patient)]).toEqual([1, 1]);
+
+  await world.approvePending(world.administratorOf('twin'));
+  expect(await gp.cards.merge(twin)).toMatchObject({ complete: true, copied: 0 });
+  expect(await activeAlerts(gp, patient)).toBe(0);
+});
+
 it('moves open work, and does not bring back closed work', async () => {
   using scene = await openScene();
   const { world, patient, twin, gp, chief, write, workOf } = scene;
