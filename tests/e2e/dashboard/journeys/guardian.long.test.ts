@@ -157,7 +157,7 @@ describe('a guardian', () => {
     // Opening the identity and the reading counts as one visit, however many steps it took.
     await page
       .locator('.line-title', {
-        hasText: uiText('patient.act.access.report.open', { name: 'ROTH, Gwen', count: 2 }),
+        hasText: /^ROTH, Gwen .*opened 2 of/,
       })
       .waitFor();
     await page.context().close();

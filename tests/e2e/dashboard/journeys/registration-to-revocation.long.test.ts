@@ -157,7 +157,9 @@ describe('from registration to revocation', () => {
     const line = of(maria).getByRole('link', {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
     });
-    await line.waitFor();
+    await activate(
+      of(maria).getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield', count: 1 })),
+    );
     await activate(line);
     await of(maria)
       .getByRole('heading', { level: 1, name: uiText('patient.line.title') })
