@@ -336,6 +336,12 @@ describe('a doctor in charge', () => {
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
     await stranger.getByLabel(uiText('public.verify.file')).setInputFiles(file(readFileSync(receipt)));
     await stranger.getByText(uiText('public.verify.holds', { name })).waitFor();
+    // The page names the institutions that a stranger finds by verifying the receipt.
+    const named = await bob.getByText(uiText('doctor.opened.institutions')).innerText();
+    const proven = await stranger.locator('.summary').innerText();
+    const institutionsIn = (text: string) => text.match(/north|east|south|west/g)?.toSorted();
+    expect(institutionsIn(named)).toEqual(institutionsIn(proven));
+    expect(institutionsIn(named)).toHaveLength(3);
     const changed = readFileSync(receipt, 'utf8').replace(/"height":(\d)/, '"height":9$1');
     await stranger.getByLabel(uiText('public.verify.file')).setInputFiles(file(Buffer.from(changed)));
     await stranger.getByText(uiText('public.verify.not')).waitFor();

@@ -42,9 +42,15 @@ export function ShareReceipts({ grant }: { grant: string }) {
  */
 export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text: string }) {
   const { count, receipts, liars, refusals } = opened;
+  const institutions = [...new Set(receipts.flatMap((receipt) => receipt.institutions))].toSorted();
   return (
     <Notice tone={count === 0 ? 'wait' : 'plain'} title={t('doctor.opened.title', { count })}>
       <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>
+      {institutions.length === 0 ? null : (
+        <p>
+          {t('doctor.opened.institutions')} <Literal>{listText(institutions)}</Literal>
+        </p>
+      )}
       {refusals.length === 0 ? null : (
         <p>
           {t('doctor.opened.refusals')} <Literal>{listText(refusals)}</Literal>
@@ -58,18 +64,20 @@ export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text:
       {receipts.length === 0 ? null : (
         <details class="no-print">
           <summary>{t('doctor.opened.details')}</summary>
-          <div class="actions">
-            {receipts.map(({ name, bytes }, i) => (
-              <DownloadButton
-                key={name}
-                kind="secondary"
-                file={() => Promise.resolve({ name, mediaType: 'application/json', bytes })}
-              >
-                {t('doctor.opened.receipt')}
-                {receipts.length > 1 ? ` (${i + 1}/${receipts.length})` : null}
-              </DownloadButton>
+          <ol>
+            {receipts.map(({ name, bytes, institutions: own }, i) => (
+              <li key={name}>
+                <Literal>{listText(own)}</Literal>{' '}
+                <DownloadButton
+                  kind="quiet"
+                  file={() => Promise.resolve({ name, mediaType: 'application/json', bytes })}
+                >
+                  {t('doctor.opened.receipt')}
+                  {receipts.length > 1 ? ` (${i + 1}/${receipts.length})` : null}
+                </DownloadButton>
+              </li>
             ))}
-          </div>
+          </ol>
         </details>
       )}
     </Notice>

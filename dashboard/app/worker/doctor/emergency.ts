@@ -19,6 +19,7 @@ import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { readEmergencySetting } from '../emergency-setting.ts';
 import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
+import { ownReceiptView } from './receipts.ts';
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { readingContext } from '../record/chart-access.ts';
 
@@ -199,10 +200,9 @@ export async function openEmergencyAsDoctor(
     height,
     threshold: setting?.threshold ?? 0,
     livePatient: found && setting?.kind === 'live' ? toHex(found.patient) : null,
-    receipts: opened.receipts.map((bytes, i) => ({
-      name: `emergency-receipt-${input.id.slice(0, 16)}-${i + 1}.json`,
-      bytes,
-    })),
+    receipts: opened.receipts.map((bytes, i) =>
+      ownReceiptView(`emergency-receipt-${input.id.slice(0, 16)}-${i + 1}.json`, bytes),
+    ),
     ...proxyFaults(client, [opened]),
   };
 }

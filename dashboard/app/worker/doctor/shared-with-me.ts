@@ -18,6 +18,7 @@ import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { namesOfPatients } from './known-patients.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
+import { ownReceiptView, type ReceiptView } from './receipts.ts';
 
 /** A share received by this doctor, with its decrypted terms. */
 export interface SharedGrant {
@@ -52,7 +53,7 @@ export interface OpeningReceipts {
   count: number;
   /** The patient's audit list contains the entries up to this block. */
   height: number;
-  receipts: { name: string; bytes: Uint8Array }[];
+  receipts: ReceiptView[];
   /** The names of the institutions that gave false answers. */
   liars: string[];
   refusals: string[];
@@ -146,10 +147,9 @@ export async function watchOpenings(
     height: (await client.head(options)).height,
     count: records.opened.size,
     receipts: openings.flatMap(({ receipts, accesses }) =>
-      receipts.map((bytes, i) => ({
-        name: `receipt-${toHex(accesses[i] ?? new Uint8Array()).slice(0, 16)}.json`,
-        bytes,
-      })),
+      receipts.map((bytes, i) =>
+        ownReceiptView(`receipt-${toHex(accesses[i] ?? new Uint8Array()).slice(0, 16)}.json`, bytes),
+      ),
     ),
     ...proxyFaults(client, openings),
   });

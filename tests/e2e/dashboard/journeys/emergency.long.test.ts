@@ -127,6 +127,9 @@ describe('an emergency at night, with one node down', () => {
     expect(
       await page.getByText(uiText('doctor.opened.refusals')).first().locator('..').innerText(),
     ).toContain('west');
+    expect(await page.getByText(uiText('doctor.opened.institutions')).innerText()).toMatch(
+      /east.*north.*south/,
+    );
     await activate(page.getByText(uiText('doctor.opened.details')));
     expect(await page.getByRole('button', { name: uiText('doctor.opened.receipt') }).count()).toBeGreaterThan(
       0,
