@@ -44,18 +44,26 @@ export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: C
 
 /**
  * Keeps the proof of a complete result one click away. An incomplete result gets a
- * `GapNotice` instead.
+ * `GapNotice` instead. `children` are further details, which a result without a proof can have too.
  */
-export function ProofStatus({ gap, height, signers, total }: Proof) {
-  const proof = { height, signers, total };
-  if (gap !== undefined) return null;
+export function ProofStatus({ children, ...proof }: Partial<Proof> & { children?: ComponentChildren }) {
+  const { gap, height, signers = 0, total = 0 } = proof;
+  if (gap !== undefined || height === undefined)
+    return children ? (
+      <details class="disclosure no-print">
+        <summary>{t('design.technical')}</summary>
+        {children}
+      </details>
+    ) : null;
+  const text = t('design.proof.details', { height, signers, total });
   return (
     <>
       <details class="proof-line">
         <summary>{t('design.proof')}</summary>
-        {t('design.proof.details', proof)}
+        {text}
+        {children}
       </details>
-      <p class="print-only">{t('design.proof.details', proof)}</p>
+      <p class="print-only">{text}</p>
     </>
   );
 }

@@ -129,14 +129,12 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                         <ChartKeyInformation chart={chart} view={keyInformation} />
                       ) : (
                         <>
-                          <Overview {...{ chart, keyInformation, ...calls }} />
+                          <Overview {...{ chart, keyInformation, ...calls }} onCheck={() => setWhole(true)} />
                           <UnopenedNote count={keyInformation.unopened} onOpen={() => setWhole(true)} />
-                          {keyInformation.banner.gap === null && chart.reader !== 'colleague' ? (
-                            <CheckpointNote
-                              checkpoint={keyInformation.checkpoint}
-                              isWhole={isWhole}
-                              onCheck={() => setWhole(true)}
-                            />
+                          {isWhole && mayCheck(chart, keyInformation) && !keyInformation.checkpoint ? (
+                            <p class="soft small" role="status">
+                              {t('record.checkpoint.checked')}
+                            </p>
                           ) : null}
                         </>
                       ),
@@ -182,6 +180,10 @@ const isExplained = (
   isGapMarked ??
   (isClosedDuplicate === true && proof?.gap === 'duplicate' && proof.unavailable === undefined);
 
+/** Whether opening every entry tells this reader if the checkpoint is true. */
+const mayCheck = ({ reader }: ChartLocation, { banner }: KeyInformationView): boolean =>
+  banner.gap === null && reader !== 'colleague';
+
 /** The timeline has no marks on lists, so it gets the notice that they replace. */
 function Timeline({ chart, categories, view }: PatientChartProps & { view: KeyInformationView }) {
   return (
@@ -220,12 +222,13 @@ function useOverviewCalls(
 type OverviewProps = ReturnType<typeof useOverviewCalls> & {
   chart: ChartLocation;
   keyInformation: KeyInformationView;
+  onCheck: () => void;
 };
 
 /** Key information beside the latest measurements, the last note and appointments. */
-function Overview({ chart, keyInformation, latest, appointments }: OverviewProps) {
+function Overview({ chart, keyInformation, latest, appointments, onCheck }: OverviewProps) {
   const { reader, chartRef, base } = chart;
-  const { sections, lastNote } = keyInformation;
+  const { sections, lastNote, checkpoint } = keyInformation;
   // The header already shows the blood group, so its card appears only if it has more information.
   const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
@@ -256,7 +259,11 @@ function Overview({ chart, keyInformation, latest, appointments }: OverviewProps
                     <AppointmentsPanel state={appointments} base={base} isComplete={isComplete} />
                   </OutdatedResult.Provider>
                 )}
-                {keyInformation.proof === null || (isComplete && isPart) ? null : <ProofStatus {...proof} />}
+                <ProofStatus {...(keyInformation.proof !== null && !isPart && proof)}>
+                  {checkpoint && mayCheck(chart, keyInformation) ? (
+                    <CheckpointNote {...{ checkpoint, onCheck }} />
+                  ) : null}
+                </ProofStatus>
               </>
             );
           }}
