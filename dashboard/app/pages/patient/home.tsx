@@ -8,6 +8,7 @@ import { lastPerson } from '../../state/session.ts';
 import { t, withDeferredTexts } from '../../i18n/translate.ts';
 import { AlertPanels } from '../alerts/patient-alerts.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { NotLoaded } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ClaimNotice } from '../desk/claim-notice.tsx';
 import type { CardsProps } from './home-cards.tsx';
@@ -99,15 +100,14 @@ function Home({ ward, title, children }: { ward: string; title: string; children
 /** Loads the cards after the first paint, which keeps them out of the first-load budget. */
 function LazyCards(props: CardsProps) {
   const [module, setModule] = useState<{ HomeCards: ComponentType<CardsProps> } | 'failed'>();
-  useEffect(
-    () => void withDeferredTexts(import('./home-cards.tsx')).then(setModule, () => setModule('failed')),
-    [],
-  );
+  const load = (): void =>
+    void withDeferredTexts(import('./home-cards.tsx')).then(setModule, () => setModule('failed'));
+  useEffect(load, []);
   if (module === undefined) return <Loading step={undefined} />;
   if (module === 'failed')
     return (
       <>
-        <Notice tone="halt" text={t('patient.home.failed')} />
+        <NotLoaded onRetry={load} />
         {props.children}
       </>
     );
