@@ -12,6 +12,7 @@ import {
   AXE_COLOUR_RULES,
   axeViolations,
   DESK,
+  findClippedTables,
   findOverflow,
   findWrappedLabels,
   forcedColourViolations,
@@ -60,7 +61,12 @@ let visits: ReadonlyMap<string, RouteVisit> = new Map();
 const windowOf = (who: string | null): Promise<Page> => fixture.windowOf(who);
 
 /** The faults found during the walk, which the tests assert on. */
-const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], arabic: [], printed: [] };
+const found: Record<'marked' | 'clipped' | 'arabic' | 'printed', string[]> = {
+  marked: [],
+  clipped: [],
+  arabic: [],
+  printed: [],
+};
 let printed = 0;
 
 beforeAll(async () => {
@@ -97,6 +103,7 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
     await page.locator('#panel-timeline .proof-line').waitFor();
   }
   note('marked', await faultsOf(page));
+  note('clipped', await findClippedTables(page));
   // The previews are visited after they have ended, when they show no record.
   if (/records\/:id$|series\/:code$/.test(pattern) && !pattern.includes('/preview/'))
     note('printed', await faultsOnPaper(page));
@@ -169,6 +176,24 @@ describe('every route', () => {
 
   it('has no axe violation in light, dark or forced colours on desktop or phone, has no untranslated text, and fits 360 to 1,920 px', () => {
     expect(found.marked).toEqual([]);
+  });
+
+  it('clips no table at 1,280 px', () => {
+    expect(found.clipped).toEqual([]);
+  });
+
+  it('control: a table that scrolls sideways is reported', async () => {
+    const page = await fixture.inEnglish(null);
+    await navigateAndWait(page, '/about');
+    await page.evaluate(() => {
+      const [box, table] = [document.createElement('div'), document.createElement('table')];
+      table.createCaption().textContent = 'Wide';
+      [box.style.overflowX, table.style.minWidth] = ['auto', '2000px'];
+      box.append(table);
+      document.querySelector('main')?.append(box);
+    });
+    expect(await findClippedTables(page)).toEqual(['Wide']);
+    await page.locator('main > div:last-child').evaluate((box) => box.remove());
   });
 
   it('uses a right-to-left layout in Arabic, and fits the window', () => {

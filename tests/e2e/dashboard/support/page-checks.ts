@@ -74,6 +74,22 @@ export async function findOverflow(page: Page, width: number): Promise<string[]>
     );
 }
 
+/** The captions of the tables that scroll sideways, or reach beyond a box that holds them. */
+export const findClippedTables = (page: Page): Promise<string[]> =>
+  page.evaluate(() =>
+    [...document.querySelectorAll('table')].flatMap((table) => {
+      if (!table.checkVisibility() || table.closest('.hidden') !== null) return [];
+      const { left, right } = table.getBoundingClientRect();
+      let isClipped = table.scrollWidth > table.clientWidth + 1;
+      for (let box = table.parentElement; box !== null; box = box.parentElement) {
+        const outer = box.getBoundingClientRect();
+        // A box with `display: contents` has no size.
+        isClipped ||= outer.width > 0 && (left < outer.left - 1 || right > outer.right + 1);
+      }
+      return isClipped ? [table.caption?.textContent ?? table.className] : [];
+    }),
+  );
+
 /** The words of a table's buttons and allergies that are broken across two lines. */
 export const findWrappedLabels = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
