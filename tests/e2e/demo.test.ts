@@ -69,7 +69,7 @@ describe('the search for leaks', () => {
     onTestFinished(() => server.close().closeAllConnections());
     await once(server, 'listening');
     const nodeUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    await demo.actor('maria').call('sendUnencrypted', { nodeUrl, word: demo.canaries.word('keyword') });
-    await expect(canariesStep.run(demo)).rejects.toThrow(/no canary in recorded traffic.*maria/);
+    await demo.actor('ove').call('sendUnencrypted', { nodeUrl, word: demo.canaries.word('keyword') });
+    await expect(canariesStep.run(demo)).rejects.toThrow(/no canary in recorded traffic.*ove/);
   });
 });

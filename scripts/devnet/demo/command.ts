@@ -15,8 +15,8 @@ const NODES = 4;
 
 const INTRODUCTION = `Four hospitals each run a node on this machine. These people use them:
 
-  Maria, Tom  patients at North Hospital; Maria wears a heart monitor
-  Dr Alice    Maria's doctor at North Hospital, who is about to go away
+  Ove, Tom    patients at North Hospital; Ove wears a heart monitor
+  Dr Alice    Ove's doctor at North Hospital, who is about to go away
   Dr Bob      a doctor at East Hospital
   Rita        a researcher at East Hospital
   Mallory     a stranger who claims to be a doctor
@@ -35,9 +35,9 @@ export const demoCommand: Command = {
   name: 'demo',
   summary: "play a patient's story on four nodes, and check every step",
   description: `
-Starts four nodes with fresh data on free ports, and prints one line for each step of a story. Maria's heart monitor
-sends readings. Her doctor shares part of her record and goes offline, a colleague treats her, and a study gets its
-data. Maria sees all of this, and ends their access. Then nodes crash, and the demo searches them for leaks.
+Starts four nodes with fresh data on free ports, and prints one line for each step of a story. Ove's heart monitor
+sends readings. His doctor shares part of his record and goes offline, a colleague treats him, and a study gets its
+data. Ove sees all of this, and ends their access. Then nodes crash, and the demo searches them for leaks.
 
 For that search, the demo records the traffic of its own processes in the data directory and reads their memory.
 Where the system forbids reading memory, that step is reported as inconclusive.

@@ -15,10 +15,10 @@ import { assertThat, DemoAssertionError } from './step.ts';
 
 /** Results of earlier steps that later ones use. */
 export interface DemoResults {
-  /** The records that Maria, her monitor and Alice uploaded. */
-  marias: UploadedDigest[];
+  /** The records that Ove, his monitor and Alice uploaded. */
+  oves: UploadedDigest[];
   toms: UploadedDigest[];
-  /** The heart rates that her monitor sent. */
+  /** The heart rates that his monitor sent. */
   heartRates: (UploadedDigest & { value: number })[];
   /** The record whose note contains a canary word. */
   note?: UploadedDigest;
@@ -26,7 +26,7 @@ export interface DemoResults {
   oldReading?: UploadedDigest;
   /** Alice's share with Bob. */
   grant?: string;
-  /** Maria's share with the study. */
+  /** Ove's share with the study. */
   studyGrant?: string;
   /** Committed access requests of Bob and Rita, by transaction. */
   accesses: string[];
@@ -43,7 +43,7 @@ export class DemoContext {
   readonly genesis: Genesis;
   readonly chainId: string;
   readonly canaries: Canaries = generateCanaries('kq');
-  readonly results: DemoResults = { marias: [], toms: [], heartRates: [], accesses: [], opened: [] };
+  readonly results: DemoResults = { oves: [], toms: [], heartRates: [], accesses: [], opened: [] };
   /** The time from which the records are dated. */
   readonly begunMs = Date.now();
   readonly month = monthAt(this.begunMs);

@@ -5,29 +5,29 @@ import { genesisFile } from '../prepare.ts';
 import { assertEqual, assertSameItems, assertThat, digestsOf } from './step.ts';
 import { assertRefused, requireResult, type DemoContext } from './context.ts';
 
-/** The text of Maria's emergency card, which no node may see unencrypted. */
+/** The text of Ove's emergency card, which no node may see unencrypted. */
 const CARD = ['allergic to penicillin: anaphylaxis', 'blood group 0 negative', 'has a pacemaker'];
 
-/** Maria stores an emergency card that any three institutions can open together. */
+/** Ove stores an emergency card that any three institutions can open together. */
 export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
-  const maria = demo.actor('maria');
-  const patient = maria.person;
-  await maria.call('shareForEmergency', patient);
+  const ove = demo.actor('ove');
+  const patient = ove.person;
+  await ove.call('shareForEmergency', patient);
   for (const text of CARD) {
     const note = { patient, category: 'emergency', month: 'all', text, keywords: ['card'] };
-    const { records } = await maria.call('uploadNote', note);
-    demo.results.marias.push(...records);
+    const { records } = await ove.call('uploadNote', note);
+    demo.results.oves.push(...records);
   }
 }
 
 /**
- * With one institution down, Bob needs Maria's card but has no grant for it. His request alone opens nothing;
- * the card opens once his institution countersigns. Maria sees the access, and after it ends Bob can open
+ * With one institution down, Bob needs Ove's card but has no grant for it. His request alone opens nothing;
+ * the card opens once his institution countersigns. Ove sees the access, and after it ends Bob can open
  * nothing.
  */
 export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string[]> {
-  const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
-  const patient = maria.person;
+  const [ove, bob] = [demo.actor('ove'), demo.actor('bob')];
+  const patient = ove.person;
   const emergency = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
   await assertRefused(
     bob.call('openEmergency', emergency),
@@ -41,7 +41,7 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
   );
   await demo.actor('east-admin-1').call('countersignEmergency', emergency);
   const opening = await bob.call('openEmergency', emergency);
-  const card = demo.results.marias.filter(({ category }) => category === 'emergency');
+  const card = demo.results.oves.filter(({ category }) => category === 'emergency');
   const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
   assertEqual(opening.opened.length - ofCard.length, 1, 'automatic summaries besides the emergency card');
   assertSameItems(digestsOf(ofCard), digestsOf(card), 'the emergency card that Bob opens, byte for byte');
@@ -56,11 +56,11 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     awake,
     'releasing institutions named in the receipt',
   );
-  const [notice] = await maria.call('emergencyNotices');
+  const [notice] = await ove.call('emergencyNotices');
   assertEqual(
     `${notice?.phase} by ${notice?.doctor}`,
     `open by ${bob.person}`,
-    'the notification that Maria receives',
+    'the notification that Ove receives',
   );
   await bob.call('endEmergency', emergency);
   await assertRefused(
@@ -74,11 +74,11 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
     'a review due at the institution of the patient',
     review?.duty ?? 'nothing',
   );
-  const moved = await maria.call('renewEmergency', patient);
+  const moved = await ove.call('renewEmergency', patient);
   assertEqual(moved, opening.opened.length, 'emergency records in a new generation');
   return [
     'Meanwhile, Bob asked for emergency access, and an administrator countersigned.',
-    `He opened Maria's summary and ${card.length} emergency records in ${opening.ms.toFixed(0)} ms through ${awake.join(', ')}.`,
-    'Maria was told, the receipt was verified offline, and his access ended with the emergency.',
+    `He opened Ove's summary and ${card.length} emergency records in ${opening.ms.toFixed(0)} ms through ${awake.join(', ')}.`,
+    'Ove was told, the receipt was verified offline, and his access ended with the emergency.',
   ];
 }

@@ -1,15 +1,15 @@
-/** The contents of the patients' records. Maria's are dated from the clock, so that the demo works on any day. */
+/** The contents of the patients' records. Ove's are dated from the clock, so that the demo works on any day. */
 import { join } from 'node:path';
 import { MINUTE_MS } from '#base';
 import { simulateWearable, type VitalSignsObservation } from '#client/clinical';
 import { FHIR_FIXTURES } from '../entry-points.ts';
 
-/** Her family name occurs nowhere else in a node, so the search for leaks can look for it. */
-export const MARIA = {
-  given: 'Maria',
+/** His family name occurs nowhere else in a node, so the search for leaks can look for it. */
+export const OVE = {
+  given: 'Ove',
   family: 'Wintersberger',
   birthDate: '1961-04-17',
-  sex: 'female',
+  sex: 'male',
 } as const;
 
 export const TOM_FAMILY_NAME = 'Hermiston71';

@@ -3,11 +3,11 @@ import { fetchNodeStatus } from '#cli';
 import { mapConcurrently } from '#client/sdk';
 import type { Actor } from '../actor/actor-process.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
-import { MARIA, VITAL_SIGNS } from './records.ts';
+import { OVE, VITAL_SIGNS } from './records.ts';
 import { assertRefused, type DemoContext } from './context.ts';
 
 const APPLICANTS = [
-  { name: 'maria', home: 'north', role: 'patient' },
+  { name: 'ove', home: 'north', role: 'patient' },
   { name: 'tom', home: 'north', role: 'patient' },
   { name: 'alice', home: 'north', role: 'doctor' },
   { name: 'bob', home: 'east', role: 'doctor' },
@@ -21,8 +21,8 @@ const OTHERS = [
   { name: 'east-admin-1', home: 'east' },
   { name: 'east-admin-2', home: 'east' },
 ] as const;
-/** Whoever holds keys to Maria's record has a separate process. The others share one, which saves time. */
-const KEY_HOLDERS = new Set(['maria', 'monitor', 'alice', 'bob', 'rita']);
+/** Whoever holds keys to Ove's record has a separate process. The others share one, which saves time. */
+const KEY_HOLDERS = new Set(['ove', 'monitor', 'alice', 'bob', 'rita']);
 const NOT_ACTIVE = ['sender-not-active', 'forbidden'];
 
 /** Checks genesis, registration and approval, and that nobody can act before approval or after a refusal. */
@@ -41,7 +41,7 @@ export const peopleStep: DemoStep = {
     );
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
-        const profile = name === 'maria' ? MARIA : undefined;
+        const profile = name === 'ove' ? OVE : undefined;
         const status = await demo.actor(name).call('register', { role, home: demo.nodeId(home), profile });
         assertEqual(status, 'pending', `${name} after registering`);
       }),
@@ -54,7 +54,7 @@ export const peopleStep: DemoStep = {
     ]);
     await approve(demo.actor('east-admin-1'), demo.actor('rita'), 0);
     await assertRejectedHasNoAccess(demo);
-    for (const name of ['maria', 'tom', 'alice', 'bob', 'rita']) {
+    for (const name of ['ove', 'tom', 'alice', 'bob', 'rita']) {
       assertEqual(await demo.actor(name).call('ownStatus'), 'active', name);
     }
     return {
@@ -79,11 +79,11 @@ async function assertGenesis(demo: DemoContext): Promise<void> {
 }
 
 async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
-  const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
-  const answer = await demo.actor('monitor').call('answerPatient', maria.person);
+  const [ove, alice, bob] = [demo.actor('ove'), demo.actor('alice'), demo.actor('bob')];
+  const answer = await demo.actor('monitor').call('answerPatient', ove.person);
   const device = { ...answer, categories: [VITAL_SIGNS], months: [demo.month] };
-  await assertRefused(maria.call('enrolDevice', device), NOT_ACTIVE, 'a device enrolled before approval');
-  const request = { patient: maria.person, to: alice.person, message: 'now' };
+  await assertRefused(ove.call('enrolDevice', device), NOT_ACTIVE, 'a device enrolled before approval');
+  const request = { patient: ove.person, to: alice.person, message: 'now' };
   await assertRefused(bob.call('requestAccess', request), NOT_ACTIVE, 'a request before approval');
   const people = await demo.actor('north-admin-1').call('waiting', demo.nodeId('north'));
   const applied = APPLICANTS.filter(({ home }) => home === 'north').map(
@@ -92,14 +92,14 @@ async function assertNoAccessBeforeApproval(demo: DemoContext): Promise<void> {
   assertSameItems(people, applied, 'pending applications at north');
   const foreign = demo.actor('east-admin-1');
   await assertRefused(
-    foreign.call('approve', maria.person),
+    foreign.call('approve', ove.person),
     ['other-institution'],
     'approval by a foreign administrator',
   );
 }
 
 async function approvePatients(demo: DemoContext): Promise<void> {
-  for (const name of ['maria', 'tom']) {
+  for (const name of ['ove', 'tom']) {
     await approve(demo.actor('north-admin-1'), demo.actor(name), 0);
   }
 }
@@ -136,7 +136,7 @@ async function assertRejectedHasNoAccess(demo: DemoContext): Promise<void> {
   assertEqual(await first.call('statusOf', person), 'refused', 'mallory');
   await assertRefused(mallory.call('ownStatus'), NOT_ACTIVE, 'reading the ledger as a refused applicant');
   const late = {
-    patient: demo.actor('maria').person,
+    patient: demo.actor('ove').person,
     to: demo.actor('alice').person,
     message: 'let me in',
   };

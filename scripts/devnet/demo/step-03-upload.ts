@@ -14,14 +14,14 @@ const BODY_WEIGHT = '29463-7';
 /** Records are encrypted by their writers, stored through different nodes, acknowledged by holders and anchored. */
 export const uploadStep: DemoStep = {
   number: 3,
-  title: "Maria's heart monitor sends encrypted readings, and Tom uploads his medical history.",
+  title: "Ove's heart monitor sends encrypted readings, and Tom uploads his medical history.",
   needs: [1, 2],
   async run(demo) {
-    const [maria, tom, monitor] = [demo.actor('maria'), demo.actor('tom'), demo.actor('monitor')];
-    const patient = maria.person;
+    const [ove, tom, monitor] = [demo.actor('ove'), demo.actor('tom'), demo.actor('monitor')];
+    const patient = ove.person;
     const answer = await monitor.call('answerPatient', patient);
     const months = monthsBetween(monthAt(demo.begunMs - DAY_MS), monthAt(demo.nextMonthMs));
-    const device = await maria.call('enrolDevice', { ...answer, categories: [VITAL_SIGNS], months });
+    const device = await ove.call('enrolDevice', { ...answer, categories: [VITAL_SIGNS], months });
     assertEqual(device, monitor.person, 'the enrolled device');
     await waitForAgreement(demo);
 
@@ -38,7 +38,7 @@ export const uploadStep: DemoStep = {
       keywords: ['*', demo.canaries.word('keyword')],
     });
     assertEqual(sent.records.length, READINGS, 'stored readings');
-    demo.results.marias.push(...sent.records, ...planted.records);
+    demo.results.oves.push(...sent.records, ...planted.records);
     demo.results.toms.push(...history.records);
     demo.results.note = requireResult(planted.records[0], 'the note');
     for (const [i, record] of sent.records.entries()) {

@@ -20,11 +20,11 @@ const FOREIGN_NODE = 'west';
  */
 export const searchStep: DemoStep = {
   number: 4,
-  title: "Alice searches the encrypted record for Maria's heart rates, and records a medicine.",
+  title: "Alice searches the encrypted record for Ove's heart rates, and records a medicine.",
   needs: [2, 3],
   async run(demo) {
     const alice = demo.actor('alice');
-    const patient = demo.actor('maria').person;
+    const patient = demo.actor('ove').person;
     const { heartRates, note } = demo.results;
     const query = { patient, categories: [VITAL_SIGNS], keywords: `loinc:${HEART_RATE}`, via: FOREIGN_NODE };
     const found = await alice.call('search', query);
@@ -51,7 +51,7 @@ export const searchStep: DemoStep = {
     const oldReading = heartRate(patient, 64, demo.begunMs - 730 * DAY_MS);
     const resources = [oldReading, ...Object.values(consultation(patient, demo.begunMs))];
     const { records } = await alice.call('uploadResources', { patient, resources });
-    demo.results.marias.push(...records);
+    demo.results.oves.push(...records);
     demo.results.oldReading = requireResult(records[0], 'the old reading');
     return {
       evidence: [

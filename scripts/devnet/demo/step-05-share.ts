@@ -1,7 +1,7 @@
 import { DAY_MS } from '#base';
 import { identifyProcess, processState } from '../processes/process-table.ts';
 import { waitForAgreement } from './network-state.ts';
-import { MARIA, VITAL_SIGNS } from './records.ts';
+import { OVE, VITAL_SIGNS } from './records.ts';
 import { assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { assertRefused } from './context.ts';
 
@@ -13,12 +13,12 @@ export const GRANT_THRESHOLD = 3;
 /** Alice shares three categories and their new records through three of four proxies, and her process ends. */
 export const shareStep: DemoStep = {
   number: 5,
-  title: "Alice shares part of Maria's record with Bob, allows him to treat her, and goes offline.",
+  title: "Alice shares part of Ove's record with Bob, allows him to treat, and goes offline.",
   needs: [4],
   async run(demo) {
     const [alice, bob] = [demo.actor('alice'), demo.actor('bob')];
-    const patient = demo.actor('maria').person;
-    const message = 'I will look after Maria while you are away.';
+    const patient = demo.actor('ove').person;
+    const message = 'I will look after Ove while you are away.';
     const request = await bob.call('requestAccess', { patient, to: alice.person, message });
     await waitForAgreement(demo);
     const terms = {
@@ -46,8 +46,8 @@ export const shareStep: DemoStep = {
     await waitForAgreement(demo);
     const { patientName, treatment } = await bob.call('readShare', grant);
     assertThat(
-      patientName.toLowerCase().includes(MARIA.family.toLowerCase()),
-      "Maria's name in the letter to Bob",
+      patientName.toLowerCase().includes(OVE.family.toLowerCase()),
+      "Ove's name in the letter to Bob",
       patientName,
     );
     assertSameItems(treatment?.categories ?? [], SHARED_CATEGORIES, 'categories in which Bob may write');

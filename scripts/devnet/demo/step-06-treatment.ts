@@ -17,7 +17,7 @@ export const NEW_DOSE = '50 mg twice daily';
 /** Bob is alerted, reads and writes through other institutions' proxies, while Alice has no process. */
 export const treatmentStep: DemoStep = {
   number: 6,
-  title: "An urgent reading reaches Bob. He looks up Maria's medicine and changes the dose.",
+  title: "An urgent reading reaches Bob. He looks up Ove's medicine and changes the dose.",
   needs: [5],
   async run(demo) {
     const bob = demo.actor('bob');
@@ -25,7 +25,7 @@ export const treatmentStep: DemoStep = {
     const alert = await assertAlertReachesBob(demo);
     const reading = await assertBobReadsShare(demo, grant);
 
-    const medicines = demo.results.marias.filter(({ category }) => category === 'medication');
+    const medicines = demo.results.oves.filter(({ category }) => category === 'medication');
     const found = await bob.call('findEntries', { grant, text: MEDICINE });
     assertSameRecords(found, medicines, `entries that Bob finds with "${MEDICINE}"`);
     const { record } = requireResult(found[0], 'the medicine');
@@ -44,13 +44,13 @@ export const treatmentStep: DemoStep = {
 };
 
 async function assertAlertReachesBob(demo: DemoContext): Promise<{ id: string; text: string }> {
-  const [bob, patient] = [demo.actor('bob'), demo.actor('maria').person];
+  const [bob, patient] = [demo.actor('bob'), demo.actor('ove').person];
   const before = await bob.call('urgentValues');
   assertThat(before.complete, 'a complete worklist', 'an unchecked patient');
   assertEqual(before.urgent.length, 0, 'urgent values among the resting readings');
   const resources = [heartRate(patient, URGENT_RATE, Date.now())];
   const { records } = await demo.actor('monitor').call('uploadResources', { patient, resources });
-  demo.results.marias.push(...records);
+  demo.results.oves.push(...records);
   demo.results.heartRates.push(...records.map((record) => ({ ...record, value: URGENT_RATE })));
   await waitForAgreement(demo);
   const { urgent } = await bob.call('urgentValues');
@@ -62,7 +62,7 @@ async function assertAlertReachesBob(demo: DemoContext): Promise<{ id: string; t
 
 async function assertBobReadsShare(demo: DemoContext, grant: string): Promise<string[]> {
   const bob = demo.actor('bob');
-  const shared = demo.results.marias.filter(({ category }) => SHARED_CATEGORIES.includes(category));
+  const shared = demo.results.oves.filter(({ category }) => SHARED_CATEGORIES.includes(category));
   const found = await bob.call('searchShared', { grant, categories: SHARED_CATEGORIES });
   assertSameRecords(found.hits, shared, 'records in the share');
   const { opened, accesses, ms } = await bob.call('openShared', { grant, records: idsOf(found.hits) });

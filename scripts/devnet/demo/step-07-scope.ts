@@ -11,15 +11,15 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
  */
 export const scopeStep: DemoStep = {
   number: 7,
-  title: 'Bob cannot open the rest of her record.',
+  title: "Bob cannot open the rest of Ove's record.",
   needs: [5],
   async run(demo) {
     const bob = demo.actor('bob');
     const grant = requireResult(demo.results.grant, 'the grant');
-    const patient = demo.actor('maria').person;
-    const { marias, toms } = demo.results;
+    const patient = demo.actor('ove').person;
+    const { oves, toms } = demo.results;
     const diagnosis = requireResult(
-      marias.find(({ category }) => category === 'condition'),
+      oves.find(({ category }) => category === 'condition'),
       'a diagnosis',
     );
     const found = await bob.call('findEntries', { grant, text: DIAGNOSIS });
@@ -27,7 +27,7 @@ export const scopeStep: DemoStep = {
     await assertRefused(
       bob.call('search', { patient, categories: ['condition'], keywords: '*' }),
       ['no-access'],
-      'a search of her diagnoses',
+      'a search of his diagnoses',
     );
     await assertRefused(
       bob.call('writeShared', { grant, resource: consultation(patient, Date.now()).diagnosis }),
@@ -46,7 +46,7 @@ export const scopeStep: DemoStep = {
     );
     return {
       evidence: [
-        'He could neither find her diagnosis nor write one.',
+        "He could neither find Ove's diagnosis nor write one.",
         'He had the diagnosis re-encrypted anyway, but could not decrypt it with any of his keys.',
         "The ledger refused his request for one of Tom's records.",
       ],

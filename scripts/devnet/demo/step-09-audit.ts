@@ -16,17 +16,17 @@ type AuditLines = ActorResult<'whoHasSeen'>['lines'];
 /** Checks who changed and who saw what, and verifies the audit without any node. */
 export const auditStep: DemoStep = {
   number: 9,
-  title: 'Maria sees what Bob changed and who opened her records, and verifies that list offline.',
+  title: 'Ove sees what Bob changed and who opened his records, and verifies that list offline.',
   needs: [6, 7, 8],
   async run(demo) {
-    const maria = demo.actor('maria');
+    const ove = demo.actor('ove');
     await waitForAgreement(demo);
     const news = await assertNews(demo);
-    const seen = await maria.call('whoHasSeen', maria.person);
+    const seen = await ove.call('whoHasSeen', ove.person);
     const readers = assertReaders(demo, seen.lines);
 
     const file = join(demo.peopleDir, 'audit.export');
-    const { bytes } = await maria.call('exportAudit', { patient: maria.person, file });
+    const { bytes } = await ove.call('exportAudit', { patient: ove.person, file });
     const forged = forgeriesOf(file);
     const answer = await verifyOffline({
       genesis: genesisFile(demo.dataDir),
@@ -49,7 +49,7 @@ export const auditStep: DemoStep = {
     return {
       evidence: [
         ...news,
-        `Her history has ${seen.lines.length} entries up to block ${seen.height}.`,
+        `His history has ${seen.lines.length} entries up to block ${seen.height}.`,
         readers,
         `Its export of ${bytes} bytes was verified by a process ${answer.isolation}.`,
         `All ${FORGERIES} altered copies were rejected.`,
@@ -59,7 +59,7 @@ export const auditStep: DemoStep = {
 };
 
 async function assertNews(demo: DemoContext): Promise<string[]> {
-  const bobs = (await demo.actor('maria').call('news')).filter(
+  const bobs = (await demo.actor('ove').call('news')).filter(
     ({ author }) => author === demo.actor('bob').person,
   );
   assertSameItems(
@@ -71,7 +71,7 @@ async function assertNews(demo: DemoContext): Promise<string[]> {
     const expected = kind === 'medicine' ? NEW_DOSE : String(URGENT_RATE);
     assertThat(text.includes(expected), `news that says "${expected}"`, text);
   }
-  return bobs.map(({ kind, text }) => `Her news shows Bob's ${kind}: "${text}".`);
+  return bobs.map(({ kind, text }) => `His news shows Bob's ${kind}: "${text}".`);
 }
 
 function assertReaders(demo: DemoContext, lines: AuditLines): string {
@@ -95,7 +95,7 @@ function assertReaders(demo: DemoContext, lines: AuditLines): string {
   assertSameItems(
     [...new Set(readings.map(({ actor }) => actor))],
     readers.map(({ actor }) => actor.person),
-    'people who read her record',
+    'people who read his record',
   );
   const counts = readers.map(({ name, actor: { person }, records }) => {
     const named = new Set(readings.filter(({ actor }) => actor === person).flatMap((line) => line.records));
@@ -104,7 +104,7 @@ function assertReaders(demo: DemoContext, lines: AuditLines): string {
     return `${named.size} for ${name}`;
   });
   const sharers = lines.filter(({ kind }) => kind === 'grant.create').map(({ actor }) => actor);
-  assertSameItems(sharers, [demo.actor('alice').person, demo.actor('maria').person], 'people who shared');
+  assertSameItems(sharers, [demo.actor('alice').person, demo.actor('ove').person], 'people who shared');
   return `It names every record that somebody else opened or tried to open: ${counts.join(', ')}.`;
 }
 

@@ -10,15 +10,15 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
  */
 export const revokeStep: DemoStep = {
   number: 11,
-  title: 'Maria stops the share with Bob, and every hospital refuses him from then on.',
+  title: 'Ove stops the share with Bob, and every hospital refuses him from then on.',
   needs: [10],
   async run(demo) {
-    const [maria, bob, monitor] = [demo.actor('maria'), demo.actor('bob'), demo.actor('monitor')];
+    const [ove, bob, monitor] = [demo.actor('ove'), demo.actor('bob'), demo.actor('monitor')];
     const grant = requireResult(demo.results.grant, 'the grant');
     const old = await bankRequest(demo, requireResult(demo.results.opened[0], 'a record that Bob opened'));
     const recent = await bankRequest(demo, requireResult(demo.results.newReading, 'the new reading'));
 
-    const { height } = await maria.call('revoke', grant);
+    const { height } = await ove.call('revoke', grant);
     await waitForAgreement(demo);
     for (const { access, records } of [old, recent]) {
       const after = await bob.call('convert', access);
@@ -39,36 +39,36 @@ export const revokeStep: DemoStep = {
 
     const kept = await bob.call('searchShared', { grant, categories: [VITAL_SIGNS] });
     const newer = await monitor.call('uploadNote', {
-      patient: maria.person,
+      patient: ove.person,
       category: VITAL_SIGNS,
       month: demo.month,
       text: 'after the revocation',
       keywords: ['*', 'later'],
     });
-    demo.results.marias.push(...newer.records);
+    demo.results.oves.push(...newer.records);
     await waitForAgreement(demo);
     const seen = await bob.call('searchShared', { grant, categories: [VITAL_SIGNS] });
     assertSameRecords(seen.hits, kept.hits, 'records that Bob can list');
-    const own = await maria.call('search', {
-      patient: maria.person,
+    const own = await ove.call('search', {
+      patient: ove.person,
       categories: [VITAL_SIGNS],
       months: [demo.month],
       keywords: 'later',
     });
-    assertSameRecords(own.hits, newer.records, 'records that Maria finds');
+    assertSameRecords(own.hits, newer.records, 'records that Ove finds');
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);
-    const { lines } = await maria.call('whoHasSeen', maria.person);
+    const { lines } = await ove.call('whoHasSeen', ove.person);
     const revocations = lines.filter((line) => line.kind === 'grant.revoke' && line.grant === grant);
     assertSameItems(
       revocations.map(({ actor }) => actor),
-      [maria.person],
+      [ove.person],
       'revocations in the audit log',
     );
     return {
       evidence: [
-        `Maria revoked the share in block ${height}.`,
+        `Ove revoked the share in block ${height}.`,
         `All ${demo.nodeNames.length} nodes refused Bob's earlier requests, for an old record and for the new reading.`,
         'The ledger refused his new requests.',
         `A later record is in key generation ${generation}, which Bob cannot list.`,

@@ -31,15 +31,15 @@ export const faultsStep: DemoStep = {
 };
 
 async function oneDown(demo: DemoContext): Promise<string[]> {
-  const maria = demo.actor('maria');
+  const ove = demo.actor('ove');
   await prepareEmergencyCard(demo);
   const before = await waitForAgreement(demo);
   let killed: Promise<unknown> | undefined;
-  const uploaded = await maria.call(
+  const uploaded = await ove.call(
     'uploadResources',
     {
-      patient: maria.person,
-      resources: restingReadings(maria.person, BURST_RECORDS, demo.begunMs - 60 * DAY_MS),
+      patient: ove.person,
+      resources: restingReadings(ove.person, BURST_RECORDS, demo.begunMs - 60 * DAY_MS),
     },
     {
       onProgress({ what, done, total }) {
@@ -52,7 +52,7 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
     throw new DemoAssertionError('a kill in the middle of an upload', 'the upload had already finished');
   await killed;
   assertEqual(uploaded.records.length, BURST_RECORDS, 'records uploaded while a node crashed');
-  demo.results.marias.push(...uploaded.records);
+  demo.results.oves.push(...uploaded.records);
   const rest = demo.nodeNames.filter((name) => name !== 'south');
   const without = await waitForAgreement(demo, rest);
   assertThat(
@@ -76,8 +76,8 @@ async function oneDown(demo: DemoContext): Promise<string[]> {
 }
 
 async function twoDown(demo: DemoContext): Promise<string[]> {
-  const maria = demo.actor('maria');
-  const patient = maria.person;
+  const ove = demo.actor('ove');
+  const patient = ove.person;
   for (const name of ['south', 'west']) await signalNode(demo.dataDir, name, 'SIGKILL');
   const stopped = await waitForStatus(
     demo,
@@ -93,21 +93,21 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
     keywords: ['away'],
   };
   const refused = await assertRefused(
-    maria.call('uploadNote', note),
+    ove.call('uploadNote', note),
     ['no-quorum'],
     'an upload with two nodes down',
   );
   const still = await fetchStatuses(demo, ['north', 'east']);
   for (const { name, height } of still)
     assertEqual(height, stopped.height, `height of ${name} while two nodes are down`);
-  // Maria can still read her own records, because each has a holder among the running nodes.
+  // Ove can still read his own records, because each has a holder among the running nodes.
   const select = { patient, categories: [VITAL_SIGNS], months: [demo.month], keywords: '*' };
-  const found = await maria.call('search', select);
-  const opened = await maria.call('open', { records: idsOf(found.hits) });
+  const found = await ove.call('search', select);
+  const opened = await ove.call('open', { records: idsOf(found.hits) });
   assertSameItems(
     digestsOf(opened),
     digestsOf(vitalSigns(demo).filter(({ month }) => month === demo.month)),
-    'records that Maria reads while two nodes are down',
+    'records that Ove reads while two nodes are down',
   );
 
   for (const name of ['south', 'west']) startDevnetNode(demo.dataDir, name);
@@ -115,20 +115,20 @@ async function twoDown(demo: DemoContext): Promise<string[]> {
     timeoutMs: CATCH_UP_TIMEOUT_MS,
     heightMin: stopped.height,
   });
-  const again = await maria.call('uploadNote', note);
-  demo.results.marias.push(...again.records);
+  const again = await ove.call('uploadNote', note);
+  demo.results.oves.push(...again.records);
   const months = [...new Set(vitalSigns(demo).map(({ month }) => month))];
-  const all = await maria.call('search', { ...select, months });
+  const all = await ove.call('search', { ...select, months });
   assertThat(all.complete, 'a complete answer', 'an open lane');
-  const everything = await maria.call('open', { records: idsOf(all.hits) });
+  const everything = await ove.call('open', { records: idsOf(all.hits) });
   assertSameItems(digestsOf(everything), digestsOf(vitalSigns(demo)), 'vital signs after all faults');
   return [
     `With south and west down, a write was refused (${refused.code}) and the ledger stayed at block ${stopped.height}.`,
-    'Maria could still read her records.',
+    'Ove could still read his records.',
     `After both restarted, all ${everything.length} vital signs matched the uploaded bytes.`,
   ];
 }
 
 function vitalSigns(demo: DemoContext) {
-  return demo.results.marias.filter(({ category }) => category === VITAL_SIGNS);
+  return demo.results.oves.filter(({ category }) => category === VITAL_SIGNS);
 }

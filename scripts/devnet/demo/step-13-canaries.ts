@@ -8,15 +8,15 @@ import { scanMemory } from '../canary/scan-memory.ts';
 import { scanTraffic, type Direction } from '../canary/traffic.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
-import { MARIA, TOM_FAMILY_NAME } from './records.ts';
+import { OVE, TOM_FAMILY_NAME } from './records.ts';
 import { assertEqual, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
 /**
  * The family names in the two patients' records. They are not planted canaries, but no node may see them
- * either. The letter to Bob has Maria's in capitals.
+ * either. The letter to Bob has Ove's in capitals.
  */
-const FAMILY_NAMES = [MARIA.family, MARIA.family.toUpperCase(), TOM_FAMILY_NAME];
+const FAMILY_NAMES = [OVE.family, OVE.family.toUpperCase(), TOM_FAMILY_NAME];
 const MEGABYTE = 1024 * 1024;
 const SCAN_ATTEMPTS_MAX = 5;
 
