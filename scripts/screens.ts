@@ -2,10 +2,11 @@
  * Retakes the screenshots that the manual shows: `npm run screens -- [--only REGEX] [--data DEVNET] [--out FOLDER]`.
  * With `--out`, it saves every page at both widths to that folder instead, for review.
  */
+import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, normalize, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
 import { ensureBuilt } from '#dashboard/build';
 import { findChromium } from './browser.ts';
@@ -19,17 +20,17 @@ import { requireDevnetState } from './devnet/state-file.ts';
 import { startDevnet } from './devnet/commands/up.ts';
 import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
+import { DESK, openWindow, SETTLED_TIMEOUT_MS } from './screens/open-window.ts';
 import { SCREENS_FOLDER, shownPictures, unusedPictures } from './screens/shown-pictures.ts';
 import { followTutorial, TUTORIAL_ACCOUNTS } from './screens/tutorial.ts';
 
 const PICTURE_BYTES_MAX = 160 * 1024;
-const SETTLED_TIMEOUT_MS = 120_000;
-const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** Longer pages are cropped, since the rest of a list shows nothing new. */
 const HEIGHT_MAX = 1700;
 const TUTORIAL_HEIGHT_MAX = 1000;
 const MARGIN_PX = 24;
+const FAILURES = '.failure, .not-loaded';
 
 const { values } = parseArgs({
   options: { data: { type: 'string' }, only: { type: 'string' }, out: { type: 'string' } },
@@ -41,29 +42,6 @@ const fileOf = (shot: Screenshot, size: typeof DESK): string => `${shot.name}-${
 const isWanted = (file: string): boolean => values.out !== undefined || SHOWN.has(normalize(file));
 const sizesOf = (shot: Screenshot): (typeof DESK)[] =>
   [DESK, PHONE].filter((size) => isWanted(fileOf(shot, size)));
-
-async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: boolean): Promise<Page> {
-  const context = await browser.newContext({
-    baseURL: account.url,
-    viewport: DESK,
-    reducedMotion: 'reduce',
-    timezoneId: 'UTC',
-    locale: 'en-GB',
-    serviceWorkers: 'block',
-  });
-  const page = await context.newPage();
-  page.setDefaultTimeout(SETTLED_TIMEOUT_MS);
-  await page.goto('/');
-  if (!isSignedIn) return page;
-  await page.getByLabel('Account name').fill(account.name);
-  await page.getByLabel('Passphrase').fill(account.passphrase);
-  // Use the keyboard, because a click would leave the pointer hovering over a link.
-  await page.keyboard.press('Enter');
-  await page.waitForURL(`**/${account.role === 'staff' ? 'doctor' : account.role}`, {
-    timeout: SETTLED_TIMEOUT_MS,
-  });
-  return page;
-}
 
 /**
  * Navigates without reloading the app, so that the keys stay loaded, and waits until loading has finished.
@@ -111,8 +89,8 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
     await page.getByRole('button', { name: shot.press.button }).press('Enter');
     await page.getByText(shot.press.until).waitFor({ timeout: SETTLED_TIMEOUT_MS });
   }
-  if ((await page.locator('.failure').count()) > 0)
-    throw new Error(`${shot.name}: ${await page.locator('.failure').first().innerText()}`);
+  if ((await page.locator(FAILURES).count()) > 0)
+    throw new Error(`${shot.name}: ${await page.locator(FAILURES).first().innerText()}`);
   if (shot.isArabic === true) await chooseLanguage(page, 'ar');
   const names: string[] = [];
   for (const size of sizesOf(shot)) names.push(await savePicture(page, fileOf(shot, size), size, HEIGHT_MAX));
@@ -144,6 +122,18 @@ async function savePicture(
   return `${name} ${Math.ceil(picture.length / 1024)} kB`;
 }
 
+/** Runs the tutorial's commands, with a `phr devnet` that acts on this script's network. */
+async function runInShell(commands: string): Promise<string> {
+  const phr = 'phr() { shift; "$NODE" "$DEVNET" "$@" --data "$DATA"; }';
+  const env = {
+    ...process.env,
+    NODE: process.execPath,
+    DEVNET: join(import.meta.dirname, 'run-devnet.ts'),
+    DATA: dataDir,
+  };
+  return (await promisify(execFile)('sh', ['-c', `${phr}\n${commands}`], { env })).stdout;
+}
+
 async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wanted: RegExp): Promise<void> {
   const accountOf = (name: string): SeededAccount => {
     const found = accounts.find((each) => each.name === name);
@@ -163,6 +153,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   if (!wanted.test('tutorial')) return;
   await followTutorial({
     signIn: (name) => openWindow(browser, accountOf(name), true),
+    run: runInShell,
     async capture(page, name, from) {
       if (!isWanted(`tutorial/${name}.png`)) return;
       await waitUntilLoaded(page);

@@ -1,40 +1,62 @@
-/** Follows docs/TUTORIAL.md in a browser, selecting only what the tutorial names. It needs a fresh `clinic` scenario. */
-import { execFile } from 'node:child_process';
+/**
+ * Follows docs/TUTORIAL.md in a browser. It runs the tutorial's own commands, and selects only controls that the tutorial
+ * names. It needs a fresh `clinic` scenario, and leaves the first and the last section to its caller.
+ */
 import { readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 
 export const TUTORIAL_ACCOUNTS = ['ove-lindqvist', 'alice-berg', 'bob-whitfield', 'henrik-solberg'] as const;
 
-const TUTORIAL = new URL('../../docs/TUTORIAL.md', import.meta.url);
+const TUTORIAL = readFileSync(new URL('../../docs/TUTORIAL.md', import.meta.url), 'utf8');
+/** The tutorial's blocks of shell commands, in order. */
+export const TUTORIAL_COMMANDS = [...TUTORIAL.matchAll(/^```sh\n([^`]*)\n```$/gm)].map(
+  ([, block = '']) => block,
+);
+
+const LABELS = new Set(
+  [...TUTORIAL.matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, path = '']) => path.split(' → ')),
+);
 const NEW_DOSE = 'Two tablets in the morning';
 
 interface TutorialDriver {
   signIn: (account: (typeof TUTORIAL_ACCOUNTS)[number]) => Promise<Page>;
+  /** Runs commands in a shell that has `phr`, and returns their output. */
+  run: (commands: string) => Promise<string>;
   /** Saves a picture of the page, which begins at `from` if that is given. */
   capture: (page: Page, name: string, from?: Locator) => Promise<void>;
 }
 
 export async function followTutorial(driver: TutorialDriver): Promise<void> {
-  for (const section of [sendReading, share, findAndTreat, exportStudy, review]) await section(driver);
+  await sendReading(driver);
+  await share(await viewEncryptedCopy(driver), driver);
+  await findAndTreat(await stopNode(driver), driver);
+  await exportStudy(driver);
+  await review(driver);
 }
 
-async function sendReading({ signIn }: TutorialDriver): Promise<void> {
+async function sendReading({ signIn, run }: TutorialDriver): Promise<void> {
   const ove = await signIn('ove-lindqvist');
   await select(ove, 'Record', 'Devices');
   await ove.getByRole('radio', { name: 'HC Webhook' }).check();
   await select(ove, 'Agree and connect');
   const address = await ove.locator('.copy-code code').innerText();
-  const tutorial = readFileSync(TUTORIAL, 'utf8');
-  const command = tutorial.split(/^```.*$/m).find((block) => block.includes("curl '<address>'")) ?? 'false';
-  const { stdout } = await promisify(execFile)('sh', ['-c', command.replace('<address>', address)]);
-  if (!tutorial.includes(`prints \`${stdout}\``)) throw new Error(`The gateway answered ${stdout}`);
+  const output = await run(commandWith('curl').replace('<address>', address));
+  if (!TUTORIAL.includes(`prints \`${output}\``)) throw new Error(`The gateway answered ${output}`);
   await ove.getByRole('status').filter({ hasText: 'Last reading' }).waitFor();
   await signOut(ove);
 }
 
-async function share({ signIn, capture }: TutorialDriver): Promise<void> {
+async function viewEncryptedCopy({ signIn, capture }: TutorialDriver): Promise<Page> {
   const alice = await signIn('alice-berg');
+  await alice.getByRole('link', { name: /Heart rate 162/ }).click();
+  await select(alice, 'View the encrypted copy');
+  await alice.getByText('Start of the encrypted content').waitFor();
+  await capture(alice, 'encrypted');
+  return alice;
+}
+
+async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
+  await select(alice, 'Home');
   await openUrgentPatient(alice);
   await select(alice, 'Share');
   const colleague = await alice.locator('option', { hasText: /Whitfield/i }).getAttribute('value');
@@ -48,8 +70,20 @@ async function share({ signIn, capture }: TutorialDriver): Promise<void> {
   await signOut(alice);
 }
 
-async function findAndTreat({ signIn, capture }: TutorialDriver): Promise<void> {
+async function stopNode({ signIn, run, capture }: TutorialDriver): Promise<Page> {
   const bob = await signIn('bob-whitfield');
+  await openUrgentPatient(bob);
+  await bob.getByRole('tabpanel').getByText('apixaban').waitFor();
+  await select(bob, 'Network');
+  await bob.getByText('4 of 4 institutions voting').waitFor();
+  await run(commandWith('fault kill'));
+  await bob.getByText('3 of 4 institutions voting').waitFor();
+  await capture(bob, 'network');
+  return bob;
+}
+
+async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promise<void> {
+  await select(bob, 'Home');
   await openUrgentPatient(bob);
   await select(bob, 'Timeline');
   await bob.getByLabel('Search this record').fill('metoprolol dose');
@@ -60,6 +94,11 @@ async function findAndTreat({ signIn, capture }: TutorialDriver): Promise<void> 
     .getByRole('tabpanel')
     .getByRole('link', { name: /metoprolol/ })
     .click();
+  await bob.getByRole('heading', { level: 1, name: /metoprolol/ }).waitFor();
+  await select(bob, 'Access receipts');
+  const receipts = bob.locator('.notice', { hasText: 'Access receipts' });
+  await receipts.getByRole('listitem').last().getByText('east, north, south').waitFor();
+  await capture(bob, 'receipts', receipts);
   await select(bob, 'Change dose');
   await bob.getByLabel('New dose').fill(NEW_DOSE);
   await bob.getByLabel('Reason').fill('Fast pulse');
@@ -69,12 +108,13 @@ async function findAndTreat({ signIn, capture }: TutorialDriver): Promise<void> 
   await bob.getByRole('button', { name: /^Acknowledge/ }).click();
   await bob.getByText('No urgent values').waitFor();
   await signOut(bob);
+  await run(commandWith('fault restart'));
 }
 
 async function exportStudy({ signIn, capture }: TutorialDriver): Promise<void> {
   const henrik = await signIn('henrik-solberg');
   await henrik.getByRole('link', { name: 'Night-time heart rate after 50' }).click();
-  await select(henrik, 'Export data for 3 patients');
+  await henrik.getByRole('button', { name: 'Export data for 3 patients' }).click();
   await henrik.getByRole('row', { name: /Male 1951 Heart rate.* 162$/ }).waitFor();
   await capture(henrik, 'study', henrik.getByText('Download all tables (zip)'));
   await henrik.context().close();
@@ -82,22 +122,28 @@ async function exportStudy({ signIn, capture }: TutorialDriver): Promise<void> {
 
 async function review({ signIn, capture }: TutorialDriver): Promise<void> {
   const ove = await signIn('ove-lindqvist');
-  const news = ove.getByRole('region', { name: 'Changed since you last looked' }).getByRole('listitem');
-  for (const text of [NEW_DOSE, '162'])
-    await news.filter({ hasText: 'Bob Whitfield' }).getByText(text).waitFor();
+  for (const text of [NEW_DOSE, /(?:acknowledged|seen) by Bob Whitfield/i])
+    await ove.getByRole('main').getByText(text).first().waitFor();
   await capture(ove, 'news');
   await select(ove, 'Sharing', 'Who has seen my data');
-  for (const line of [/Berg shared with Bob/, /Whitfield opened/, /Solberg opened/])
+  for (const line of [/Berg shared with Bob/, /Whitfield looked .* opened/, /Solberg looked .* opened/])
     await ove.getByText(line).first().waitFor();
   await capture(ove, 'audit');
   await select(ove, 'Who can read my record');
-  await ove.getByRole('button', { name: 'Stop sharing: Bob Whitfield' }).first().click();
+  await ove.getByRole('button', { name: 'Stop sharing: Bob Whitfield' }).click();
   await ove.locator('dialog[open]').getByRole('button', { name: 'Stop sharing' }).click();
   await ove.getByText('Access updated').first().waitFor();
 }
 
+function commandWith(words: string): string {
+  const command = TUTORIAL_COMMANDS.find((block) => block.includes(words));
+  if (command === undefined) throw new Error(`The tutorial has no command with "${words}"`);
+  return command;
+}
+
 async function select(page: Page, ...labels: string[]): Promise<void> {
   for (const label of labels) {
+    if (!LABELS.has(label)) throw new Error(`The tutorial does not name "${label}"`);
     const controls = page.locator('a, button, summary').getByText(label, { exact: true });
     await controls.filter({ visible: true }).first().click();
   }

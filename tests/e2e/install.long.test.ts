@@ -1,6 +1,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
+import type { SeededAccount } from '../../scripts/devnet/scenario/accounts.ts';
+import { openWindow } from '../../scripts/screens/open-window.ts';
+import { followTutorial, TUTORIAL_COMMANDS } from '../../scripts/screens/tutorial.ts';
+import { launchChromium } from './dashboard/support/chromium.ts';
 import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
 
 /** The documented install commands, run as written except for the git address. */
@@ -51,6 +56,42 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
     expect(await shell.run('phr --help')).toContain('devnet');
   });
 });
+
+it.each(['a packed file', 'a git URL'])(
+  'the tutorial works as written, with a phr from %s',
+  async (source) => {
+    const shell = openShell('system');
+    const [pack = '', install = ''] = commandsOf('README.md');
+    await (source === 'a git URL' ? shell.run(pack) : shell.packCheckout());
+    await shell.run(install);
+    const browser = await launchChromium();
+    onTestFinished(async () => {
+      await browser.close();
+      if (existsSync(join(shell.folder, '.devnet'))) await shell.run('phr devnet down');
+    });
+    let blocks = 0;
+    const run = (commands: string): Promise<string> => {
+      blocks += 1;
+      return shell.run(`set -e\n${commands}`);
+    };
+    // The tutorial says to add this option if the ports are in use.
+    const port = await findFreeBasePort(4, 27_400);
+    const listed = await run(TUTORIAL_COMMANDS[0]!.replace('\n', ` --port ${port}\n`));
+    const accounts: SeededAccount[] = JSON.parse(await shell.run('phr devnet accounts --json'));
+    await followTutorial({
+      run,
+      signIn(name) {
+        const account = accounts.find((one) => one.name === name)!;
+        expect(listed).toContain(account.passphrase);
+        return openWindow(browser, account, true);
+      },
+      capture: async (page) =>
+        expect(await page.locator('.failure, .not-loaded').allInnerTexts()).toEqual([]),
+    });
+    for (const commands of TUTORIAL_COMMANDS.slice(-2)) await run(commands);
+    expect([blocks, existsSync(join(shell.folder, '.devnet'))]).toEqual([TUTORIAL_COMMANDS.length, false]);
+  },
+);
 
 it('INSTALL.md uses the same install commands as the README', () => {
   expect(commandsOf('docs/INSTALL.md').slice(0, 2)).toEqual(commandsOf('README.md').slice(0, 2));

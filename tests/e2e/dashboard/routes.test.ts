@@ -122,7 +122,7 @@ const as = (how: string, faults: string[]): string[] => faults.map((fault) => `$
 /** A page's faults in the pseudo-locale, at desktop width. */
 async function faultsOf(page: Page): Promise<string[]> {
   return [
-    ...as('failed', await page.locator('.failure').allInnerTexts()),
+    ...as('failed', await page.locator('.failure, .not-loaded').allInnerTexts()),
     ...as('not in a locale file', await findUntranslatedText(page, DATA)),
     ...(await findOverflow(page, DESK)),
     ...as('broken', await findWrappedLabels(page)),
