@@ -1,6 +1,6 @@
 import './tabs.css';
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { TabShown } from './tab-shown.ts';
 
 interface Tab {
@@ -12,7 +12,7 @@ interface Tab {
 interface TabsProps {
   label: string;
   tabs: readonly Tab[];
-  /** The tab that a link asks for. Its first field gets the focus. */
+  /** The tab that a link asks for. Its first field gets the focus. With this, the address names the tab, for bookmarks. */
   link?: { id: string | null; onFollowed: () => void };
 }
 
@@ -28,15 +28,17 @@ export function Tabs({ label, tabs, link }: TabsProps) {
     const { id } = tabs.find((tab) => tab.id === left) ?? tabs[0] ?? {};
     return { chosen: id, looked: new Set(id === undefined ? [] : [id]) };
   });
+  const isReturning = useRef(history.state === linked);
   const choose = (id: string): void => {
-    history.replaceState(id, '');
+    history.replaceState(id, '', link && addressWithTab(id === tabs[0]?.id ? undefined : id));
     setState((before) => ({ chosen: id, looked: new Set([...before.looked, id]) }));
   };
   useLayoutEffect(() => {
     if (linked === undefined) return;
     if (linked === chosen) {
       link?.onFollowed();
-      document.querySelector<HTMLElement>(`#panel-${linked} input`)?.focus();
+      if (!isReturning.current) document.querySelector<HTMLElement>(`#panel-${linked} input`)?.focus();
+      isReturning.current = false;
     }
     choose(linked);
   }, [linked, chosen]);
@@ -82,4 +84,11 @@ export function Tabs({ label, tabs, link }: TabsProps) {
       ))}
     </div>
   );
+}
+
+function addressWithTab(id: string | undefined): URL {
+  const url = new URL(location.href);
+  if (id === undefined) url.searchParams.delete('tab');
+  else url.searchParams.set('tab', id);
+  return url;
 }
