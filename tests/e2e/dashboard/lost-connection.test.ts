@@ -2,6 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { emptyProfile, type PhrClient } from '#client/sdk';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, press } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
@@ -12,20 +13,21 @@ let chart: string;
 
 const selectedTab = (name: string) => page.getByRole('tab', { name, selected: true });
 
+async function register(role: 'doctor' | 'patient', given: string): Promise<PhrClient> {
+  const client = await fixture.client(given);
+  await client.people.register({
+    role,
+    home: client.nodeId,
+    profile: { ...emptyProfile, given, family: 'Holm' },
+  });
+  await fixture.approve(toHex(client.keys.id));
+  return client;
+}
+
 beforeAll(async () => {
   fixture = await DashboardFixture.shared('lost connection');
-  const doctor = await fixture.admit('lena-lost', {
-    role: 'doctor',
-    given: 'Lena',
-    family: 'Holm',
-    at: 'north',
-  });
-  const patient = await fixture.admit('erna-lost', {
-    role: 'patient',
-    given: 'Erna',
-    family: 'Holm',
-    at: 'north',
-  });
+  const [doctor, patient] = [await register('doctor', 'Lena'), await register('patient', 'Erna')];
+  await doctor.account.addPassphrase({ name: 'lena-lost', passphrase: JOURNEY_PASSPHRASE });
   const administrator = await fixture.client(fixture.node().administrators[0]!);
   await administrator.care.assign(patient.keys.id, doctor.keys.id);
   await patient.care.acceptAssignment(doctor.keys.id);
