@@ -64,6 +64,7 @@ async function share(alice: Page, { capture }: TutorialDriver): Promise<void> {
   await alice.getByRole('radio', { name: 'Read and treat' }).check();
   await select(alice, 'Choose record types and dates');
   for (const name of [/^Imaging/, /^Documents/]) await alice.getByRole('checkbox', { name }).uncheck();
+  await alice.getByText(/^Checking which key information/).waitFor({ state: 'hidden' });
   await capture(alice, 'share');
   await select(alice, 'Share now');
   await alice.getByText('Records shared').first().waitFor();
@@ -79,6 +80,14 @@ async function stopNode({ signIn, run, capture }: TutorialDriver): Promise<Page>
   await run(commandWith('fault kill'));
   await bob.getByText('3 of 4 institutions voting').waitFor();
   await capture(bob, 'network');
+  await select(bob, 'Home');
+  await openUrgentPatient(bob);
+  await select(bob, 'View all trends');
+  await bob.locator('.plot-canvas').first().waitFor();
+  await select(bob, 'Access receipts');
+  const receipts = bob.locator('.notice', { hasText: 'Access receipts' });
+  await receipts.getByRole('listitem').last().getByText('east, north, south').waitFor();
+  await capture(bob, 'receipts', receipts);
   return bob;
 }
 
@@ -94,11 +103,6 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
     .getByRole('tabpanel')
     .getByRole('link', { name: /metoprolol/ })
     .click();
-  await bob.getByRole('heading', { level: 1, name: /metoprolol/ }).waitFor();
-  await select(bob, 'Access receipts');
-  const receipts = bob.locator('.notice', { hasText: 'Access receipts' });
-  await receipts.getByRole('listitem').last().getByText('east, north, south').waitFor();
-  await capture(bob, 'receipts', receipts);
   await select(bob, 'Change dose');
   await bob.getByLabel('New dose').fill(NEW_DOSE);
   await bob.getByLabel('Reason').fill('Fast pulse');
