@@ -16,7 +16,11 @@ export interface TestNetwork {
   readonly colleague: PhrClient;
   /** The administrators of the patient's and the doctor's institution. */
   readonly administrators: readonly [PhrClient, PhrClient];
-  /** The time of the network and its clients. It starts at the present, and each transaction adds a second. */
+  /**
+   * The time of the network and its clients. It starts at the present, and each transaction adds a second. It
+   * does not move `Date` or timers, so a summary still uses the real date to decide whether a medicine has
+   * ended.
+   */
   readonly clock: { now(): number; advance(ms: number): void };
   /** Registers and approves another person at the doctor's institution. */
   addPerson(role: PersonRole, profile: ProfileInit): Promise<PhrClient>;

@@ -47,7 +47,12 @@ import { openVersionToChange } from '../reading/entries/version-to-change.ts';
 import type { ChartClient } from './chart-client.ts';
 import { onlyRecord, writeOnce, type SeenVersion, type Upload } from './write-once.ts';
 
-/** When and why a medicine, condition or allergy changed. */
+/**
+ * When and why a medicine, condition or allergy changed.
+ *
+ * A new dose never restarts a medicine: by name, it is refused with `medicine-stopped` if that name, or a
+ * longer or shorter form of it, was stopped. A repeated action returns only its last record.
+ */
 export interface ChangeInit extends SubmissionKey {
   /** `YYYY-MM-DD`, or a time with its zone. It cannot be in the future. Default: now. */
   readonly date?: string | undefined;

@@ -6,8 +6,9 @@ import type { Connection } from './connection.ts';
 /** The option that makes a call safe to repeat after a reload. */
 export interface SubmissionKey {
   /**
-   * An idempotency key, such as a UUID. Calls by one person with the same key and the same arguments take effect once,
-   * on any device. Without a key, only this client recognises the repetition of a call that failed.
+   * An idempotency key, such as a UUID. Calls by one person with the same key and the same arguments take
+   * effect once, on any device. Without a key, only this client recognises the repetition of a call that
+   * failed. Keys do not carry over a change of the caller's own keys.
    */
   readonly key?: string | undefined;
   /** The user's input, which stands for arguments that differ between attempts, such as generated ids. @internal */

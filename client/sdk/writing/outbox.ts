@@ -18,7 +18,10 @@ import { stateKeys } from '#consensus/ledger';
 export interface OutboxInit {
   readonly patient: Uint8Array;
   readonly records: readonly Omit<UploadRecord, 'nonce' | 'copyOf' | 'earlierForms'>[];
-  /** For a treating colleague: his share, as he gives it to `client.chart`. */
+  /**
+   * For a treating colleague: his share, as he gives it to `client.chart`. If it ends while the entry waits,
+   * the entry is sent with his new treating share or his own keys, or else kept as refused.
+   */
   readonly share?: { readonly grant: Uint8Array; readonly withOtherShares?: boolean } | undefined;
   /** An idempotency key. Of all calls with one key, writer and patient, only the first stores its records. */
   readonly key?: string | undefined;

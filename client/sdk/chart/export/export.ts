@@ -17,7 +17,12 @@ import { MemorySpool, type ExportSpool } from './spool.ts';
 
 const REPORTED_TOGETHER = 32 * REPORT_RECORDS_MAX;
 
-/** The options of `chart.export`. They also apply to the methods of its result. */
+/**
+ * The options of `chart.export`. They also apply to the methods of its result.
+ *
+ * A record that the node cannot fetch is left out and listed in `missing`. The patient's audit log shows a
+ * key holder's export as an export, and a delegate's as accesses.
+ */
 export interface ExportOptions extends CallOptions {
   /** Where opened records are kept. Default: in memory. */
   readonly spool?: ExportSpool;

@@ -45,8 +45,9 @@ export class Roster {
   }
 
   /**
-   * Lists a team's patients, as a member or receptionist. `query` finds them by parts of a name, date of birth or number. The
-   * search runs on this device, unlocks no patient's keys and writes no audit line.
+   * Lists a team's patients, as a member or receptionist. `query` finds them by parts of a name, date of
+   * birth or number. The search runs on this device, unlocks no patient's keys and writes no audit line.
+   * Patients without a readable entry are in `missing`, whatever the query.
    *
    * @example
    * const { entries, missing } = await receptionist.roster.list(practice, { query: 'sandv' });

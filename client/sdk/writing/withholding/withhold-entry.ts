@@ -21,13 +21,22 @@ import { markEvidence } from './repair.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { ProvenView } from '../../network/ledger/proven-view.ts';
 
-/** The options of `chart.withhold` and `chart.stopWithholding`. */
+/**
+ * The options of `chart.withhold` and `chart.stopWithholding`.
+ *
+ * Both calls return the `entries` that they apply to. These include later corrections and imports, a report's
+ * results, a Medication that no shared entry uses, and the HL7 reports, extracts and emergency summaries that
+ * repeat the entry. Every write withholds two kinds of record by itself: an entry that is labelled `R` or
+ * `V`, or comes from a Bundle, document or message that is; and an HL7 original or a table's unread columns.
+ * The second kind makes a delegate's search incomplete only if it has an allergy that could not be converted.
+ */
 export interface WithholdOptions extends Omit<CallOptions, 'known'> {
   /** Changes nothing, and returns what the call would do. */
   readonly dryRun?: boolean;
   /**
-   * Applies to the entry's whole line of the key information: every entry of that name, and the summaries that list one of
-   * them. While the line is withheld, later ones follow it. A summary returns only when it lists nothing withheld.
+   * Applies to the entry's whole line of the key information: every entry of that name, and the summaries
+   * that list one of them. While the line is withheld, later ones follow it. A summary returns only when it
+   * lists nothing withheld. An entry that its source restricts does not return with the line.
    */
   readonly withLine?: boolean;
 }
