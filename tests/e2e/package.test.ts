@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { toHex, utf8 } from '#crypto';
 import { openClinic } from '../unit/sdk/support/clinic.ts';
 import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
+import { commentedOutput, GUIDE_PROGRAMS } from './support/sdk-guide.ts';
 import { bundleWebApplication, openWebApplication } from './support/web-application.ts';
 
 /** The packed file, installed with the README's command on the machine's own Node. install.long.test.ts adds the git route. */
@@ -111,7 +112,7 @@ describe('the standalone SDK', () => {
 
   async function expectPrintsItsComments(file: string) {
     const printed = await shell.run(`FORCE_COLOR=0 node ${file}`, app);
-    expect(printed.trim().split('\n')).toEqual(read(app, file).match(/(?<=console\.log.* \/\/ ).+/g));
+    expect(printed.trim().split('\n')).toEqual(commentedOutput(read(app, file)));
   }
 
   it('runs the program of its README, whose errors are of the SDK’s own class', async () => {
@@ -130,10 +131,11 @@ describe('the standalone SDK', () => {
     // The device speaks MQTT to a gateway, and does not use the SDK.
     cpSync(join(sdk, 'examples'), app, { recursive: true, filter: (file) => !file.endsWith('device.ts') });
     cpSync(join(ROOT, 'tests/fixtures/typed-client.ts'), join(app, 'typed-client.ts'));
-    writeFileSync(join(app, 'guide.ts'), firstBlock('ts', sdk, 'docs/SDK.md'));
+    for (const [name, program] of Object.entries(GUIDE_PROGRAMS))
+      writeFileSync(join(app, `guide-${name}.ts`), program);
     const flags = '--strict --module nodenext --target es2022 --types node --rewriteRelativeImportExtensions';
     await shell.run(`'${ROOT}node_modules/.bin/tsc' ${flags} *.ts`, app);
-    await expectPrintsItsComments('guide.js');
+    await expectPrintsItsComments('guide-first.js');
     expect(await shell.run('node --test --test-reporter tap pager.test.js', app)).toContain('# pass 1\n');
   });
 

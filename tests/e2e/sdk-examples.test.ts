@@ -7,6 +7,7 @@ import { connect, createAccount } from '#node/client';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { DashboardFixture } from './dashboard/support/dashboard-fixture.ts';
 import { runExample } from './support/run-example.ts';
+import { commentedOutput, GUIDE_PROGRAMS } from './support/sdk-guide.ts';
 
 const passphrase = 'the passphrase of the SDK examples';
 const folder = mkdtempSync(join(tmpdir(), 'phr-sdk-examples-'));
@@ -35,15 +36,13 @@ it('share-result.ts takes a result from registration to a second doctor, and int
   expect(audit).toContain('access.request');
 });
 
-it('the code blocks of docs/SDK.md run as one program, and print what their comments say', async () => {
-  const [guide] = readFileSync(new URL('../../docs/SDK.md', import.meta.url), 'utf8').split('\n## Errors');
-  const program = guide.match(/(?<=```js\n)[^`]+/g)!.join('');
-  writeFileSync(join(folder, 'share.mjs'), program);
+it('the SDK guide’s program for a real network prints what its comments say', async () => {
+  writeFileSync(join(folder, 'ward.mts'), GUIDE_PROGRAMS.ward);
   vi.stubEnv('PHR_NORTH_API', network[0]);
   vi.stubEnv('PHR_GENESIS', network[1]);
   vi.stubEnv('FORCE_COLOR', '0');
-  const printed = await runExample(folder, join(folder, 'share.mjs'), [passphrase, passphrase]);
-  expect(printed.trim().split('\n')).toEqual(program.match(/(?<=^console\.log.* \/\/ |\/\/ prints ).+/gm));
+  const printed = await runExample(folder, join(folder, 'ward.mts'), [passphrase, passphrase]);
+  expect(printed.trim().split('\n')).toEqual(commentedOutput(GUIDE_PROGRAMS.ward));
 });
 
 it('records.ts writes and reads records for an account whose creation was interrupted', async () => {

@@ -149,7 +149,7 @@ export class Model {
   readonly behind = new Set<string>();
   /**
    * Whether the emergency summary may be outdated, as it can be after an interruption or a write by somebody
-   * who cannot update it. See "The emergency summary" in SDK.md.
+   * who cannot update it. See `emergencies.summaryStatus`.
    */
   summaryMayLag = false;
   /**
@@ -432,7 +432,7 @@ export class Model {
       if ((share.by !== 'pat' && !this.readsAll(share.by)) || !this.isActive(delegate))
         share.promised = Math.min(share.promised, this.entriesWritten);
     // The summary can become outdated if the keys change during an emergency, because an open emergency locks
-    // the deposit (SDK.md).
+    // the deposit (see `emergencies.summaryStatus`).
     if (this.emergencyAccess === 'deposit' && this.emergencyDoctor) this.summaryMayLag = true;
   }
 }

@@ -259,7 +259,7 @@ async function checkShare(reader: Reader, share: Share): Promise<void> {
   must(isWhole || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
   if (share.mayTreat && isWhole) await checkMedicines(reader, { grant: world.grants.get(name)! });
   if (found.complete) return;
-  // SDK.md, "Incomplete searches": a search with explicit months is exempt from some warnings, but must still
+  // See `ShareInit`: a search with explicit months is exempt from some warnings, but must still
   // be accurate.
   const month = monthOfDay(Math.min(model.day, share.lastDay));
   const query = { grant: world.grants.get(name), categories, months: [month] };
@@ -284,7 +284,7 @@ async function checkEmergency({ world, model, name, client }: Reader): Promise<v
   );
   const current = model.entriesWithin('summary');
   if (found.complete) return compareSummary(what, found, current);
-  // SDK.md: `devices` means that "only devices have written since it was last checked".
+  // See `SummaryStatus`: `devices` means that only devices have written since it was last checked.
   const mayLag = model.summaryMayLag || model.rules < 4 || found.summary === 'devices';
   must(mayLag, `${what} is incomplete`, found.summary);
   // An outdated summary may quote entries that have since been corrected. Emergency access through a key box
