@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 const MANUAL_FILES = [
   'docs/*.md',
   'docs/monitoring/*',
+  'docs/reference/*',
   'docs/security/*',
   'docs/openapi.json',
   'examples/*',

@@ -65,17 +65,23 @@ describe.each(DOCUMENTS)('%s', (document) => {
   });
 });
 
-it.each(['TUTORIAL', 'ACCOUNT', 'PATIENTS', 'CLINICIANS', 'ADMINISTRATORS', 'RESEARCHERS'])(
-  'docs/%s.md uses bold only for labels that exist in the dashboard',
-  (guide) => {
-    const labels = new Set<unknown>(Object.values(englishCatalogue));
-    const named = [...read(`docs/${guide}.md`).matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, path = '']) =>
-      path.replaceAll("'", '’').split(' → '),
-    );
-    expect(named).not.toEqual([]);
-    expect(named.filter((label) => !labels.has(label))).toEqual([]);
-  },
-);
+it.each([
+  'TUTORIAL',
+  'ACCOUNT',
+  'PATIENTS',
+  'CLINICIANS',
+  'ADMINISTRATORS',
+  'RESEARCHERS',
+  'reference/ALERTS',
+  'reference/TEAMS',
+])('docs/%s.md uses bold only for labels that exist in the dashboard', (guide) => {
+  const labels = new Set<unknown>(Object.values(englishCatalogue));
+  const named = [...read(`docs/${guide}.md`).matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, path = '']) =>
+    path.replaceAll("'", '’').split(' → '),
+  );
+  expect(named).not.toEqual([]);
+  expect(named.filter((label) => !labels.has(label))).toEqual([]);
+});
 
 it('docs/screens/ has only pictures that the manual uses', () => {
   expect(shownPictures().size).toBeGreaterThan(0);

@@ -36,7 +36,7 @@ export async function checkOpenWork(world: World, model: Model, device: string):
     if (kind !== 'urgent' && (kind !== 'abnormal' || rules < 6)) continue;
     const isListed = listed.has(toHex(world.written.get(token)!.recordId));
     if (isGone || isAcknowledged) must(!isListed, 'a closed item is still on a worklist', token);
-    // CLINICIANS.md: before version 5, a team's check "starts seven days back".
+    // docs/reference/ALERTS.md: before version 5, a team's check "starts seven days back".
     else must(isListed || !hasAllKeys || rules < 5, `an open ${kind} result is on nobody's worklist`, token);
   }
 }
