@@ -74,12 +74,10 @@ it('finds exactly the matching records after every write, renewal and erasure', 
           if (last) await maria.erasure.erase(patient, [last.recordId]);
         } else {
           const [[category, ...categories], [month, ...months]] = [one.categories, one.months];
-          // The marker keeps a key holder from trying every year for an unlisted record.
-          const keywords = one.isUnlisted ? ['type:extract', ...one.words] : one.words;
           const filing = one.isUnlisted
             ? { month: NOVEMBER, isUnlisted: true }
             : { alsoIn: { categories, months } };
-          const records = [{ ...entry(category, month, ...keywords), ...filing }];
+          const records = [{ ...entry(category, month, ...one.words), ...filing }];
           const [{ recordId }] = await (one.isByDoctor ? alice : maria).records.upload({ patient, records });
           stored.push({
             ...one,
