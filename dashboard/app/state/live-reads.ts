@@ -52,6 +52,13 @@ export const TASK_LISTS = new Set<CallName>([
   'team.listReferrals',
 ]);
 
+/** Lists whose parts have all that is known so far, and replace the last result. The rest can take minutes. */
+export const GROWING_LISTS = new Set<CallName>([
+  'doctor.listCorrections',
+  'doctor.listUnreadConversations',
+  'team.listReferrals',
+]);
+
 /** Reads that follow further events, or all of the user's patients if their input names none. */
 const WIDER: Partial<Record<CallName, Interest['also']>> = {
   'account.listAlerts': ['account', 'time'],

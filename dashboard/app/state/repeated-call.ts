@@ -5,6 +5,7 @@ import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { followChanges, type Follower, type Interest } from './follow-changes.ts';
 import { failedReloads } from './live.ts';
+import { GROWING_LISTS } from './live-reads.ts';
 import { connectionState } from './network.ts';
 import { session } from './session.ts';
 
@@ -141,6 +142,7 @@ export class RepeatedCall<N extends CallName> {
     };
     // Keep a complete result until the next complete one arrives.
     const onPart = (value: OutputOf<N>): void => {
+      if (GROWING_LISTS.has(this.#name)) this.#whole = undefined;
       if (!this.#whole) this.progress.value = { kind: 'ready', value, isPart: true, isReloading: true };
     };
     const end = (settle: () => void): void => {

@@ -127,8 +127,6 @@ export function watchTasks(): void {
   document.addEventListener('visibilitychange', soon);
   urgentAlerts.subscribe(notifyOfNewAlerts);
   session.subscribe(({ kind }) => {
-    // Clear patient names and values as soon as the keys are gone.
-    if (kind !== 'signed-in') worklist.value = undefined;
     if (kind === 'signed-out') [countedTasks.value, areCountsPartial.value] = [{}, false];
     else soon();
   });

@@ -16,6 +16,11 @@ export const isWorklistStale = computed(
     (worklist.value.isStale === true || connectionState.value === 'lost' || liveState.value === 'lost'),
 );
 
+// Clear patient names and values as soon as the keys are gone.
+session.subscribe(({ kind }) => {
+  if (kind !== 'signed-in') worklist.value = undefined;
+});
+
 export interface ChartAlert {
   chart: ChartWork;
   alert: AlertView;
