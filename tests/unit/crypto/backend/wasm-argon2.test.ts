@@ -1,9 +1,9 @@
 import { argon2id } from '@noble/hashes/argon2.js';
-import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nobleBackend } from '#crypto';
 import { wasmArgon2id } from '../../../../crypto/backend/wasm-argon2.ts';
 import { loadKdf } from '../../../../crypto/keystore/keystore.ts';
+import { fc } from '../../../seeded.ts';
 import { bytesOf } from '../fixtures.ts';
 import { withPrimitivesOf } from '../with-primitives.ts';
 
@@ -21,7 +21,7 @@ describe('Argon2id in WebAssembly', () => {
       fc.asyncProperty(bytes(1, 1024), fc.oneof(bytes(16, 16), bytes(32, 32)), async (secret, nonce) => {
         expect(await wasmArgon2id(secret, nonce, SMALL)).toEqual(argon2id(secret, nonce, SMALL));
       }),
-      { numRuns: 25, seed: 1 },
+      { numRuns: 25 },
     );
     // Control: the results did not come from the fallback.
     expect(new Set(instantiate.mock.settledResults.map(({ type }) => type))).toEqual(new Set(['fulfilled']));

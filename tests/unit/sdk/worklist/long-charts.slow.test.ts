@@ -77,7 +77,9 @@ describe('a doctor’s first worklist', () => {
       // The second part that leaves one patient is the one that ends the first round.
       const onPartial = ({ remaining }: Worklist): void =>
         void (remaining === 1 && ++parts === 2 && tab.abort());
-      await expect(client.worklist.list({}, { signal: tab.signal, onPartial })).rejects.toThrow();
+      await expect(client.worklist.list({}, { signal: tab.signal, onPartial })).rejects.toMatchObject({
+        code: 'aborted',
+      });
     });
     await browser().measure(async (_call, client) => {
       const parts: Worklist[] = [];
