@@ -12,6 +12,8 @@ import {
   HOME_SOURCES,
 } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { uiText } from './support/ui-text.ts';
+import { potassium } from '../../unit/sdk/worklist/support.ts';
+import { stayRecord } from '../../unit/sdk/scale/stay-records.ts';
 
 let all: PatientFixture;
 
@@ -379,6 +381,37 @@ describe('when the node is unreachable', () => {
     await page.getByRole('heading', { level: 1, name: uiText('shell.footer.verify') }).waitFor();
     await page.getByText(uiText('shell.away.title')).waitFor({ state: 'detached' });
     await again.dashboard.stop();
+    await context.close();
+  });
+});
+
+describe('a doctor’s first home page', () => {
+  it('is marked as incomplete, with its menu, until a long chart has been searched', async () => {
+    const { fixture, maria, bob } = all;
+    const patient = maria.keys.id;
+    const admin = await fixture.client(fixture.node('north').administrators[0]!);
+    await admin.signIn();
+    await admin.care.assign(patient, bob.keys.id);
+    await maria.care.acceptAssignment(bob.keys.id, { writeName: true });
+    const records = Array.from({ length: 780 }, (_, n) => stayRecord(patient, n, Date.now()));
+    await maria.records.upload({ patient, records });
+    await maria.createResource(potassium(7.2));
+    await bob.account.addPassphrase({ name: 'bob', passphrase: PATIENT_PASSPHRASE });
+    const { page, context } = await fixture.window({ serviceWorkers: 'block' });
+    const logs = Promise.withResolvers<void>();
+    await context.route(/\/api\/v1\/log\b/, (route) => logs.promise.then(() => route.continue()));
+    await signInWithForm(page, 'bob', PATIENT_PASSPHRASE);
+    const marks = [
+      page.getByText(uiText('urgent.incomplete.text', { patients: 1 })),
+      page.getByRole('navigation').getByText(uiText('shell.still-counting')).first(),
+    ];
+    for (const mark of marks) await mark.waitFor({ state: 'attached' });
+    for (const key of ['urgent.none', 'urgent.review.none', 'doctor.home.waiting.none'] as const)
+      expect(await page.getByText(uiText(key), { exact: true }).count()).toBe(0);
+    logs.resolve();
+    await page.getByText('Potassium').first().waitFor();
+    for (const mark of marks) await mark.waitFor({ state: 'detached' });
+    await page.getByText(uiText('urgent.today.none'), { exact: true }).waitFor();
     await context.close();
   });
 });
