@@ -9,19 +9,29 @@ const ICONS: Record<Level, IconName> = { normal: 'check', 'out-of-range': 'warni
 /**
  * Shows the severity of a value. Levels differ in text, icon and fill, so they stay distinct in greyscale
  * print and for colour-blind users. `children` is a more specific label, such as "High"; an urgent tag always
- * says "Urgent" as well.
+ * says "Urgent" as well. A `symbol` takes the place of that text, except for screen readers.
  */
-export function LevelTag({ level, children }: { level: Level; children?: ComponentChildren }) {
+export function LevelTag(props: { level: Level; symbol?: string | undefined; children?: ComponentChildren }) {
+  const { level, symbol, children } = props;
   const name = t(`design.level.${level}`);
+  const label =
+    level === 'urgent' && children !== undefined ? (
+      <>
+        {name}: {children}
+      </>
+    ) : (
+      (children ?? name)
+    );
   return (
     <span class="tag" data-level={level}>
       <Icon name={ICONS[level]} />
-      {level === 'urgent' && children !== undefined ? (
-        <>
-          {name}: {children}
-        </>
+      {symbol === undefined ? (
+        label
       ) : (
-        (children ?? name)
+        <>
+          <span aria-hidden="true">{symbol}</span>
+          <span class="hidden">{label}</span>
+        </>
       )}
     </span>
   );

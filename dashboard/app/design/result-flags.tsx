@@ -6,14 +6,28 @@ import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
 import { LevelTag } from './level-tag.tsx';
 
-/** The flags of a result as one tag, such as "high" or "Urgent: low"; nothing if it has none. */
-export function ResultFlags({ flags }: { flags: readonly ResultFlag[] }) {
+const ARROWS: Partial<Record<ResultFlag, string>> = { high: '↑', low: '↓' };
+
+/**
+ * The flags of a result as one tag, such as "high" or "Urgent: low"; nothing if it has none. `isCompact` shows only the
+ * level's icon and an arrow, for a narrow column.
+ */
+export function ResultFlags({
+  flags,
+  isCompact = false,
+}: {
+  flags: readonly ResultFlag[];
+  isCompact?: boolean;
+}) {
   if (flags.length === 0) return null;
   const isUrgent = flags.includes('critical');
   const exact = flags.filter((flag) => flag !== 'critical' && flag !== 'abnormal');
   const words = exact.length === 0 && !isUrgent ? flags : exact;
   return (
-    <LevelTag level={isUrgent ? 'urgent' : 'out-of-range'}>
+    <LevelTag
+      level={isUrgent ? 'urgent' : 'out-of-range'}
+      symbol={isCompact ? exact.map((flag) => ARROWS[flag] ?? '').join('') : undefined}
+    >
       {words.length === 0 ? undefined : listText(words.map((word) => formatPhrase({ word })))}
     </LevelTag>
   );

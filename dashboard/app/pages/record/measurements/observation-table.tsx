@@ -1,6 +1,7 @@
 /** The observation chart: one row for each vital sign and one column for each set, newest first. */
 import './observation-table.css';
-import { Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
+import { useState } from 'preact/hooks';
+import { Button, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { clockText, dateText, numberText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
@@ -19,72 +20,90 @@ const SIGNS = MANUAL_MEASURES.filter(({ field }) => field !== 'diastolic').map((
   unit,
 }));
 
+/** The number of sets that fit beside the key information without scrolling. Further ones get another table below. */
+const SETS_A_TABLE = 5;
+
+const valueOf = (set: ObservationSet, code: string) => set.values.find((one) => one.code === code);
+const signsOf = (sets: readonly ObservationSet[]) =>
+  SIGNS.filter(({ code }) => sets.some((set) => valueOf(set, code)));
+
 /** `earlier` is the number of older sets from this month and last month that are not shown. */
 export function ObservationTable(props: { sets: readonly ObservationSet[]; earlier: number; base: string }) {
   const { earlier, base } = props;
-  const valueOf = (set: ObservationSet, code: string) => set.values.find((one) => one.code === code);
-  const sets = props.sets.filter((set) => SIGNS.some(({ code }) => valueOf(set, code)));
-  const signs = SIGNS.filter(({ code }) => sets.some((set) => valueOf(set, code)));
+  const [tables, setTables] = useState(1);
+  const sets = props.sets.filter((set) => signsOf([set]).length > 0);
   // A single value is already shown in its tile.
-  if (sets.length * signs.length < 2) return null;
-  const isScored = sets.some(({ news2 }) => news2);
-  const title = t('record.observations');
+  if (sets.length * signsOf(sets).length < 2) return null;
+  const shown = sets.slice(0, tables * SETS_A_TABLE);
   return (
-    <Panel title={title} icon="vital-signs">
+    <Panel title={t('record.observations')} icon="vital-signs">
       <UncheckedList>
-        <div class="observations" role="group" aria-label={title} tabIndex={0}>
-          <table>
-            <caption class="hidden">{title}</caption>
-            <thead>
-              <tr>
-                <th scope="col">{t('record.observations.order')}</th>
-                {sets.map(({ timeMs, hasClockTime }, i) => (
-                  <th key={i} scope="col">
-                    <time dateTime={new Date(timeMs).toISOString()} translate={false}>
-                      {dateText(timeMs, hasClockTime ? undefined : 'UTC')}{' '}
-                      {hasClockTime ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
-                    </time>
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {signs.map(({ code, unit }) => (
-                <tr key={code}>
-                  <th scope="row">
-                    {measurementName(code)} <Literal>{currentLocale().unit(unit)}</Literal>
-                  </th>
-                  {sets.map((set, i) => (
-                    <Cell key={i} value={valueOf(set, code)} base={base} />
-                  ))}
-                </tr>
-              ))}
-              {isScored ? (
-                <tr>
-                  <th scope="row">{t('news2.name')}</th>
-                  {sets.map(({ news2 }, i) => (
-                    <td key={i}>
-                      {news2 && <News2 score={news2} />}
-                      {news2?.findings.map((one) => (
-                        <div key={one} class="small">
-                          {t(`news2.finding.${one}`)}
-                        </div>
-                      ))}
-                    </td>
-                  ))}
-                </tr>
-              ) : null}
-            </tbody>
-          </table>
-        </div>
+        {[...Map.groupBy(shown, (_, i) => Math.floor(i / SETS_A_TABLE))].map(([key, some]) => (
+          <Sets key={key} sets={some} base={base} />
+        ))}
       </UncheckedList>
-      {isScored ? <News2Source /> : null}
-      {earlier === 0 ? null : (
+      {shown.some(({ news2 }) => news2) ? <News2Source /> : null}
+      {shown.length < sets.length ? (
+        <Button kind="quiet" onClick={() => setTables(tables + 1)}>
+          {t('design.table.more', { count: sets.length - shown.length })}
+        </Button>
+      ) : earlier === 0 ? null : (
         <p class="small">
           <a href={`${base}/series/all`}>{t('record.observations.earlier')}</a>
         </p>
       )}
     </Panel>
+  );
+}
+
+function Sets({ sets, base }: { sets: readonly ObservationSet[]; base: string }) {
+  const [title, signs, isScored] = [t('record.observations'), signsOf(sets), sets.some(({ news2 }) => news2)];
+  return (
+    <div class="observations" role="group" aria-label={title} tabIndex={0}>
+      <table>
+        <caption class="hidden">{title}</caption>
+        <thead>
+          <tr>
+            <th scope="col">{t('record.observations.order')}</th>
+            {sets.map(({ timeMs, hasClockTime }, i) => (
+              <th key={i} scope="col">
+                <time dateTime={new Date(timeMs).toISOString()} translate={false}>
+                  {dateText(timeMs, hasClockTime ? undefined : 'UTC')}{' '}
+                  {hasClockTime ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
+                </time>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {signs.map(({ code, unit }) => (
+            <tr key={code}>
+              <th scope="row">
+                {measurementName(code)} <Literal>{currentLocale().unit(unit)}</Literal>
+              </th>
+              {sets.map((set, i) => (
+                <Cell key={i} value={valueOf(set, code)} base={base} />
+              ))}
+            </tr>
+          ))}
+          {isScored ? (
+            <tr>
+              <th scope="row">{t('news2.name')}</th>
+              {sets.map(({ news2 }, i) => (
+                <td key={i}>
+                  {news2 && <News2 score={news2} />}
+                  {news2?.findings.map((one) => (
+                    <div key={one} class="small">
+                      {t(`news2.finding.${one}`)}
+                    </div>
+                  ))}
+                </td>
+              ))}
+            </tr>
+          ) : null}
+        </tbody>
+      </table>
+    </div>
   );
 }
 
@@ -98,7 +117,7 @@ function Cell({ value, base }: { value: ObservationValue | undefined; base: stri
       <a href={`${base}/records/${value.record}`} dir="ltr" translate={false}>
         {text}
       </a>{' '}
-      <ResultFlags flags={value.flags} />
+      <ResultFlags flags={value.flags} isCompact />
       <UncheckedNote reason={value.unchecked} />
       {value.mayBeOtherPatient && <div class="small">{formatPhrase({ word: 'other-patient' })}</div>}
     </td>

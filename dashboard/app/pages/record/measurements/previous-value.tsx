@@ -1,15 +1,22 @@
 import './previous-value.css';
+import { DAY_MS } from '#base';
 import { Literal, Time } from '../../../design/index.ts';
+import { dateText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import type { ReadingView } from '../../../worker/record/measurements/vitals.ts';
 
+/** An older previous value gets only its day. */
+const CLOCK_SHOWN_MS = 7 * DAY_MS;
+
 /** When a vital sign was measured, and a warning if it may be another patient's. */
-export function ReadingTime({ reading: { date, timeMs, mayBeOtherPatient } }: { reading: ReadingView }) {
+export function ReadingTime({ reading, isDayOnly = false }: { reading: ReadingView; isDayOnly?: boolean }) {
+  const { date, timeMs, mayBeOtherPatient } = reading;
+  const day = date === undefined ? isDayOnly && dateText(timeMs) : formatPhrase({ date });
   return (
     <>
-      {date === undefined ? <Time atMs={timeMs} /> : <Literal>{formatPhrase({ date })}</Literal>}
+      {day === false ? <Time atMs={timeMs} /> : <Literal>{day}</Literal>}
       {mayBeOtherPatient && <span> {formatPhrase({ word: 'other-patient' })}</span>}
     </>
   );
@@ -23,18 +30,24 @@ export function PreviousValue(props: { of: ReadingView | LabValueView | undefine
     <span class="previous soft small">
       <span>
         {isLabelled ? `${t('latest.previous')}: ` : null}
-        <Literal>{formatPhrase(previous.value)}</Literal>
+        <span class="previous-value">
+          <Literal>{formatPhrase(previous.value)}</Literal>
+        </span>
         {'status' in previous && previous.status !== '' ? (
           <Literal> ({formatPhrase(previous.status)})</Literal>
         ) : null}
       </span>{' '}
       <span>
-        {'time' in previous ? (
-          <Literal>{formatPhrase(previous.time)}</Literal>
-        ) : (
-          <ReadingTime reading={previous} />
-        )}
+        <PreviousTime previous={previous} />
       </span>
     </span>
   );
+}
+
+function PreviousTime({ previous }: { previous: ReadingView | LabValueView }) {
+  const isOld = Date.now() - previous.timeMs > CLOCK_SHOWN_MS;
+  if (!('time' in previous)) return <ReadingTime reading={previous} isDayOnly={isOld} />;
+  const { time, timeMs } = previous;
+  const hasClock = typeof time === 'object' && 'date' in time && time.date.includes('T');
+  return <Literal>{isOld && hasClock ? dateText(timeMs) : formatPhrase(time)}</Literal>;
 }
