@@ -34,7 +34,7 @@ const WRITER_OPENED_MAX = 128;
 const PROVISIONAL_DAYS = [1, 4, 16, 64, 256, 1_024, 4_096];
 
 /** The records that the latest values needed at one block. */
-export interface LatestList<Entry = CheckpointEntry> extends Pick<Checkpoint, 'height' | 'timeMs'> {
+interface LatestList<Entry = CheckpointEntry> extends Pick<Checkpoint, 'height' | 'timeMs'> {
   readonly entries: readonly Entry[];
   /**
    * How many days earlier the devices' records must be searched. Provisional ones are not listed, because the ledger

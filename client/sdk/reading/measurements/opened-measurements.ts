@@ -28,7 +28,7 @@ export const toSeriesRecord = (record: OpenedRecord): SeriesRecord => ({
 });
 
 /** Whether a record's values can be shown. A patient's version of a clinician's value stands beside it, and is no result. */
-export const mayCount = (hit: Hit): boolean => !isReplaced(hit) && hit.corrects === undefined;
+const mayCount = (hit: Hit): boolean => !isReplaced(hit) && hit.corrects === undefined;
 
 export class OpenedMeasurements {
   readonly chart: ChartRecords;

@@ -15,7 +15,7 @@ import { OpenedMeasurements, type FindOwner } from './opened-measurements.ts';
 /** The number of a device's records that are opened first under a share. It covers a few days of a wearable's data. */
 const NEWEST_OF_DEVICE = 12;
 
-export interface LatestInit {
+interface LatestInit {
   /** The recent months, which are read first. */
   readonly months: readonly string[];
   /** `recent` stops after these months, and `whole` opens every measurement. */

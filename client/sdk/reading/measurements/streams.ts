@@ -11,7 +11,7 @@ const STREAMED_RECORDS = 128;
 const MONTHS_MAX = 128;
 
 /** The records of streaming devices, from the month `since` on. */
-export interface Streamed {
+interface Streamed {
   readonly since: string;
   readonly hits: readonly Hit[];
 }

@@ -16,7 +16,7 @@ const OPENED_MAX = 1_024;
 const SHARED_OPENED_MAX = 256;
 
 /** The result of a search, with the part of its query that limits the time. */
-export interface Candidates extends Pick<FoundRecords, 'hits' | 'matched'> {
+interface Candidates extends Pick<FoundRecords, 'hits' | 'matched'> {
   readonly scope: Pick<RecordQuery, 'months' | 'sinceMs'>;
 }
 
