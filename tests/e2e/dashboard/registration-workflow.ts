@@ -32,7 +32,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
     await type(uiText('record.search.words'), 'warfarin');
     await enter();
-    await doctor.getByText(uiText('record.list.no-words.text')).waitFor();
+    await doctor.getByRole('heading', { name: '0 records with “warfarin”' }).waitFor();
   });
 
   it('supports signing in with the recovery code with the keyboard alone', async () => {

@@ -134,7 +134,7 @@ describe('an XSS payload', () => {
     await navigateInApp(alice.page, `/doctor/patients/${all.id('maria')}/search`);
     await alice.page.getByLabel(uiText('record.search.words')).fill(xssPayload('typed word'));
     await alice.page.getByRole('button', { name: uiText('record.search.action'), exact: true }).click();
-    await alice.page.locator('#panel-timeline .proof-line').waitFor();
+    await alice.page.locator('#panel-timeline [role=status] h2').waitFor();
     expect(await alice.faults()).toEqual([]);
     await alice.page.context().close();
     const bob = await enter('bob', 'east');
