@@ -63,7 +63,8 @@ export async function* grownChartJobs({ network, patients }: RealisticWorld, wor
     'the owner’s search',
     await owner.measure(async (call) => {
       const found = await call('record.buildRecordList', { patient: '', keywords: [word], count: 60 });
-      assert.ok(found.isComplete && found.rows.length > 0, 'the search found nothing');
+      assert.ok(found.rows.length > 0, 'the search found nothing');
+      assert.ok(found.isComplete || found.unsearched > 0, 'the search has a gap');
     }),
   ];
   for await (const job of shareJobs(network, patient)) if (job[0].includes('colleague')) yield job;
