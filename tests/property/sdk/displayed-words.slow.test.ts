@@ -3,7 +3,7 @@ import { zipSync } from 'fflate';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
-import { CATEGORIES, IMPORT_FORMATS, ownTextOf, wordsOf } from '#client/clinical';
+import { CATEGORIES, IMPORT_FORMATS, MATCH_MARK, ownTextOf, wordsOf } from '#client/clinical';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
 import { fc } from '../../seeded.ts';
@@ -154,7 +154,7 @@ beforeAll(async () => {
     const { attachments } = await owner('record.recordView', { record: id });
     const texts = [
       ownTextOf([read.head, read.value, read.by, read.parts.map(({ name, value }) => [name, value])]),
-      VIEWED[ownTextOf(read.head).trim()] ?? '',
+      VIEWED[ownTextOf(read.head).trim().split('\n')[0]] ?? '',
       ...attachments.map(({ mediaType, bytes }) =>
         mediaType === 'text/plain' ? new TextDecoder().decode(bytes) : '',
       ),
@@ -201,6 +201,20 @@ it(
     );
   },
 );
+
+it('shows the sentences of an imported PDF and text file to the colleague', async () => {
+  for (const [word, text] of [
+    ['methotrexate', VIEWED.Rheumatology],
+    ['tendinopathy', VIEWED.Physio],
+  ]) {
+    const { rows } = await colleague('record.buildRecordList', {
+      keywords: [word],
+      count: 20,
+      isWhole: true,
+    });
+    expect(ownTextOf(rows[0].sentences).replaceAll(MATCH_MARK, '')).toBe(text);
+  }
+});
 
 it('hides the words of an unshared, a withheld and a restricted entry, and of raw material, from the colleague', async () => {
   for (const word of ['fragments', 'swimming', 'bereavement', 'anxious', 'chromogenic']) {

@@ -42,9 +42,10 @@ export const idOf = ({ recordId }: Pick<Hit, 'recordId'>): string => toHex(recor
 
 export async function findVisible(
   chart: ChartRecords,
-  { withReplaced: _, ...scope }: TextScope,
+  asked: TextScope,
   options: CallOptions,
 ): Promise<VisibleRecords> {
+  const { withReplaced: _, ...scope } = asked;
   const { categories, months, anyOf } = scope;
   const [inScope, all, found] = await Promise.all([
     chart.find({ ...scope, isByPeople: true }, options),
