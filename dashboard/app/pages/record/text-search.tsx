@@ -81,7 +81,7 @@ export function UnreadFiles({ files, base }: { files: TextCoverageView['unreadFi
   return files.length === 0 ? null : (
     <details open={files.length <= FILES_SHOWN_MAX}>
       <summary>{t('record.search.files', { count: files.length })}</summary>
-      <ul>
+      <ul class="unread-files">
         {files.map(({ record, title, period, isPartly }, i) => (
           <li key={i}>
             <a href={`${base}/records/${record}`}>
