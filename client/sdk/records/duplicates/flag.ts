@@ -4,13 +4,13 @@
  * The duplicate gets the same alert, because until then its readers have no other sign of the second record.
  */
 import { toHex } from '#crypto';
-import { hasReason } from '#node/api';
 import { at, CATEGORIES, isClinicianKind, type Resource } from '#client/clinical';
 import type { Records } from '../store/records.ts';
 import { resourceRecord, tryParseResource } from '../store/resource-record.ts';
 import type { UploadRecord } from '../store/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
 
 const TEXT =
   'A second record was reported for this patient. Its entries have not all been copied to this chart.';
@@ -63,18 +63,18 @@ export async function setDuplicateFlag(
   await records.upload({ patient: survivor, records: versions }, options);
 }
 
-/** Raises the alert in both records. A duplicate that is already closed refuses it, and reports a gap instead. */
+/**
+ * Raises the alert in both records. The request is already committed, so it must not fail for a duplicate that takes no
+ * entry: one that is closed, and reports a gap instead, or whose keys are lost.
+ */
 export async function raiseDuplicateFlags(
   records: Pick<Records, 'search' | 'upload'>,
   { duplicate, survivor }: Pair,
   options: CallOptions,
 ): Promise<void> {
   await setDuplicateFlag(records, { duplicate, survivor, isActive: true }, options);
-  try {
-    await setDuplicateFlag(records, { duplicate: survivor, survivor: duplicate, isActive: true }, options);
-  } catch (error) {
-    if (!hasReason(error, 'record-merged')) throw error;
-  }
+  const reversed = { duplicate: survivor, survivor: duplicate, isActive: true };
+  await setDuplicateFlag(records, reversed, options).catch(tolerateFailure(options));
 }
 
 /** Warns that a merge is being undone. Its copies stay, so the doctor who has dealt with them ends this alert. */
