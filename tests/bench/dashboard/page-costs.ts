@@ -1,7 +1,8 @@
 /**
  * What the pages cost for realistic patients and doctors, on the in-memory network:
  *
- *   npm run bench:pages -- [chart] [share] [search] [cover] [morning] [patient] [ward] [practice] [imported] [hl7] [wearable]
+ *   npm run bench:pages -- [chart] [share] [search] [cover] [morning] [patient] [text] [latest]
+ *     [ward] [practice] [imported] [hl7] [wearable]
  *     [--years 1,10] [--ward 30] [--practice 200,2000]
  *     [--delay 50] [--blocks 4] [--people 20] [--trace]
  *
@@ -23,10 +24,17 @@ import {
   wardJobs,
   type MeasuredJobs,
 } from '../../unit/sdk/scale/page-jobs.ts';
+import { HISTORY_JOBS } from '../../unit/sdk/scale/history-jobs.ts';
 import { LONG_CHART_JOBS } from '../../unit/sdk/scale/long-chart-jobs.ts';
 import { MeteredBrowser } from '../../unit/sdk/scale/metered-browser.ts';
 import type { RealisticWorld } from '../../unit/sdk/scale/realistic-world.ts';
-import { openGrownChart, openPractice, openWard } from '../../unit/sdk/scale/saved-worlds.ts';
+import {
+  openGrownChart,
+  openHistory,
+  openPractice,
+  openReadWard,
+  openWard,
+} from '../../unit/sdk/scale/saved-worlds.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
 import { surround } from '../../unit/sdk/scale/surroundings.ts';
 
@@ -61,7 +69,7 @@ const TABLES: Record<string, Table> = {
   chart: {
     sizes: values.years,
     title: inYears,
-    open: (years) => openWard({ patients: 1, years }),
+    open: (years) => openReadWard({ patients: 1, years }),
     jobs: chartJobs,
   },
   ward: {
@@ -82,9 +90,12 @@ for (const [name, jobs] of Object.entries(LONG_CHART_JOBS))
   TABLES[name] = {
     sizes: values.years,
     title: inYears,
-    open: (years) => openWard({ patients: 1, years }),
+    open: (years) => openReadWard({ patients: name === 'morning' ? Number(values.ward) : 1, years }),
     jobs: (world) => jobs(world, (user) => new MeteredBrowser(world.network, user)),
   };
+
+for (const [name, jobs] of Object.entries(HISTORY_JOBS))
+  TABLES[name] = { sizes: values.years, title: inYears, open: openHistory, jobs };
 
 for (const [kind, { size, unit, word }] of Object.entries(GROWN_CHARTS))
   TABLES[kind] = {

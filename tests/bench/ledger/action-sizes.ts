@@ -3,11 +3,11 @@
  * Nobody else uses the network, so the actions share no block's header or certificate.
  */
 import { chartJobs } from '../../unit/sdk/scale/page-jobs.ts';
-import { openWard } from '../../unit/sdk/scale/saved-worlds.ts';
+import { openReadWard } from '../../unit/sdk/scale/saved-worlds.ts';
 import { clientOf } from '../../unit/sdk/scale/realistic-world.ts';
 import { stayRecord } from '../../unit/sdk/scale/stay-records.ts';
 
-const world = await openWard({ patients: 1, years: 1 });
+const world = await openReadWard({ patients: 1, years: 1 });
 const { network, ward } = world;
 const sum = (parts: Uint8Array[]): number => parts.reduce((bytes, { length }) => bytes + length, 0);
 const sizes = (): number[] => [

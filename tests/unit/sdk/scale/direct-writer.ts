@@ -20,6 +20,7 @@ import {
   readKitSerial,
   readNextSequence,
   readNonce,
+  RECORD_TAGS_MAX,
   signTransaction,
   storedHashOf,
   type AnchoredRecord,
@@ -66,8 +67,9 @@ export class DirectWriter {
       const [kitSerial, first] = [readKitSerial(get, patient), readNextSequence(get, patient, sender)];
       const records: AnchoredRecord[] = [];
       // Like the SDK, it notes in each anchor that the records have the marks that they need.
-      const checked = given.map((one, i) =>
-        i === 0 ? { ...one, keywords: [...one.keywords, CHECKED_KEYWORD] } : one,
+      const roomy = given.find(({ keywords }) => keywords.length < RECORD_TAGS_MAX - 1);
+      const checked = given.map((one) =>
+        one === roomy ? { ...one, keywords: [...one.keywords, CHECKED_KEYWORD] } : one,
       );
       for (const record of checked)
         records.push(await this.#seal({ patient, kitSerial, sequence: first + records.length }, record));

@@ -60,7 +60,7 @@ async function* runningShareJobs<Cost>(world: RealisticWorld, open: OpenBrowser<
     'note and reload while a share runs',
     await gp.measure(async (call) => {
       await call('doctor.addNote', { patient, title: 'Review', text: 'Eats well.', submission: 'review' });
-      await showChart(call, patient);
+      await showChart(call, patient, { isReload: true });
     }),
   ];
   yield ['the same chart on a new device', await open('gp').measure((call) => showChart(call, patient))];

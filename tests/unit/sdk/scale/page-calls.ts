@@ -25,11 +25,11 @@ export async function showPatients(call: WorkerCall): Promise<{ id: string }[]> 
 }
 
 /** The calls that pages/doctor/patient-record.tsx makes. */
-export async function showChart(call: WorkerCall, patient: string): Promise<void> {
+export async function showChart(call: WorkerCall, patient: string, { isReload = false } = {}): Promise<void> {
   await Promise.all([
     call('doctor.getPatientBanner', { patient }),
     call('team.getCare', { patient }),
-    showOverview(call, { patient }),
+    showOverview(call, { patient }, { isReload }),
   ]);
 }
 
@@ -37,7 +37,7 @@ export async function showChart(call: WorkerCall, patient: string): Promise<void
 async function showOverview(
   call: WorkerCall,
   chart: { patient: string; grant?: string },
-  onAllergy?: () => void,
+  { onAllergy, isReload }: { onAllergy?: (() => void) | undefined; isReload?: boolean },
 ): Promise<void> {
   const show = (view: unknown): void => void (countIn(view, ALLERGEN) > 0 && onAllergy?.());
   const showKeyInformation = async (): Promise<void> => {
@@ -51,10 +51,20 @@ async function showOverview(
   };
   await Promise.all([
     showKeyInformation(),
-    call('record.getLatestMeasurements', chart),
+    // A reload repeats only the widest reading.
+    call('record.getLatestMeasurements', { ...chart, isRecent: !isReload }),
     chart.grant === undefined ? call('contact.listUpcomingAppointments', chart) : undefined,
     chart.grant === undefined ? call('share.listLateEntries', { ...chart, limit: 5 }) : undefined,
   ]);
+  if (!isReload) addOlderValues(call, chart);
+}
+
+/**
+ * The call of pages/record/measurements/use-latest.ts once a screen is shown. Nobody waits for it, so it counts as
+ * background work. Its failure ends the process.
+ */
+function addOlderValues(call: WorkerCall, chart: { patient: string; grant?: string }): void {
+  void call('record.getLatestMeasurements', chart);
 }
 
 /** The calls that pages/doctor/home.tsx makes alongside the first refresh. */
@@ -82,7 +92,7 @@ export async function showShare(
   onAllergy?: () => void,
 ): Promise<void> {
   await call('doctor.getSharedGrant', { grant: chart.grant });
-  await showOverview(call, chart, onAllergy);
+  await showOverview(call, chart, { onAllergy });
 }
 
 export interface ShareChoice {
@@ -126,7 +136,7 @@ export async function showPatientHome(call: WorkerCall): Promise<void> {
     Promise.all([
       call('news.list', own),
       call('record.getKeyInformation', own).then(assertAllergy),
-      call('record.getLatestMeasurements', own),
+      call('record.getLatestMeasurements', { ...own, isRecent: true }),
       call('patient.getEmergencySettings'),
     ]);
   await Promise.all([
@@ -135,6 +145,7 @@ export async function showPatientHome(call: WorkerCall): Promise<void> {
     call('chart.getPatientAlerts', own),
     call('patient.getPatientHome', own).then(showCards),
   ]);
+  addOlderValues(call, own);
 }
 
 /** The calls that state/watch-tasks.ts makes for a patient's menu. */

@@ -7,9 +7,13 @@ import { createHash } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
+import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { buildGrownChart, type GrownChart } from './grown-charts.ts';
+import { MeteredBrowser } from './metered-browser.ts';
+import { useNetworkDate } from './network-date.ts';
+import { showChart } from './page-calls.ts';
 import { buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
 import { historyRecord } from './stay-records.ts';
 
@@ -19,7 +23,7 @@ const SOURCES = [
   '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,client/gateway}/**/*.ts',
   'testing/*.ts',
   'tests/unit/sdk/support/*.ts',
-  'tests/unit/sdk/scale/{realistic-world,grown-charts,direct-writer,stay-records}.ts',
+  'tests/unit/sdk/scale/{realistic-world,grown-charts,direct-writer,stay-records,page-calls}.ts',
 ];
 
 interface SavedWorld extends Omit<RealisticWorld, 'network'> {
@@ -29,6 +33,20 @@ interface SavedWorld extends Omit<RealisticWorld, 'network'> {
 
 export const openWard = (size: Parameters<typeof buildWard>[0]): Promise<RealisticWorld> =>
   openWorld(`ward-${size.patients}-patients-${size.years}-years`, () => buildWard(size));
+
+/**
+ * A ward whose first chart has been opened before, like any chart in use. The first reading ever also searches the
+ * history for the latest values, which history-jobs.ts measures.
+ */
+export const openReadWard = (size: Parameters<typeof buildWard>[0]): Promise<RealisticWorld> =>
+  openWorld(`read-ward-${size.patients}-patients-${size.years}-years`, async () => {
+    const world = await openWard(size);
+    using _ = useNetworkDate(world.network);
+    await new MeteredBrowser(world.network, 'gp').measure((call) =>
+      showChart(call, toHex(world.patients[0]!)),
+    );
+    return world;
+  });
 
 /** One ward patient whose chart has the letters and old results of `historyRecord`. */
 export const openHistory = (years: number): Promise<RealisticWorld> =>

@@ -37,6 +37,8 @@ export interface JobCost extends Sequence, Work {
   readonly bytes: number;
   readonly requests: number;
   readonly transactions: number;
+  /** The requests for stored blocks, such as those of records. */
+  readonly blockReads: number;
   /** The sequence up to the first `mark` of each name. */
   readonly marks: Readonly<Record<string, Sequence>>;
 }
@@ -60,7 +62,7 @@ export class SequenceMeter {
   readonly #wire: typeof fetch;
   readonly #held = new Set<HeldRequest>();
   #now: Sequence = { roundTrips: 0, commits: 0 };
-  #spent: { bytes: number; requests: number; transactions: number } | undefined;
+  #spent: Record<'bytes' | 'requests' | 'transactions' | 'blockReads', number> | undefined;
   #signatureChecks = 0;
 
   constructor(wire: typeof fetch) {
@@ -90,6 +92,7 @@ export class SequenceMeter {
     };
     spent.requests += 1;
     spent.transactions += wires.length;
+    if (path.startsWith('/store/')) spent.blockReads += 1;
     const callers = isTracing() ? describeCallers() : '';
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
     const serve = async (): Promise<() => void> => {
@@ -116,7 +119,7 @@ export class SequenceMeter {
   async measure(job: (mark: Mark) => Promise<unknown>, finish?: () => Promise<void>): Promise<JobCost> {
     using local = new LocalWork();
     if (isTracing()) startTrace();
-    const spent = (this.#spent = { bytes: 0, requests: 0, transactions: 0 });
+    const spent = (this.#spent = { bytes: 0, requests: 0, transactions: 0, blockReads: 0 });
     this.#now = { roundTrips: 0, commits: 0 };
     // Proven views expire by this clock, so it must not run faster on a slow machine.
     const startMs = performance.now();

@@ -108,27 +108,27 @@ const SENTENCES = [
   'Please repeat her blood tests in a fortnight, and let us know if her symptoms return or worsen.',
 ];
 
-/** Words that stand only in the last sentence of one of the two oldest letters, by record number. */
+/** Words that stand only in the last sentence of one of the two oldest letters and in no tag, by record number. */
 export const RARE_WORDS: ReadonlyMap<number, string> = new Map([
-  [2, 'sarcoidosis'],
-  [5, 'haemochromatosis'],
+  [2, 'chef'],
+  [5, 'maid'],
 ]);
 
 /** A letter of about 300 to 900 words. */
 const letter = document('Letter', (n) => {
   const sentences = Array.from({ length: 19 + (n % 37) }, (_, i) => SENTENCES[(n + i) % SENTENCES.length]);
-  return [...sentences, `Her brother has ${RARE_WORDS.get(n) ?? 'asthma'}.`].join(' ');
+  return [...sentences, `She once worked as a ${RARE_WORDS.get(n) ?? 'librarian'}.`].join(' ');
 });
 
 /** Results of the first stay that are never repeated, by record number. */
-export const OLD_RESULTS: ReadonlyMap<number, { code: string; entry: Entry }> = new Map([
-  [0, { code: '62238-1', entry: observation('laboratory', '62238-1', 'eGFR', 'mL/min/{1.73_m2}', 64) }],
-  [1, { code: '29463-7', entry: observation('vital-signs', '29463-7', 'Body weight', 'kg', 70) }],
-  [3, { code: '3016-3', entry: observation('laboratory', '3016-3', 'Thyrotropin', 'm[IU]/L', 1) }],
+const OLD_RESULTS: ReadonlyMap<number, Entry> = new Map([
+  [0, observation('laboratory', '62238-1', 'eGFR', 'mL/min/{1.73_m2}', 64)],
+  [1, observation('vital-signs', '29463-7', 'Body weight', 'kg', 70)],
+  [3, observation('laboratory', '3016-3', 'Thyrotropin', 'm[IU]/L', 1)],
 ]);
 
 /** Like `stayRecord`, but each note is a letter, and the chart begins with `OLD_RESULTS`. */
 export function historyRecord(patient: Uint8Array, n: number, timeMs: number): UploadRecord {
-  const entry = OLD_RESULTS.get(n)?.entry ?? (entryAt(n) === note ? letter : entryAt(n));
+  const entry = OLD_RESULTS.get(n) ?? (entryAt(n) === note ? letter : entryAt(n));
   return recordOf(entry, patient, n, timeMs);
 }
