@@ -13,9 +13,10 @@ import { parseArgs } from 'node:util';
 import { ensureBuilt } from '#dashboard/build';
 import { LONG_CHART_JOBS } from '../unit/sdk/scale/long-chart-jobs.ts';
 import { userOf } from '../unit/sdk/scale/metered-browser.ts';
-import { openWard } from '../unit/sdk/scale/saved-worlds.ts';
+import { openReadWard } from '../unit/sdk/scale/saved-worlds.ts';
 import { surround } from '../unit/sdk/scale/surroundings.ts';
-import { BuiltBrowser, findPages, type BuiltPages, type WorkerTime } from './releases/built-browser.ts';
+import { BuiltBrowser, type WorkerTime } from './releases/built-browser.ts';
+import { pagesOf, pagesOf050, type BuiltPages } from './releases/built-pages.ts';
 
 interface Row {
   readonly title: string;
@@ -23,9 +24,11 @@ interface Row {
   /** The jobs whose times are added. Default: the job that the title names. */
   readonly jobs?: readonly string[];
   /** The share of 0.5.0's time that the job should take at most. */
-  readonly goal: number;
+  readonly goal?: number;
+  readonly isSlowLine?: boolean;
 }
 
+const PATIENT_JOBS = ['patient’s sign-in', 'patient’s Home', 'patient’s menu counts'];
 const ROWS: readonly Row[] = [
   { title: 'first screen while a share runs', group: 'share', goal: 0.3 },
   { title: 'note and reload while a share runs', group: 'share', goal: 0.25 },
@@ -33,11 +36,12 @@ const ROWS: readonly Row[] = [
   { title: 'colleague’s first screen', group: 'share', goal: 0.4 },
   { title: 'next search word under a cover share', group: 'cover', goal: 0.1 },
   { title: 'doctor’s Home on another device', group: 'morning', goal: 0.15 },
+  { title: 'patient’s sign-in, Home and counts', group: 'patient', jobs: PATIENT_JOBS, goal: 0.4 },
   {
-    title: 'patient’s sign-in, Home and counts',
+    title: 'the same at a first visit on a slow line',
     group: 'patient',
-    jobs: ['patient’s sign-in', 'patient’s Home', 'patient’s menu counts'],
-    goal: 0.4,
+    jobs: PATIENT_JOBS,
+    isSlowLine: true,
   },
 ];
 
@@ -58,38 +62,33 @@ if (rows.length === 0) throw new Error('--only takes share, cover, morning and p
 
 const jobsOf = ({ title, jobs = [title] }: Row): readonly string[] => jobs;
 
-/** Runs a group's jobs, up to the last one that the table needs. */
-async function measure(group: Row['group'], pages: BuiltPages): Promise<Map<string, WorkerTime>> {
-  const world = await surround(await openWard({ patients: 1, years }));
+/** Runs the group of jobs that these rows share, up to the last job that they need. */
+async function measure(some: readonly Row[], pages: BuiltPages): Promise<Map<string, WorkerTime>> {
+  const [{ group, isSlowLine = false }] = some as [Row];
+  const world = await surround(await openReadWard({ patients: 1, years }));
   using browsers = new DisposableStack();
-  const [wanted, times] = [
-    rows.filter((row) => row.group === group).flatMap(jobsOf),
-    new Map<string, WorkerTime>(),
-  ];
+  const times = new Map<string, WorkerTime>();
   for await (const [job, time] of LONG_CHART_JOBS[group](world, (user) =>
-    browsers.use(new BuiltBrowser(world.network, userOf(user), pages)),
+    browsers.use(new BuiltBrowser(world.network, userOf(user), pages, isSlowLine)),
   )) {
     times.set(job, time);
-    if (wanted.every((name) => times.has(name))) break;
+    if (some.flatMap(jobsOf).every((name) => times.has(name))) break;
   }
   return times;
 }
 
 const releaseOf = (name: string, pages: BuiltPages) => ({ name, pages, times: new Map<Row, WorkerTime[]>() });
-const earlier = releaseOf('0.5.0', {
-  ...findPages(positionals[0]),
-  laterFields: { 'doctor.share': 'submission' },
-});
+const earlier = releaseOf('0.5.0', pagesOf050(positionals[0]));
 await ensureBuilt(() => console.error('building the pages'));
-const current = releaseOf('this checkout', findPages(join(import.meta.dirname, '../..')));
+const current = releaseOf('this checkout', pagesOf(join(import.meta.dirname, '../..')));
 
 for (let round = 1; round <= rounds; round += 1)
-  for (const [group, ofGroup] of Map.groupBy(rows, (row) => row.group))
+  for (const some of Map.groupBy(rows, ({ group, isSlowLine }) => `${group} ${isSlowLine}`).values())
     for (const { name, pages, times } of round % 2 === 1 ? [earlier, current] : [current, earlier]) {
-      const found = await measure(group, pages);
+      const found = await measure(some, pages);
       for (const [job, { ms, laterMs }] of found)
         console.error(`round ${round}, ${name}, ${job}: ${ms.toFixed(0)} ms, later ${laterMs.toFixed(0)} ms`);
-      for (const row of ofGroup) {
+      for (const row of some) {
         const sum = (part: keyof WorkerTime): number =>
           jobsOf(row).reduce((total, job) => total + found.get(job)![part], 0);
         times.set(row, [...(times.get(row) ?? []), { ms: sum('ms'), laterMs: sum('laterMs') }]);
@@ -111,7 +110,7 @@ for (const row of rows) {
   const [before = 0, after = 0] = seconds(({ ms }) => ms);
   const [allBefore = 0, allAfter = 0] = seconds(({ ms, laterMs }) => ms + laterMs);
   const figures = [before, after, after / before, row.goal, allAfter / allBefore];
-  console.log(`| ${[row.title, ...figures.map((figure) => figure.toFixed(2))].join(' | ')} |`);
+  console.log(`| ${[row.title, ...figures.map((figure) => figure?.toFixed(2) ?? 'none')].join(' | ')} |`);
 }
 // The in-memory nodes may still hold a long poll.
 process.exit();

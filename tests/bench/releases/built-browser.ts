@@ -1,15 +1,13 @@
 /** Runs the jobs of long-chart-jobs.ts in the built worker of any release, and measures its processor time. */
 import { fork, type ChildProcess } from 'node:child_process';
-import { existsSync, globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { PassphraseHardener, type HardeningAnswer } from '#node/services';
-import type { CallName } from '../../../dashboard/app/worker/calls.ts';
 import { fakeNodeRoot, type FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { fetchUrl } from '../../unit/sdk/support/fake-responses.ts';
 import type { Browser, User, WorkerCall } from '../../unit/sdk/scale/metered-browser.ts';
 import { fetchForPages } from '../../unit/sdk/scale/page-routes.ts';
+import { NOT_CALLED, type BuiltPages } from './built-pages.ts';
 import type { FromHost, ToHost } from './worker-host.ts';
 
 const PASSPHRASE = 'an invented passphrase of six words';
@@ -22,31 +20,12 @@ export interface WorkerTime {
   readonly laterMs: number;
 }
 
-export interface BuiltPages {
-  readonly workerFile: string;
-  /** Whether this release has a call. */
-  has(call: string): boolean;
-  /** For each call, the field of today's input that this release's pages did not send. */
-  readonly laterFields?: Partial<Record<CallName, string>>;
-}
-
-/** @param folder an installed package, or a built checkout */
-export function findPages(folder: string): BuiltPages {
-  const assets = ['dashboard/dist/assets', 'lib/dashboard/dist/assets']
-    .map((path) => join(folder, path))
-    .find((path) => existsSync(path));
-  const [worker] = assets === undefined ? [] : globSync('worker.*.js', { cwd: assets });
-  if (assets === undefined || worker === undefined)
-    throw new Error(`${folder} is neither an installed phr-mesh nor a built checkout`);
-  const scripts = globSync('*.js', { cwd: assets }).map((name) => readFileSync(join(assets, name), 'utf8'));
-  return { workerFile: join(assets, worker), has: (call) => scripts.some((text) => text.includes(call)) };
-}
-
 /** One person's browser on a new device. The worker runs in a process of its own, and begins with uncompiled code. */
 export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
   readonly #network: FakeNetwork;
   readonly #user: User;
   readonly #pages: BuiltPages;
+  readonly #isSlowLine: boolean;
   readonly #fetch: typeof fetch;
   readonly #host: ChildProcess;
   readonly #calls = new Map<number, PromiseWithResolvers<unknown> & { onPart?: (part: never) => void }>();
@@ -55,13 +34,14 @@ export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
   #lastCall = 0;
   #hasPassphrase = false;
   #isSignedIn = false;
-  /** The id of the running `live.follow`. */
-  #following: number | undefined;
+  #isFollowing = false;
 
-  constructor(network: FakeNetwork, user: User, pages: BuiltPages) {
+  /** @param isSlowLine makes the WebAssembly load after the first page, as state/fast-crypto.ts decides for such a line */
+  constructor(network: FakeNetwork, user: User, pages: BuiltPages, isSlowLine: boolean) {
     this.#network = network;
     this.#user = user;
     this.#pages = pages;
+    this.#isSlowLine = isSlowLine;
     this.#fetch = withHardening(network, user.node);
     this.#host = fork(new URL('worker-host.ts', import.meta.url), [pages.workerFile, `${network.timeMs}`], {
       execArgv: [],
@@ -85,6 +65,7 @@ export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
     return await this.#time(async () => {
       // On a fast line the page asks for this while the person types. Its time counts all the same.
       await this.#call('account.loadFastCrypto');
+      if (!this.#isSlowLine) await this.#call('account.loadFastCrypto');
       const { kind } = await this.#call('account.unlock', {
         kind: 'passphrase',
         name,
@@ -101,17 +82,19 @@ export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
     while (this.#network.recordLog.read(this.#network.person(this.#user.name).id, [], 1) === undefined);
     return await this.#time(async () => {
       await job(this.#call);
-      if (this.#following !== undefined) return;
+      if (this.#isFollowing) return;
+      await this.#settle(false);
       // Like shell/shell.tsx, start the client once the first page has loaded. The call ends only with a lock.
       this.#call('live.follow').catch(() => undefined);
-      this.#following = this.#lastCall;
+      this.#isFollowing = true;
+      if (this.#isSlowLine) await this.#call('account.loadFastCrypto');
     });
   }
 
   lock(): void {
     if (!this.#isSignedIn) return;
     void this.#call('account.lock');
-    [this.#isSignedIn, this.#following] = [false, undefined];
+    this.#isSignedIn = this.#isFollowing = false;
   }
 
   [Symbol.dispose](): void {
@@ -133,11 +116,9 @@ export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
     return this.#quiet.promise;
   }
 
-  /** The pages of an earlier release did not make the calls that it lacks, so those are left out. */
   readonly #call: WorkerCall = async (name, given, onPart) => {
-    if (!this.#pages.has(name)) return undefined as never;
-    const [input, laterField] = [structuredClone(given), this.#pages.laterFields?.[name]];
-    if (laterField !== undefined) Reflect.deleteProperty(input as object, laterField);
+    const input = this.#pages.inputOf(name, given);
+    if (input === NOT_CALLED) return undefined as never;
     const [id, answer] = [(this.#lastCall += 1), Promise.withResolvers<unknown>()];
     this.#calls.set(id, { ...answer, ...(onPart && { onPart }) });
     this.#send({ kind: 'call', id, name, input });
