@@ -426,13 +426,13 @@ export class World {
   }
 
   /** Enrols a wearable for a year and returns its name, under which it can `write`. */
-  async device(by = 'pat', name = `watch${++this.#serial}`): Promise<string> {
+  async device(by = 'pat', name = `watch${++this.#serial}`, category = 'vital-signs'): Promise<string> {
     const { backend, chainId } = this.network;
     const [client, keys] = [await this.as(by), this.network.person(name)];
     await client.care.enrolDevice({
       ...deviceAnswer(backend, { chainId, patient: this.patient }, keys),
       ...(by !== 'pat' && { patient: this.patient }),
-      categories: ['vital-signs'],
+      categories: [category],
       months: monthsBetween(monthOf(this.now), monthOf(this.now + 365 * DAY_MS)),
     });
     this.people.set(name, { id: keys.id, home: 0, keys, client: this.clientOf(keys, 0) });

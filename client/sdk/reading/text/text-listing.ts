@@ -29,7 +29,7 @@ export interface VisibleRecords {
 export interface TextListing {
   /** The records to read, with the likeliest to hold prose first. It includes those that lend their names to others. */
   readonly entries: readonly Hit[];
-  /** Vital signs that a person wrote or imported. Few have a note, and an import can bring thousands. */
+  /** Vital signs that a person wrote or imported, and a device's laboratory results. Few have text, and there can be thousands. */
   readonly readings: readonly Hit[];
   readonly binaries: readonly Hit[];
 }
@@ -94,8 +94,14 @@ export async function listTexts(
   const needsSummary =
     inScope.gap === 'keys-missing' &&
     all.every(({ compartment }) => scopeOfCategory(compartment.category) === 'summary');
+  const isByDevice = (hit: Hit): boolean => roles.get(toHex(hit.writer)) === 'device';
+  // A laboratory can be enrolled as a device, and its results and reports have text.
+  const isDeviceReading = (hit: Hit): boolean =>
+    isByDevice(hit) &&
+    (hit.compartment.category === 'vital-signs' ||
+      (observations.has(idOf(hit)) && hit.compartment.category !== 'laboratory'));
   const isSkipped = (hit: Hit): boolean =>
-    roles.get(toHex(hit.writer)) === 'device' ||
+    isDeviceReading(hit) ||
     binaries.has(idOf(hit)) ||
     (summaries.has(idOf(hit)) ? !needsSummary || isReplaced(hit) : isReplaced(hit) && !withReplaced);
   const rankOf = (hit: Hit): number => {
@@ -110,7 +116,9 @@ export async function listTexts(
     .toSorted((a, b) => a.rank - b.rank || newestFirst(a.hit, b.hit))
     .map(({ hit }) => hit);
   const { entries = [], readings = [] } = Object.groupBy(sorted, (hit) =>
-    hit.compartment.category === 'vital-signs' && observations.has(idOf(hit)) ? 'readings' : 'entries',
+    observations.has(idOf(hit)) && (hit.compartment.category === 'vital-signs' || isByDevice(hit))
+      ? 'readings'
+      : 'entries',
   );
   return {
     entries: [...extracts, ...entries],

@@ -253,3 +253,21 @@ describe('a search of the text', () => {
     });
   });
 });
+
+it('reads the results and reports of a laboratory that is enrolled as a device', async () => {
+  using world = await World.open();
+  const analyser = await world.as(await world.device('pat', 'analyser', 'laboratory'));
+  const common = {
+    status: 'final',
+    category: [{ coding: [{ code: 'laboratory' }] }],
+    code: { text: 'Blood film' },
+    effectiveDateTime: ago(0),
+  };
+  for (const resource of [
+    { ...common, resourceType: 'Observation', note: [{ text: 'Occasional schistocytes' }] },
+    { ...common, resourceType: 'DiagnosticReport', conclusion: 'No schistocytes on review' },
+  ])
+    await analyser.createResource(resource, { patient: world.patient });
+  const found = await (await world.fresh('pat')).chart().search({ text: 'schistocytes', fullText: true });
+  expect([found.entries.length, found.complete]).toEqual([2, true]);
+});
