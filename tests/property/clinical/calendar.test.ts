@@ -143,8 +143,9 @@ const charts = fc
       effectiveDateTime: new Date(nowMs).toISOString(),
       valueQuantity: { value: 135, system: 'http://unitsofmeasure.org', code: '/min' },
     };
-    const older = { resourceType: 'Condition', subject, code: { text: 'Gout' }, abatementDateTime: '2019' };
-    return { nowMs, patient, entries: [older, ...endingOn(end), pulse] };
+    // A checkpoint always keeps one ended condition as an example, so the chart needs two.
+    const gout = { resourceType: 'Condition', subject, code: { text: 'Gout' }, abatementDateTime: end };
+    return { nowMs, patient, entries: [gout, ...endingOn(end), pulse] };
   });
 type Chart = typeof charts extends fc.Arbitrary<infer T> ? T : never;
 
