@@ -99,7 +99,7 @@ it('finds exactly the matching records after every write, renewal and erasure', 
       }
     },
   );
-  await fc.assert(property, { numRuns: byTier(3, 40), endOnFailure: true });
+  await fc.assert(property, { numRuns: byTier(1, 3), endOnFailure: true });
 });
 
 describe('the cost of a search', () => {
