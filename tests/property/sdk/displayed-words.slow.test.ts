@@ -154,7 +154,7 @@ beforeAll(async () => {
     const { attachments } = await owner('record.recordView', { record: id });
     const texts = [
       ownTextOf([read.head, read.value, read.by, read.parts.map(({ name, value }) => [name, value])]),
-      VIEWED[ownTextOf(read.head).trim().split('\n')[0]] ?? '',
+      VIEWED[/\w+/.exec(ownTextOf(read.head))?.[0]] ?? '',
       ...attachments.map(({ mediaType, bytes }) =>
         mediaType === 'text/plain' ? new TextDecoder().decode(bytes) : '',
       ),

@@ -5,7 +5,6 @@ import {
   isR4Type,
   rangeFaultOf,
   searchTermsOf,
-  untaggableTerms,
   type Category,
 } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
@@ -75,9 +74,8 @@ export function checkQuery({
   if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');
   const rangeFault = text === undefined ? undefined : rangeFaultOf(text);
   if (rangeFault !== undefined) throw errorFor(rangeFault);
-  const isSearchable = (words: string): boolean =>
-    searchTermsOf(words).length > 0 || (Boolean(fullText) && untaggableTerms(words).length > 0);
-  if (text !== undefined && text !== '' && !isSearchable(text))
+  // A search of the text also takes a number, and checks its words itself.
+  if (!fullText && text !== undefined && text !== '' && searchTermsOf(text).length === 0)
     throw invalid('text has nothing to search for');
   if (categories !== undefined) checkCategories(categories);
   if (

@@ -32,11 +32,11 @@ export async function searchText(
   given: CallOptions,
 ): Promise<Reading> {
   const { text: words = '', fullText, categories, months } = query;
+  const terms = textTermsOf({ keywords: [words || '*'] });
   const isTaggable = untaggableTerms(words).length === 0;
   const { tags, types } = tagQueryOf(isTaggable ? query : { ...query, text: '' });
   const options = withView(given);
   const tagged = await chart.source.search(tags, options);
-  const terms = textTermsOf({ keywords: [words || '*'] });
   if (!terms.flat().some(isWord)) return await openCurrent(chart, query, tagged, options);
 
   const scope = {
