@@ -16,7 +16,7 @@ export type Excuse = 'nothing' | 'copy is behind' | 'any gap';
 
 /** @returns what is wrong with the reading */
 export function compare(
-  { who, shows, mentions = [], searches = [], showsEnded }: Reader,
+  { who, shows, mentions = [], searches = [], showsEnded, skipsOld }: Reader,
   reading: Reading | Error,
   { entries, written }: Reference,
   excused: Excuse,
@@ -39,7 +39,8 @@ export function compare(
 
   const isVouched = (label: string): boolean => !behind.includes(kindOf(label));
   const listed = entries.filter(
-    ({ kind, isEnded }) => shows.includes(kind) && (showsEnded === true || !isEnded),
+    ({ kind, isEnded, isOld }) =>
+      shows.includes(kind) && (showsEnded === true || !isEnded) && !(isOld && skipsOld),
   );
   const expected = listed.flatMap((entry) => (isHidden(entry) ? [] : labelOf(entry))).filter(isVouched);
   const shown = reading.shown.filter(isVouched);

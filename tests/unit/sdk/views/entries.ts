@@ -17,6 +17,8 @@ export interface Entry {
   readonly by: string;
   /** When it was submitted, unless it belongs to the scene. */
   readonly date?: string;
+  /** Set on a result from long before the scene. */
+  readonly isOld?: true;
   readonly isEnded: boolean;
   readonly isWithheld: boolean;
 }

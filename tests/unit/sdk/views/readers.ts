@@ -25,6 +25,8 @@ export interface Reader {
   readonly searches?: readonly Kind[];
   /** Whether it lists stopped and resolved entries too. */
   readonly showsEnded?: boolean;
+  /** Whether it leaves out a result that was too old for an alert. */
+  readonly skipsOld?: boolean;
   /** No watcher reloads it. Left open, it is the same client that is asked again. */
   readonly isAskedAgain?: boolean;
   readonly read: (tab: Tab) => Promise<Reading>;
@@ -106,6 +108,7 @@ const latestResults: View = {
 
 const worklist: View = {
   shows: ['result'],
+  skipsOld: true,
   async read({ client }) {
     const { items, unchecked } = await client.worklist.list();
     return {

@@ -14,9 +14,10 @@ export const SHARED = ['allergy', 'medication', 'condition', 'vital-signs', 'lab
 export const holdsKeys = (name: string): boolean => !['bob', 'carl', 'erik'].includes(name);
 
 /** What every chart has before the first event. No event may cost a reader one of these. */
-export const FIRST_ENTRIES: readonly Entry[] = (
-  ['allergy', 'medicine', 'condition', 'result', 'result'] as const
-).map((kind) => newEntry(kind, 'the scene'));
+export const FIRST_ENTRIES: readonly Entry[] = [
+  ...(['allergy', 'medicine', 'condition', 'result'] as const).map((kind) => newEntry(kind, 'the scene')),
+  { ...newEntry('result', 'the scene'), isOld: true },
+];
 
 export type Scene = keyof typeof SCENES;
 
@@ -27,9 +28,8 @@ const SCENES = {
     const [pat, { patient }] = [await world.as('pat'), world];
     await pat.emergencies.allow(patient);
     await world.refer('pat', 'ward');
-    // The last result is too old for the first screen.
-    const dateOf = (entry: Entry): string =>
-      new Date(world.now - (entry === FIRST_ENTRIES.at(-1) ? 300 * DAY_MS : 0)).toISOString();
+    const dateOf = ({ isOld }: Entry): string =>
+      new Date(world.now - (isOld ? 400 * DAY_MS : 0)).toISOString();
     const records = FIRST_ENTRIES.map((entry) => resourceRecord(resourceOf(entry, patient, dateOf(entry))));
     await (await world.as('alice')).records.upload({ patient, records });
     await share(world, 'bob', SHARED);
