@@ -36,7 +36,7 @@ import type { ChartLocation } from './chart-location.ts';
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
-import { useLatest } from './measurements/use-latest.ts';
+import { useLatest, type Latest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
 
 interface PatientChartProps {
@@ -76,18 +76,7 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const kind = (id: string) =>
     isSummary || categories?.includes(id) === false
       ? []
-      : [
-          {
-            id,
-            label: categoryName(id),
-            content: () => (
-              <div class="stack">
-                {id === 'laboratory' ? <LatestResults latest={calls.latest} base={chart.base} /> : null}
-                <FilteredRecords chart={chart} category={id} />
-              </div>
-            ),
-          },
-        ];
+      : [{ id, label: categoryName(id), content: () => <Category {...{ chart, id, ...calls }} /> }];
   const timeline = (view: KeyInformationView) => () => <Timeline {...props} view={view} />;
   const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
@@ -183,6 +172,16 @@ const isExplained = (
 /** Whether opening every entry tells this reader if the checkpoint is true. */
 const mayCheck = ({ reader }: ChartLocation, { banner }: KeyInformationView): boolean =>
   banner.gap === null && reader !== 'colleague';
+
+/** A category's tab. The laboratory's begins with the same latest results as the overview. */
+function Category({ chart, id, latest }: { chart: ChartLocation; id: string; latest: Latest }) {
+  return (
+    <div class="stack">
+      {id === 'laboratory' ? <LatestResults latest={latest} base={chart.base} /> : null}
+      <FilteredRecords chart={chart} category={id} />
+    </div>
+  );
+}
 
 /** The timeline has no marks on lists, so it gets the notice that they replace. */
 function Timeline({ chart, categories, view }: PatientChartProps & { view: KeyInformationView }) {
