@@ -16,6 +16,9 @@ const NOISE: Counts = {
   commits: 1,
 };
 
+/** A job that reads every record has bytes in proportion to the chart, give or take the sizes of its proofs. */
+const BYTES_TOLERANCE = 1.1;
+
 /** Lists the counts that exceed their budgets, as well as jobs without a budget and budgets without a job. */
 export function excessOf(
   costs: ReadonlyMap<string, Counts>,
@@ -42,7 +45,9 @@ export function fasterThanChart(
 ): string[] {
   return [...long].flatMap(([job, after]) => {
     const before = short.get(job)!;
-    return COUNTS.filter((name) => after[name] > factor * Math.max(before[name], NOISE[name])).map(
+    const limit = (name: keyof Counts): number =>
+      factor * Math.max(before[name], NOISE[name]) * (name === 'bytes' ? BYTES_TOLERANCE : 1);
+    return COUNTS.filter((name) => after[name] > limit(name)).map(
       (name) => `${job}: from ${before[name]} to ${after[name]} ${name}`,
     );
   });
