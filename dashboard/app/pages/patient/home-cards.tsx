@@ -4,7 +4,7 @@ import './home.css';
 import { Fragment, type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ResultFlag } from '#client/clinical';
-import { Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
+import { GapNotice, Icon, Link, List, ListRow, Literal, Loading, Panel } from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';

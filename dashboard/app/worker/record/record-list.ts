@@ -141,7 +141,7 @@ export async function buildRecordList(
 async function listMatches(
   chart: ChartWithGaps,
   { similar, alsoSearched, unmatched, ignored, text, ...matches }: ChartMatches,
-  { categories = [], keywords = [], count }: RecordListInput,
+  { keywords = [], count }: RecordListInput,
   {
     readKey,
     onPart,
