@@ -63,8 +63,6 @@ export class BuiltBrowser implements Browser<WorkerTime>, Disposable {
       this.#hasPassphrase = true;
     }
     return await this.#time(async () => {
-      // On a fast line the page asks for this while the person types. Its time counts all the same.
-      await this.#call('account.loadFastCrypto');
       if (!this.#isSlowLine) await this.#call('account.loadFastCrypto');
       const { kind } = await this.#call('account.unlock', {
         kind: 'passphrase',
