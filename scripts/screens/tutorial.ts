@@ -109,7 +109,7 @@ async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promis
   await select(bob, 'Save new dose');
   await bob.getByText('Dose changed', { exact: true }).waitFor();
   await select(bob, 'Home');
-  await bob.getByRole('button', { name: /^Acknowledge/ }).click();
+  await bob.getByRole('button', { name: /^Acknowledge.*Heart rate 162/ }).click();
   await bob.getByText('No urgent values').waitFor();
   await signOut(bob);
   await run(commandWith('fault restart'));
