@@ -216,13 +216,18 @@ export class GrantIssuer {
   }
 
   /** Starts the view of a new grant, with the delegate and the members among whom its keys are split. */
-  async #begin({ patient, delegate }: GrantInit, options: CallOptions): Promise<CallOptions> {
+  async #begin(
+    { patient, delegate }: GrantInit,
+    options: CallOptions,
+    more: readonly Uint8Array[] = [],
+  ): Promise<CallOptions> {
     const { state } = this.#connection;
     const members = state.validatorsAt(state.newestHeight + 1).map(({ id }) => stateKeys.institution(id));
     return await this.#records.beginWrite(patient, options, [
       stateKeys.person(delegate),
       stateKeys.schedule(),
       ...members,
+      ...more,
     ]);
   }
 
@@ -308,7 +313,10 @@ export class GrantIssuer {
     });
     // The grant is already valid. If its other parts fail, the next writer adds them; until then the
     // delegate's searches report a gap.
-    if (parts > 1) await this.#extend(grant, options, new Map([[serial, names]])).catch(ignoreClientError);
+    if (parts > 1)
+      await this.#begin(init, options, [stateKeys.grant(grant), stateKeys.runningGrant(grant)])
+        .then((next) => this.#extend(grant, next, new Map([[serial, names]])))
+        .catch(ignoreClientError);
     return { ...submitted, grant };
   }
 
@@ -415,6 +423,7 @@ export class GrantIssuer {
         if (isLedgerRefusal(error, 'sequence-wrong')) return;
         throw error;
       }
+      if (part + 1 === running.parts && serial >= this.#keyrings.kitSerial(patient)) return;
     }
   }
 
