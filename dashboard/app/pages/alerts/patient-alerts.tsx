@@ -44,7 +44,7 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
   if (state.kind === 'failed') return state.error.code === 'no-access' ? null : <LoadFailure of={state} />;
   const view = state.value;
   const alerts = view.alerts.filter((alert) => records?.some((id) => alert.records.includes(id)) ?? true);
-  const open = alerts.filter(({ seenBy, isSettled }) => seenBy === null && !isSettled);
+  const open = alerts.filter(isOpen);
   const settled = alerts.filter(({ isSettled }) => isSettled);
   const seen = alerts.filter(({ seenBy }) => seenBy !== null);
   const titled = (title: string): string => (name === undefined ? title : t('ward.titled', { name, title }));
@@ -95,13 +95,16 @@ export function AlertPanels({ state, only, patient = '', name, records }: AlertP
   );
 }
 
-/** What to do after a clinician has acknowledged an urgent value. Renders nothing if none has. */
+const isOpen = ({ seenBy, isSettled }: View['alerts'][number]): boolean => seenBy === null && !isSettled;
+
+/** The advice after a clinician has acknowledged an urgent value. Renders nothing if none has. */
 export function SeenAdvice({ patient, alerts }: { patient: string; alerts: View['alerts'] }) {
   const seen = alerts.filter(({ seenBy }) => seenBy !== null);
   return seen.length === 0 ? null : (
     <>
       <SugarAdvice patient={patient} alerts={seen} />
-      <p>{textFor(patient, 'urgent.patient.seen.advice')}</p>
+      {/* Beside an unseen value, this would read as if that one had been seen. */}
+      {alerts.some(isOpen) ? null : <p>{textFor(patient, 'urgent.patient.seen.advice')}</p>}
     </>
   );
 }
