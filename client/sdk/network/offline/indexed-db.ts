@@ -64,7 +64,7 @@ export function indexedDbRequests<Store extends string>(
       request.addEventListener('error', () => reject(request.error ?? new Error('no storage')));
       request.addEventListener('blocked', () => reject(new Error('storage is held by an older page')));
     });
-  return async (store, mode, request, options) => {
+  return withDeadline(async (store, mode, request, options) => {
     const database = await (opening ??= open()).catch((error: unknown) => {
       opening = undefined;
       throw error;
@@ -77,5 +77,34 @@ export function indexedDbRequests<Store extends string>(
       transaction.addEventListener('complete', () => resolve(asked.result));
       transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('storage refused')));
     });
-  };
+  });
+}
+
+/** Counted in ticks, so that a thread that was busy or asleep first gets the answers that are waiting for it. */
+const DEADLINE = { ticks: 15, tickMs: 1_000 };
+
+/**
+ * WebKit can leave a store blocked after the previous page's worker has ended. Callers cope with storage that fails, but
+ * would wait forever for this. So a request fails after a deadline, and later ones at once, until the store answers.
+ */
+function withDeadline<Store extends string>(send: StoreRequest<Store>): StoreRequest<Store> {
+  const blocked = new Set<Store>();
+  return (store, ...rest) =>
+    new Promise((resolve, reject) => {
+      const fail = (): void => reject(new Error('storage does not answer'));
+      if (blocked.has(store)) return fail();
+      let ticks = 0;
+      const timer = setInterval(() => {
+        if (++ticks < DEADLINE.ticks) return;
+        clearInterval(timer);
+        blocked.add(store);
+        fail();
+      }, DEADLINE.tickMs);
+      void send(store, ...rest)
+        .finally(() => {
+          clearInterval(timer);
+          blocked.delete(store);
+        })
+        .then(resolve, reject);
+    });
 }
