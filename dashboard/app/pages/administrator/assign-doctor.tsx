@@ -39,7 +39,7 @@ export function Page({ parameters }: PageProps) {
   const person = useCall('administrator.getPerson', { id });
   const doctors = useCall('administrator.listAssignableDoctors', undefined);
   return (
-    <PageLayout title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
+    <PageLayout title={t('administrator.assign.title')} lead={t('administrator.assign.lead')} isWide>
       <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
