@@ -26,6 +26,7 @@ export const HOME_LATER_SOURCES = [
   'dashboard/app/pages/patient/home-cards.tsx',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
   'client/sdk/teamwork/news/list.ts',
+  'client/sdk/reading/measurements/read-older.ts',
   'client/sdk/lifecycle/live/watcher.ts',
 ];
 
