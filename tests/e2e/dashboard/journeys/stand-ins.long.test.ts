@@ -77,7 +77,7 @@ it('the doctor in charge publishes her phone number', async () => {
   await navigateAndWait(page, '/account');
   await typeInto(page.getByLabel(uiText('phone.own.label')), PHONE);
   await press(page, uiText('phone.own.save'));
-  await expectShown(/^Proof$/);
+  await expectShown(/^Saved$/);
 });
 
 it('a colleague who cannot open an urgent value sees the reason and whom to call, including on the emergency page', async () => {
