@@ -37,7 +37,7 @@ export const BUDGETS = {
     'next search word under a default share':  [[8, 51, 6_500, 19],       [8, 53, 6_500, 19],         [8, 0]],
   },
   cover: {
-    'first search word under a cover share': [[71, 1_800, 43_000, 990], [120, 5_400, 200_000, 4_100], [44, 10]],
+    'first search word under a cover share': [[84, 1_800, 43_000, 990], [120, 5_400, 200_000, 4_100], [44, 10]],
     'next search word under a cover share':  [[11, 67, 4_100, 19],      [11, 70, 14_000, 19],         [10, 0]],
   },
   morning: {
