@@ -58,10 +58,8 @@ it('lists each item once however many shares hold it, under the share that lets 
   ]);
   const page = fakeWorkerContext(bob, 'doctor');
   const [{ review }] = (await getWorklist(page)).charts;
-  expect(await openResultsToReview(page, { ...review, patient: toHex(world.patient) })).toMatchObject({
-    results: [{ id: sign }, { id: result }],
-    left: 0,
-  });
+  const { results, left } = await openResultsToReview(page, { ...review, patient: toHex(world.patient) });
+  expect([results.map(({ id }) => id).toSorted(), left]).toEqual([[sign, result].toSorted(), 0]);
 
   await pat.sharing.revoke(reading);
   await pat.care.endAssignment(world.patient, await world.id('alice'));
