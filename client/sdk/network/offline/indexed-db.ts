@@ -64,7 +64,7 @@ export function indexedDbRequests<Store extends string>(
       request.addEventListener('error', () => reject(request.error ?? new Error('no storage')));
       request.addEventListener('blocked', () => reject(new Error('storage is held by an older page')));
     });
-  return withDeadline(async (store, mode, request, options) => {
+  const send: StoreRequest<Store> = async (store, mode, request, options) => {
     const database = await (opening ??= open()).catch((error: unknown) => {
       opening = undefined;
       throw error;
@@ -77,7 +77,8 @@ export function indexedDbRequests<Store extends string>(
       transaction.addEventListener('complete', () => resolve(asked.result));
       transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('storage refused')));
     });
-  });
+  };
+  return withDeadline(send);
 }
 
 /** Counted in ticks, so that a thread that was busy or asleep first gets the answers that are waiting for it. */
