@@ -48,6 +48,9 @@ export async function unreadMessages(
   if (last.records === records) return last.unread;
   const count = async (): Promise<Counted | undefined> => {
     const sinceMs = starts.get(id) ?? (await firstStartMs(client, patient, last.height, { signal }));
+    // A patient's own imports can be long, and hold no message for her.
+    if (sinceMs === 0 && !(await followState(client, (get) => hasClinician(get, patient), { signal })))
+      return { unread: 0, oldestMs: Infinity, isComplete: true };
     return await countUnread(client, { patient, marks, sinceMs }, signal);
   };
   const counted = await count().catch(tolerateFailure({ signal }));
@@ -78,6 +81,11 @@ const countRecords = (get: Get, patient: Uint8Array): number =>
   readWriters(get, patient)
     .map((id) => readNextSequence(get, patient, id) * Number(isClinicianKind(readPerson(get, id)?.role)))
     .reduce((sum, count) => sum + count, 0);
+
+const hasClinician = (get: Get, patient: Uint8Array): boolean =>
+  readWriters(get, patient)
+    .map((id) => readPerson(get, id)?.role)
+    .some(isClinicianKind);
 
 /** Without an earlier count, the search starts where the user stopped reading, or where the chart's messages may start. */
 async function firstStartMs(
