@@ -32,8 +32,11 @@ const TAG = '756e7361766564';
 /** The last user's table. Deleting needs no keys, so a write that succeeds after a lock leaves no reminder. */
 let lastTable: SealedTable<UnsavedWrite> | undefined;
 
-const tableOf = (client: PhrClient): SealedTable<UnsavedWrite> =>
-  (lastTable = new SealedTable(client, { store: browserOfflineStore, kind: 'unsaved write', tag: TAG }));
+/** The table outlives the session, so it must not hold the client, whose charts are decrypted. */
+function tableOf({ chainId, keys }: PhrClient): SealedTable<UnsavedWrite> {
+  const init = { store: browserOfflineStore, kind: 'unsaved write', tag: TAG };
+  return (lastTable = new SealedTable({ chainId, keys }, init));
+}
 
 const list = async (table: SealedTable<UnsavedWrite>): Promise<UnsavedWrite[]> =>
   [...(await table.list()).values()].filter((write) => write !== undefined);

@@ -1,3 +1,4 @@
+import { queryObjects } from 'node:v8';
 import { act } from 'preact/test-utils';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
@@ -65,6 +66,18 @@ beforeEach(async () => {
   lock();
   await signIn(1);
   return () => storage[Symbol.dispose]();
+});
+
+it('keeps no client, and so no decrypted chart, after a lock', async () => {
+  class DecryptedChart {
+    text = 'Penicillin';
+  }
+  const charts = () => queryObjects(DecryptedChart, { format: 'count' });
+  client = { ...client, chart: new DecryptedChart() };
+  await refreshUnsavedWrites();
+  expect(charts()).toBe(1);
+  lock();
+  expect(charts()).toBe(0);
 });
 
 it('a new passkey reaches the worker intact, and is wiped afterwards', async () => {
