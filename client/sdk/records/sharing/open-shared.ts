@@ -187,8 +187,8 @@ const ACCESSES_MAX = 3;
 
 /**
  * Commits one access request, collects its conversions, and builds its receipt before anything is opened. The
- * grant is read again each time, because a re-sharing changes its threshold, commitments and holders. That
- * invalidates an earlier access, even if it happens only before the access's proof is read.
+ * grant is read again beside each request, because a re-sharing changes its threshold, commitments and holders. If the
+ * access's proof shows a later re-sharing, the answers are discarded and the request is repeated.
  *
  * @throws ClientError `not-enough-conversions`; the connection still keeps the evidence against faulty
  * proxies
@@ -202,8 +202,11 @@ async function convertItems(
 ): Promise<ConversionResult> {
   for (let tries = 1; ; tries += 1) {
     const known = tries === 1 ? committedRequest : undefined;
+    const reading = readCurrentGrant(connection, body.grant, options);
+    // If both fail, the ledger's refusal says more.
+    reading.catch(() => undefined);
     const access = known ?? (await connection.submission.submit('access.request', body, options));
-    const grant = await readCurrentGrant(connection, body.grant, options);
+    const grant = await reading;
     const isLast = tries >= ACCESSES_MAX;
     const isOvertaken = grant.sharesHeight > access.height;
     try {
@@ -216,7 +219,7 @@ async function convertItems(
       if (!isShort || isLast) throw error;
       // The holders may have changed while they were asked.
       const after = await readCurrentGrant(connection, body.grant, options);
-      if (after.sharesHeight <= access.height) throw error;
+      if (after.sharesHeight === grant.sharesHeight) throw error;
     }
     if (isLast) throw new ClientError('not-enough-conversions', { threshold: grant.threshold, honest: 0 });
   }
@@ -230,8 +233,7 @@ async function readCurrentGrant({ state }: Connection, id: Uint8Array, options: 
 }
 
 /**
- * Returns undefined if the holders changed before the proof was read, so that the conversions do not match
- * it.
+ * Returns undefined if the proof has other holders than `grant`. Their honest answers would then look false.
  */
 async function convertOnce(
   connection: Connection,
@@ -255,7 +257,7 @@ async function convertOnce(
     fetchAccessProof(connection, { access, body, headers, joined }, options),
     collectProxyAnswers(connection, asked, options),
   ]);
-  if (sharesHeight > access.height) return undefined;
+  if (sharesHeight !== grant.sharesHeight) return undefined;
   const { honest, lies: falseAnswers, refusals } = gathered;
   const liars = falseAnswers.map(({ node, lie: item, bytes }) => {
     const evidence = encodeFalseConversion(backend, genesis, proof, bytes);

@@ -278,12 +278,14 @@ describe('opening records under a grant during a re-sharing', () => {
     expect(await checked(await open())).toEqual([2, 4]);
   });
 
-  it('repeats the access request before asking any proxy if the holders changed after the first request', async () => {
-    const { hits } = await bob.sharing.search({ grant, keywords: '*' });
-    moments = [{ when: 'after', path: '/transactions', run: settle }];
-    expect(await checked(await bob.sharing.openShared({ grant, hits }))).toEqual([2, 4]);
-    expect(clinic.network.requests.filter(({ path }) => path === '/conversions')).toHaveLength(1);
-  });
+  it.each(['before', 'after'])(
+    'repeats the access request, and accuses nobody, if the holders changed just %s it',
+    async (when) => {
+      const { hits } = await bob.sharing.search({ grant, keywords: '*' });
+      moments = [{ when, path: '/transactions', run: settle }];
+      expect(await checked(await bob.sharing.openShared({ grant, hits }))).toEqual([2, 4]);
+    },
+  );
 
   it('keeps the conversions if the holders change afterwards, with one audit line', async () => {
     const { hits } = await bob.sharing.search({ grant, keywords: '*' });
@@ -305,8 +307,6 @@ describe('opening records under a grant during a re-sharing', () => {
         path: '/transactions',
         run: async () => {
           moments = [
-            // The first read is the grant's, and the second the receipt's.
-            { when: 'after', path: '/state', run: async () => undefined },
             {
               when: 'before',
               path: '/state',

@@ -20,7 +20,7 @@ export const BUDGETS = {
     'save a note in the open chart':         [[22, 155, 520, 30],         [22, 170, 520, 30],           [8, 1]],
     'emergency summary':                     [[17, 105, 190, 48],         [17, 130, 320, 48],           [11, 3]],
     'default share':                         [[42, 1_200, 16_000, 820],   [46, 3_650, 69_000, 3_800],   [31, 4]],
-    'the colleague opens the default share': [[60, 1_300, 12_000, 900],   [66, 2_900, 12_000, 3_700],   [27, 6]],
+    'the colleague opens the default share': [[60, 1_300, 12_000, 900],   [66, 2_900, 12_000, 3_700],   [24, 6]],
     'share everything':                      [[56, 1_200, 16_000, 790],   [82, 3_300, 68_000, 3_600]],
     'the colleague opens everything':        [[85, 1_900, 72_000, 1_100], [170, 5_450, 290_000, 4_200]],
   },
@@ -37,7 +37,7 @@ export const BUDGETS = {
     'next search word under a default share':  [[8, 51, 6_500, 19],       [8, 53, 6_500, 19],         [8, 0]],
   },
   cover: {
-    'first search word under a cover share': [[84, 1_800, 43_000, 990], [120, 5_400, 200_000, 4_100], [44, 10]],
+    'first search word under a cover share': [[84, 1_800, 43_000, 990], [120, 5_400, 200_000, 4_100], [41, 10]],
     'next search word under a cover share':  [[11, 67, 4_100, 19],      [11, 70, 14_000, 19],         [10, 0]],
   },
   morning: {
