@@ -3,11 +3,14 @@ import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import type { Hit } from '../../records/search/search.ts';
 import { idOf } from '../checkpoint/key-sources.ts';
 import { MEASUREMENT_CATEGORIES } from '../checkpoint/lists.ts';
-import { monthAfter, newestMeasuredFirst } from './filing-time.ts';
+import { measuredByMs, monthAfter, newestMeasuredFirst } from './filing-time.ts';
+import { measuresOf } from './measures.ts';
 import type { OpenedMeasurements } from './opened-measurements.ts';
 
 /** The number of records for which the search goes back, and that are opened of each device's category. */
 const STREAMED_RECORDS = 128;
+/** The further records of a device's category that are opened because they arrived late, and may be newer. */
+const LATE_RECORDS_MAX = 512;
 const MONTHS_MAX = 128;
 
 /** The records of streaming devices, from the month `since` on. */
@@ -39,15 +42,28 @@ export async function openStreams(
     const known = new Set(logged.hits.map(idOf));
     hits.push(...all.hits.filter((hit) => !known.has(idOf(hit))));
     if (hits.length >= STREAMED_RECORDS || count >= MONTHS_MAX) {
-      const lanes = Map.groupBy(
-        hits,
-        ({ writer, compartment }) => `${writer.join()} ${compartment.category}`,
-      );
-      await opened.open(
-        [...lanes.values()].flatMap((one) => newestMeasuredFirst(one).slice(0, STREAMED_RECORDS)),
-      );
+      await openNewest(opened, hits);
       return { since, hits };
     }
     months = monthsBetween(monthAfter(since, -count), monthAfter(since, -1));
   }
+}
+
+async function openNewest(opened: OpenedMeasurements, hits: readonly Hit[]): Promise<void> {
+  const byLane = Map.groupBy(hits, ({ writer, compartment }) => `${writer.join()} ${compartment.category}`);
+  const lanes = [...byLane.values()].map(newestMeasuredFirst);
+  await opened.open(lanes.flatMap((lane) => lane.slice(0, STREAMED_RECORDS)));
+  await opened.open(lanes.flatMap((lane) => maybeNewer(opened, lane).slice(0, LATE_RECORDS_MAX)));
+}
+
+/** The unopened records that were anchored after the newest value found. A backlog can arrive in any order. */
+function maybeNewer(opened: OpenedMeasurements, lane: readonly Hit[]): Hit[] {
+  const rest = opened.rest(lane);
+  if (rest.length === 0) return [];
+  const ids = new Set(lane.map(idOf));
+  const records = opened.records.filter(({ hit }) => ids.has(idOf(hit)));
+  const newestMs = Math.max(...measuresOf(records, opened.context()).map((one) => one.newestMs));
+  // Readings without a measure, such as an ECG, have no latest value.
+  if (newestMs === -Infinity) return [];
+  return rest.filter((hit) => Math.min(hit.timeMs, measuredByMs(hit)) > newestMs);
 }
