@@ -53,7 +53,7 @@ it('imports a folder under the content security policy, and finds the text of it
   expect(await page.getByRole('link', { name: /Discharge summary/ }).count()).toBe(0);
   await page.getByLabel(uiText('record.search.words')).fill('jpg');
   await page.keyboard.press('Enter');
-  await page.getByText(/date estimated/).waitFor();
+  await page.getByRole('link', { name: /date estimated/ }).waitFor();
   expect([...origins]).toEqual([new URL(page.url()).origin]);
 });
 

@@ -5,21 +5,21 @@ import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
-const VISITS = 75;
+/** One a month, and more than the timeline's first page and a search open together. */
+const STUDIES = 150;
 let all: PatientFixture;
 
 beforeAll(async () => {
   all = await openPatientFixture(await DashboardFixture.shared('text search'));
   const chart = all.maria.chart();
-  const entry = Array.from({ length: VISITS }, (_, i) => ({
+  const entry = Array.from({ length: STUDIES }, (_, i) => ({
     resource: {
-      resourceType: 'Observation',
+      resourceType: 'ImagingStudy',
       id: `v${i}`,
-      status: 'final',
-      category: [{ coding: [{ code: 'exam' }] }],
-      code: { text: i === 0 ? 'Neurological examination' : 'Foot examination' },
-      effectiveDateTime: `${i === 0 ? 2019 : 2020}-03-04`,
-      valueString: i === 0 ? 'Reflexes normal. No sign of a stroke.' : `Unchanged at visit ${i}`,
+      status: 'available',
+      description: i === 0 ? 'MRI brain' : 'Foot radiograph',
+      started: new Date(Date.UTC(2007, i, 4)).toISOString().slice(0, 10),
+      note: [{ text: i === 0 ? 'Ventricles normal. No sign of a stroke.' : `Unchanged at visit ${i}` }],
     },
   }));
   await chart.import({ resourceType: 'Bundle', type: 'collection', entry });
@@ -41,6 +41,10 @@ it('searches the rest of the text on request, and returns to the results without
   page.context().on('request', (request) => sent.push(`${request.url()} ${request.postData()}`));
   await navigateInApp(page, '/patient/records');
   await page.getByRole('tab', { name: uiText('record.timeline') }).click();
+  await page
+    .getByRole('link', { name: /Foot radiograph/ })
+    .first()
+    .waitFor();
   await page.getByLabel(uiText('record.search.words')).fill('stroke');
   await page.keyboard.press('Enter');
   await page.getByText(/The text of \d+ records hasn’t been searched/).waitFor();
@@ -59,7 +63,7 @@ it('searches the rest of the text on request, and returns to the results without
   const backLink = page.getByRole('link', { name: uiText('record.search.back') });
   for (const goBack of [() => page.goBack(), () => backLink.click()]) {
     await hit.click();
-    await page.getByRole('heading', { level: 1, name: 'Neurological examination' }).waitFor();
+    await page.getByRole('heading', { level: 1, name: 'MRI brain' }).waitFor();
     await goBack();
     await page.getByRole('heading', { name: '3 records with “stroke”' }).waitFor();
     await expect.poll(() => hit.evaluate((link) => link === document.activeElement)).toBe(true);

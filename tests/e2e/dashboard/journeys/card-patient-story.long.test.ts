@@ -209,7 +209,9 @@ it('the nurse’s lock screen shows updates without patient names, and marks the
   await inspect(page, 'story-locked-urgent');
   await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(JOURNEY_PASSPHRASE);
   await click(page, uiText('shell.locked.action'));
-  await panelOf(page, 'urgent.title').getByRole('link', { name: /25/ }).waitFor();
+  const urgent = panelOf(page, 'urgent.title');
+  await urgent.getByRole('link', { name: /27/ }).waitFor();
+  expect(await urgent.innerText()).toMatch(/\b25 beats/);
   expect(await page.title()).not.toContain(uiText('shell.locked.urgent'));
   expect(fixture.complaints).toEqual([]);
 });

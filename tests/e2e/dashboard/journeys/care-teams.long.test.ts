@@ -305,8 +305,11 @@ it('shows the patient her whole record and its past key holders when she claims 
     'Follow-up call',
   ])
     await see(page, text);
+  // Like a worklist that finds nothing to show, this gets the keys and opens no record.
+  const checker = fixture.nodes.client(fixture.nodes.person('sami'), 'north');
+  await checker.records.search({ patient, categories: ['allergy'], keywords: '*' }, { reports: 'openings' });
   await navigateAndWait(page, '/patient/accesses');
-  await see(page, /Automatic checks by/);
+  await see(page, /Automatic checks by Elm Street.*Sami Lind/);
   await inspect(page, 'automatic-checks');
   await page.getByText(uiText('team.history.keys'), { exact: true }).click();
   for (const [name, team] of [
