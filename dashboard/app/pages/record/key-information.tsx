@@ -165,6 +165,11 @@ function splitRemarks({ lines, isPartial, gap, toOpen }: KeyInformationSectionVi
   };
 }
 
+function withoutInteractionsNote(line: KeyInformationSectionView['lines'][number]) {
+  const text = withoutFirstPhrase(line.text, { word: 'interactions-unchecked' });
+  return text === '' ? [] : [{ ...line, text }];
+}
+
 /** `seen`: the entries of the whole medication list. */
 function Section({
   view,
@@ -180,7 +185,9 @@ function Section({
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
   const isMarkedAbove = hasBanner && (section === 'allergies' || section === 'directives');
-  const { remarks, reasons } = splitRemarks(view, isMarkedAbove);
+  const { remarks: stated, reasons } = splitRemarks(view, isMarkedAbove);
+  // The medicine form says this when it matters. A printout or a summary has no form.
+  const remarks = base === undefined ? stated : stated.flatMap(withoutInteractionsNote);
   const listed = [...items, ...remarks];
   const shown =
     isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;

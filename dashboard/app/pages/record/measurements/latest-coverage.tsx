@@ -1,6 +1,6 @@
 /** States which months a list of latest values covers, and what was left unopened. */
 import './latest-coverage.css';
-import { Button, Loading } from '../../../design/index.ts';
+import { Button, Disclosure, Loading } from '../../../design/index.ts';
 import { partialDateText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -53,10 +53,20 @@ export function LatestCoverage({ latest, view }: { latest: Latest; view: LatestV
   const sentences = [
     unopened > 0 && t('latest.unopened', { number: unopened }),
     hasUnopenedResults === true && t('latest.unopened.panels'),
-    streamedSince !== undefined && t('latest.streamed', { month: partialDateText(streamedSince) }),
   ].filter((one) => one !== false);
-  return sentences.length === 0 ? null : (
-    <Note text={listText(sentences, ' ')} action={t('latest.open')} onClick={openAll} />
+  if (streamedSince !== undefined) {
+    const streamed = t('latest.streamed', { month: partialDateText(streamedSince) });
+    return (
+      <Note text={listText([...sentences, streamed], ' ')} action={t('latest.open')} onClick={openAll} />
+    );
+  }
+  // Every long chart skips repeats, so saying it in the open would be a warning that nobody reads.
+  return (
+    <Disclosure label={t('latest.earlier')} lines={sentences}>
+      <Button kind="secondary" onClick={openAll}>
+        {t('latest.open')}
+      </Button>
+    </Disclosure>
   );
 }
 
