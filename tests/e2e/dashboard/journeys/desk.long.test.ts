@@ -190,7 +190,6 @@ it('lets a patient without a card claim her account with approval from another i
   doctor = await signIn('greta', 'doctor');
   await openRegistration();
   await confirm(doctor, uiText('desk.give'));
-  await click(page, uiText('sealed.look'));
   await see(page, uiText('desk.offer'));
   await navigateAndWait(page, '/patient/records');
   await see(page, 'Latex');

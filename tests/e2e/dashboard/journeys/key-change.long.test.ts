@@ -106,7 +106,6 @@ it("directs an inpatient whose account was recovered to the ward's doctor, who u
   await press(ward, uiText('desk.give'));
   await press(ward.getByRole('dialog'), uiText('desk.give'));
   await ward.getByText(uiText('desk.account.locked')).waitFor({ state: 'detached' });
-  await press(page, uiText('sealed.look'));
   await page.getByText(uiText('sealed.open'), { exact: true }).waitFor();
   expect(fixture.complaints).toEqual([]);
 });

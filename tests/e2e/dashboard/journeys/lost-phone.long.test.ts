@@ -227,7 +227,6 @@ describe('a lost phone', () => {
     await home.getByText('128/82').first().waitFor();
     await home.getByText(uiText('urgent.emails.title')).first().waitFor();
 
-    await press(of(owner), uiText('sealed.look'));
     await of(owner).getByText(uiText('sealed.open')).waitFor();
     await activate(of(owner).getByRole('link', { name: uiText('sealed.home') }));
     await activate(of(owner).getByRole('link', { name: uiText('patient.home.records') }));
