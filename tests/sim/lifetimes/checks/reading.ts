@@ -124,12 +124,11 @@ async function checkRecord(reader: Reader, scope: Scope): Promise<void> {
   const found = await mustWork(search, `${what} does not open`);
   compare(what, found, model.entriesWithin(scope));
   must(found.complete === (scope === 'full'), `${what} says complete=${found.complete}`, found.gap);
+  // Reading the key information rewrites a summary that is behind, so the one that was found is judged first.
+  const summaries = found.resources.filter(({ resourceType }) => resourceType === 'Bundle');
+  if (scope === 'full') await checkSummary(reader, tokensIn(summaries));
   await checkMedicines(reader, { patient: world.patient });
   if (scope === 'summary') return;
-  await checkSummary(
-    reader,
-    tokensIn(found.resources.filter(({ resourceType }) => resourceType === 'Bundle')),
-  );
   await checkKeyInformation(reader);
   await checkAlerts(reader);
   await checkNewestFile(reader);
