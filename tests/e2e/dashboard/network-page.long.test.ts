@@ -6,6 +6,7 @@ import { createDashboard } from '#dashboard';
 import type { Clock } from '#node/services';
 import { backend, FakeServices, hexOf, personOf } from '../../unit/dashboard/fake-services.ts';
 import {
+  builtPages,
   eventually,
   recordingLogger,
   signatureOver,
@@ -65,7 +66,7 @@ afterAll(async () => {
 });
 
 async function serve(services = new FakeServices()): Promise<TestDashboard> {
-  const served = await startTestDashboard({ services, options: { clock } });
+  const served = await startTestDashboard({ services, options: { clock, assets: await builtPages() } });
   closers.push(() => served.dashboard.stop());
   return served;
 }
