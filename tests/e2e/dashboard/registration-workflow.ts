@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClinicFixture } from './support/clinic-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait } from './support/journey-steps.ts';
-import { keyboardUser, pressKeyOn } from './support/keyboard.ts';
+import { keyboardUser, pressKeyOn, typeInto } from './support/keyboard.ts';
 import { uiText } from './support/ui-text.ts';
 
 /**
@@ -30,7 +30,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await type(uiText('record.search.words'), 'hypertension');
     await enter();
     await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
-    await type(uiText('record.search.words'), 'warfarin');
+    await typeInto(doctor.getByLabel(uiText('record.search.words')), 'warfarin');
     await enter();
     await doctor.getByRole('heading', { name: '0 records with “warfarin”' }).waitFor();
   });
