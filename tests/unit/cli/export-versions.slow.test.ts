@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Options } from '#cli';
 import { toHex, wrapRoot } from '#crypto';
 import { studyPurpose } from '#client/clinical';
@@ -119,6 +119,9 @@ describe('superseded versions', () => {
   });
 
   it('$everything, $summary and $export omit superseded versions', async () => {
+    // The server dates a summary by the machine's clock, and leaves out a stop that it stored over a year before.
+    vi.setSystemTime(network.timeMs);
+    onTestFinished(() => void vi.useRealTimers());
     const router = createTestRouter(alice);
     onTestFinished(() => router.close());
     const call = createRouterCaller(router);
