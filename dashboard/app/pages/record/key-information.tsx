@@ -186,7 +186,7 @@ function Section({
   const items = lines.filter(({ isItem }) => isItem);
   const isMarkedAbove = hasBanner && (section === 'allergies' || section === 'directives');
   const { remarks: stated, reasons } = splitRemarks(view, isMarkedAbove);
-  // The medicine form says this when it matters. A printout or a summary has no form.
+  // The medicine form says this when it matters. A summary has no form, so it keeps the remark.
   const remarks = base === undefined ? stated : stated.flatMap(withoutInteractionsNote);
   const listed = [...items, ...remarks];
   const shown =
