@@ -14,7 +14,7 @@ import type { FakeNetwork } from '../unit/sdk/support/fake-network.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 /** The releases whose installed programs must keep working under every version of the rules. */
-export const INSTALLED_RELEASES = ['0.3.0', '0.4.0', '0.5.0'] as const;
+export const INSTALLED_RELEASES = ['0.3.0', '0.4.0', '0.5.0', '0.6.0'] as const;
 export type InstalledRelease = (typeof INSTALLED_RELEASES)[number];
 
 export interface ReleasedSdk {
