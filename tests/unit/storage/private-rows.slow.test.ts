@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -202,3 +203,22 @@ it('finds a row that was absent on the first look-up, after it has moved to its 
   expect(store.get('a', keyOf(1))).toEqual(Uint8Array.of(7));
   store.close();
 });
+
+it.each([1, 2, 3, 4])(
+  'keeps later rows if a scrub reaches its limit on the last of %i entries',
+  async (count) => {
+    const directory = scratchDirectory();
+    const store = openLedgerStore(directory);
+    const incompressible = createHash('shake256', { outputLength: 1_100_000 }).digest();
+    for (let i = 0; i < count; i += 1) store.put('a', keyOf(i), incompressible);
+    await scrub(store);
+    store.put('b', keyOf(0), utf8('later'));
+    store.delete('a', keyOf(0));
+    await scrub(store);
+    store.close();
+    const reopened = openLedgerStore(directory);
+    expect(reopened.get('b', keyOf(0))).toEqual(utf8('later'));
+    expect(reopened.get('a', keyOf(0))?.length).toBeUndefined();
+    reopened.close();
+  },
+);
