@@ -4,22 +4,20 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { MINUTE_MS } from '#base';
 import { equalBytes } from '#crypto';
 import type { NodeStatus } from '#node/api';
-import { DAMAGED_DATABASE_FILE, openLedgerReader, type LedgerStore } from '#storage';
+import { DAMAGED_DATABASE_FILE, findLastBlock, type LedgerStore } from '#storage';
 import { dataLayout } from '../config.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 
-/**
- * Matches set-aside folders, including `ledger-damaged`, which earlier manuals told operators to create, and
- * leftovers of interrupted commands.
- */
-const FOLDERS =
-  /^(?:(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?|restore-[0-9a-f]{16}|ledger-copy)$/;
+/** Matches set-aside folders, including `ledger-damaged`, which earlier manuals told operators to create. */
+const FOLDERS = /^(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?$/;
+/** Matches the unfinished copies of interrupted commands. */
+const LEFTOVERS = /^(?:restore-[0-9a-f]{16}|ledger-copy)$/;
 const CHECK_PAGES = /^check-\d+\.pages$/;
 const INTERVAL_MS = 2_000;
 /**
@@ -40,7 +38,7 @@ export function createSetAsideFolder(dataDir: string, reason: Reason, nowMs: num
 
 export function listSetAside(dataDir: string): string[] {
   return [
-    ...entriesOf(dataDir, (name) => FOLDERS.test(name)),
+    ...entriesOf(dataDir, (name) => FOLDERS.test(name) || LEFTOVERS.test(name)),
     ...entriesOf(
       dataLayout(dataDir).ledger,
       (name) => name === DAMAGED_DATABASE_FILE || CHECK_PAGES.test(name),
@@ -101,20 +99,22 @@ export class SetAsideRemover {
 
   /**
    * Deletes a set-aside folder. A ledger that contains blocks that the network abandoned is the only copy of
-   * them, so it is left for the operator.
+   * them, so it is left for the operator, as is one that cannot be read.
    */
   async #remove(path: string): Promise<void> {
     const { ledger, blocks } = dataLayout(path);
     const chain = this.#compareChain(existsSync(ledger) ? ledger : path);
     if (chain === 'ahead') return;
-    const unneeded = chain === 'given-up' ? [blocks, join(path, 'accounts')] : [path];
+    const isKept = chain === 'given-up' || (chain === 'unknown' && FOLDERS.test(basename(path)));
+    const unneeded = isKept ? [blocks, join(path, 'accounts')] : [path];
     for (const one of unneeded) await rm(one, { recursive: true, force: true });
-    if (chain === 'contained') this.#init.logger.info({ path }, 'set-aside-deleted');
+    if (!isKept) this.#init.logger.info({ path }, 'set-aside-deleted');
   }
 
-  #compareChain(directory: string): 'contained' | 'ahead' | 'given-up' {
-    const head = readHead(directory);
-    if (head === undefined) return 'contained';
+  #compareChain(directory: string): 'contained' | 'ahead' | 'given-up' | 'unknown' {
+    const head = findLastBlock(directory);
+    if (head === 'none') return 'contained';
+    if (head === 'unknown') return head;
     const own = this.#init.store.blockAt(head.height);
     if (own === undefined) return 'ahead';
     return equalBytes(own.block, head.block) ? 'contained' : 'given-up';
@@ -124,17 +124,6 @@ export class SetAsideRemover {
 function isComplete({ condition, joining, lost, copies }: NodeStatus): boolean {
   const hasEverything = copies !== undefined && copies.short + (copies.attachments ?? 0) === 0;
   return condition === 'working' && joining === undefined && lost === undefined && hasEverything;
-}
-
-/** Undefined if there is no readable ledger. */
-function readHead(directory: string): { height: number; block: Uint8Array } | undefined {
-  try {
-    using ledger = openLedgerReader(directory, { isAtRest: true });
-    const head = ledger.blockAt(ledger.height);
-    return head && { height: ledger.height, block: head.block };
-  } catch {
-    return undefined;
-  }
 }
 
 const entriesOf = (directory: string, isWanted: (name: string) => boolean): string[] =>

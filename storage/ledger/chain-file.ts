@@ -24,6 +24,8 @@ export interface ChainEntry {
 
 const HEADER_BYTES = 32;
 const SUM_AT = 16;
+/** How far from the end of a file `findLast` looks. */
+const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * Finds a ledger's chain file without using its database. A crash may have left empty chain files beside it.
@@ -149,6 +151,21 @@ export class ChainFile {
       yield [entry.height, at];
       at += sizeOf(entry);
     }
+  }
+
+  /** Searches backwards for the last intact entry, so that earlier damage does not hide it. */
+  findLast(): ChainEntry | undefined {
+    const { size } = fstatSync(this.#fd);
+    const tail = Buffer.alloc(Math.min(size, TAIL_BYTES_MAX));
+    const start = size - tail.length;
+    this.#fill(tail, start);
+    for (let at = tail.length - HEADER_BYTES; at >= 0; at -= 1) {
+      const bytes = tail.readUInt32BE(at + 4) + tail.readUInt32BE(at + 8) + tail.readUInt32BE(at + 12);
+      if (bytes === 0 || at + HEADER_BYTES + bytes > tail.length) continue;
+      const entry = this.read(start + at, tail.readUInt32BE(at));
+      if (entry) return entry;
+    }
+    return undefined;
   }
 
   /** @throws StorageError `write-failed` */

@@ -2,11 +2,13 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { readLedgerHead } from './backup.ts';
 import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
 import { asDatabaseDamage, DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
 import { copyLocalRows, createEmptyDatabase, tryScan, type RebuildOptions } from './ledger-rebuild.ts';
 import { DATABASE_FILE } from './ledger-schema.ts';
+import type { StoredBlock } from './ledger-store.ts';
 import { isRowIntact, verifyRow, withChecksum, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
 
 const NONE = new Uint8Array(0);
@@ -54,6 +56,27 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
   fresh.exec('COMMIT');
   syncDirectoryNow(to);
   return reached;
+}
+
+/**
+ * The newest readable block of a closed ledger, which may be damaged or from an earlier release.
+ * @returns `none` if it has no blocks, and `unknown` if it may have some that cannot be read now
+ */
+export function findLastBlock(directory: string): StoredBlock | 'none' | 'unknown' {
+  let filed: StoredBlock | undefined;
+  try {
+    const [file, chainFile] = [join(directory, DATABASE_FILE), findChainFile(directory)];
+    if (chainFile !== undefined) {
+      using resources = new DisposableStack();
+      filed = resources.adopt(new ChainFile(chainFile, 'r'), (it) => it.close()).findLast();
+      if (filed === undefined) return 'unknown';
+    }
+    const row = existsSync(file) ? readLedgerHead(file) : undefined;
+    return row && row.height > (filed?.height ?? 0) ? row : (filed ?? 'none');
+  } catch {
+    // The chain file is enough, because every block that the node committed itself is appended to it.
+    return filed ?? 'unknown';
+  }
 }
 
 /** Returns the height of the state from which the chain's changes start; see `StateRows.baseHeight`. */

@@ -1,9 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { utf8 } from '#crypto';
 import type { NodeStatus } from '#node/api';
-import { openLedgerStore } from '#storage';
+import { DATABASE_FILE, findChainFile, openLedgerStore } from '#storage';
 import { listSetAside, SetAsideRemover } from '../../../node/retention/set-aside.ts';
 import { filesBelow } from '../../support/file-damage.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -69,4 +69,31 @@ it('keeps a set-aside folder that has newer blocks, and keeps only the ledger of
   expect(filesBelow(dataDir).filter((path) => path.endsWith('pack'))).toEqual([
     'before-restore-1/blocks/pack',
   ]);
+});
+
+const garble = (ledger: string): void => writeFileSync(join(ledger, DATABASE_FILE), 'not a database');
+
+it.each<[string, (ledger: string, chain: string) => void, kept: string[]]>([
+  ['a garbled database', garble, ['ledger-damaged-2']],
+  ['no database', (ledger) => rmSync(join(ledger, DATABASE_FILE)), ['ledger-damaged-2']],
+  [
+    'a chain that is cut short',
+    (_, chain) => truncateSync(chain, statSync(chain).size - 1),
+    ['ledger-damaged-2'],
+  ],
+  [
+    'nothing readable',
+    (ledger, chain) => {
+      garble(ledger);
+      rmSync(chain);
+    },
+    ['ledger-damaged-1', 'ledger-damaged-2'],
+  ],
+])('deletes a ledger with %s only if the node is known to have its blocks', async (_, damage, kept) => {
+  const dataDir = scratchDirectory();
+  setAside(join(dataDir, 'ledger-damaged-1'), ['one', 'two']);
+  setAside(join(dataDir, 'ledger-damaged-2'), ['one', 'other', 'three']);
+  for (const folder of listSetAside(dataDir))
+    damage(join(folder, 'ledger'), findChainFile(join(folder, 'ledger')) ?? '');
+  expect(await leftAfter(dataDir, {})).toEqual(kept);
 });
