@@ -4,7 +4,7 @@ import { normalizeHeading, parseHeading } from './column-heading.ts';
 import type { ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
-import { MisdatedRows } from './misdated-rows.ts';
+import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
 import type { TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isPlannedWord } from './qualifiers.ts';

@@ -10,6 +10,8 @@ export interface ImportTestCase {
   readonly answers?: readonly string[];
   readonly stored: readonly string[];
   readonly leftOut?: readonly string[];
+  /** The number of records that 0.6.0 left out. */
+  readonly gains?: number;
 }
 
 const utf16 = (text: string): Uint8Array => {

@@ -4,13 +4,13 @@
  */
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
-import type { TableLayout, ValueColumn } from './layout.ts';
+import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import { RowTimeReader, type RowTime } from './row-time.ts';
-import type { TableImportOptions } from './table-reader.ts';
-import { TableRow } from './table-row.ts';
-import type { TimeGroup } from './time-columns.ts';
-import { ValueReader } from './value-reader.ts';
+import { RowTimeReader, type RowTime } from '../table/row-time.ts';
+import type { TableImportOptions } from '../table/table-reader.ts';
+import { TableRow } from '../table/table-row.ts';
+import type { TimeGroup } from '../table/time-columns.ts';
+import { ValueReader } from '../table/value-reader.ts';
 
 export class MisdatedRows {
   readonly #reader: RowTimeReader;

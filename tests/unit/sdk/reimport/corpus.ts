@@ -1,0 +1,104 @@
+/** Files that a release imports first, and the current code again. See "Correcting an importer" in CONTRIBUTING.md. */
+import { readdirSync, readFileSync } from 'node:fs';
+import type { Resource } from '#client/clinical';
+import type { ImportOptions } from '#client/sdk';
+import { parseImportOptions } from '../../../../cli/commands/import/options.ts';
+import { IMPORT_INPUTS } from '../../clinical/import/import-inputs.ts';
+
+export interface ReimportCase {
+  readonly name: string;
+  readonly file: string;
+  readonly content: string | Uint8Array;
+  /** Default: times are in UTC. */
+  readonly options?: ImportOptions;
+  /** What is imported the second time, if it differs, such as a message with a new control id. */
+  readonly resent?: string;
+  /** The number of entries that 0.6.0 left out, and that the second import therefore adds. */
+  readonly gains?: number;
+}
+
+export interface Conversion extends ReimportCase {
+  /** Describes an entry, or returns undefined for one that does not matter. */
+  readonly show: (resource: Resource) => unknown;
+  /** What `show` gives, in any order, after an import into an empty chart. */
+  readonly shown: readonly unknown[];
+}
+
+const TIME = '2024-04-12T10:15:00Z';
+const quantity = ({ valueQuantity }) => valueQuantity?.value;
+
+/** One file of each format, and the input of every corrected conversion. */
+export const CONVERSIONS: readonly Conversion[] = [
+  {
+    name: 'a table',
+    file: 'diary.csv',
+    content: `Date,Pulse,Mood\n${TIME},61,calm\n`,
+    show: quantity,
+    shown: [61],
+  },
+  {
+    name: 'an Apple Health export',
+    file: 'export.xml',
+    content:
+      '<HealthData locale="en_GB"><Record type="HKQuantityTypeIdentifierBodyMass" sourceName="Scale" unit="kg" startDate="2024-04-12 10:15:00 +0000" endDate="2024-04-12 10:15:00 +0000" value="71"/></HealthData>',
+    show: quantity,
+    shown: [71],
+  },
+  {
+    name: 'a CDA letter',
+    file: 'letter.xml',
+    content:
+      '<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Letter</title><effectiveTime value="20240412101500+0000"/><component><structuredBody><component><section><title>Plan</title><text><list><item><caption>week 2</caption>5 mg</item></list></text></section></component></structuredBody></component></ClinicalDocument>',
+    show: ({ content }) => content?.[0].attachment.title,
+    shown: ['Letter'],
+  },
+  {
+    name: 'FHIR JSON',
+    file: 'glucose.json',
+    content: `{ "resourceType": "Observation", "id": "g", "status": "final", "code": { "text": "Glucose" }, "valueQuantity": { "value": 31 }, "effectiveTiming": { "repeat": { "boundsPeriod": { "start": "${TIME}" } } } }`,
+    show: quantity,
+    shown: [31],
+  },
+  {
+    name: 'FHIR XML',
+    file: 'glucose.xml',
+    content: `<Observation xmlns="http://hl7.org/fhir"><id value="g"/><text><status value="generated"/><div xmlns="http://www.w3.org/1999/xhtml">"low"</div></text><status value="final"/><code><text value="Glucose"/></code><effectiveDateTime value="${TIME}"/><valueQuantity><value value="31"/></valueQuantity></Observation>`,
+    show: quantity,
+    shown: [31],
+  },
+  {
+    name: 'an HL7 message with a warning',
+    file: 'result.hl7',
+    content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL||ZZ|||F']),
+    show: quantity,
+    shown: [31],
+  },
+];
+
+const HL7_FIXTURES = new URL('../../../fixtures/hl7/', import.meta.url);
+
+/** The files of the importers' own tests. */
+export const FIXTURES: readonly ReimportCase[] = [
+  ...IMPORT_INPUTS.filter(
+    ({ stored, leftOut = [] }) => stored.length > 0 && !leftOut.join().includes('breaks-off'),
+  ).map((input) => ({ ...input, options: optionsOf(input.answers ?? []) })),
+  ...readdirSync(HL7_FIXTURES)
+    .filter((file) => file.endsWith('.hl7'))
+    .map((file) => ({ name: file, file, content: readFileSync(new URL(file, HL7_FIXTURES)) })),
+];
+
+function optionsOf(flags: readonly string[]): ImportOptions {
+  const list = (name: string) => flags.filter((_, i) => flags[i - 1] === `--${name}`);
+  const text = (name: string) => list(name)[0];
+  return parseImportOptions({ list, text, choice: text });
+}
+
+function resultMessage(results: readonly string[], controlId = 'M1'): string {
+  return [
+    `MSH|^~\\&|LAB|EAST|||20240412120000+0000||ORU^R01|${controlId}|P|2.5.1`,
+    'PID|1||7^^^EAST^MR||Lund^Signe||19700203',
+    'OBR|1||A1|P^Panel|||20240412101500|||||||||||||||20240412113000|||F',
+    ...results,
+    '',
+  ].join('\r');
+}

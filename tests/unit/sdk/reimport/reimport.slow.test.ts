@@ -1,0 +1,109 @@
+import { describe, expect, it, vi } from 'vitest';
+import { DAY_MS } from '#base';
+import { CATEGORIES } from '#client/clinical';
+import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
+import { IS_LONG } from '../../../tier.ts';
+import { openClinic, type Clinic } from '../support/clinic.ts';
+import { CONVERSIONS, FIXTURES, type ReimportCase } from './corpus.ts';
+
+const RELEASES = INSTALLED_RELEASES.slice(INSTALLED_RELEASES.indexOf('0.6.0'));
+
+const ACTS = {
+  erased: ({ patient }, { id }) => patient.erase(id),
+  withheld: ({ patient }, { id }) => patient.withhold(id),
+  corrected: ({ doctor }, { id, resource }) => doctor.update(id, { ...resource, language: 'en-GB' }),
+  ...(IS_LONG && { kept: async () => {} }),
+};
+
+const importInto = (chart, { file, content, options }: ReimportCase) =>
+  chart.import(new File([content], file), { zone: 'UTC', ...options });
+
+/** Chooses the first of several people, unless the case chooses one. */
+async function optionsFor(chart, { file, content, options }: ReimportCase) {
+  const { people } = await chart.previewImport(new File([content], file), { zone: 'UTC', ...options });
+  return { ...(people.length > 1 && { people: [people[0].id] }), ...options };
+}
+
+const entriesOf = async (chart) => (await chart.search()).entries.filter(({ resource }) => resource);
+
+/** Imports a file with `release`, applies `act` to one of its entries, and imports it again as the doctor and the patient. */
+async function expectNothingUndone(release, input: ReimportCase, act, isChosen) {
+  const { network, maria, alice, bob } = await openClinic();
+  const patient = maria.keys.id;
+  const released = {
+    patient: (await releasedClientOf(release, network, maria.keys)).chart(),
+    doctor: (await releasedClientOf(release, network, alice.keys)).chart({ patient }),
+  };
+  const options = await optionsFor(released.patient, input);
+  await importInto(released.patient, { ...input, options });
+  const stored = (await entriesOf(released.patient)).filter(
+    ({ resource }) => resource.resourceType !== 'Patient',
+  );
+  const entry = stored.find(({ resource }) => isChosen(resource)) ?? stored[0];
+  if (entry) await ACTS[act](released, entry);
+
+  const read = async (reader, options = {}) =>
+    (await entriesOf(network.client(reader.keys).chart(options))).map(({ resource }) => resource);
+  const readShare = async () => {
+    const terms = {
+      delegate: bob.keys.id,
+      categories: CATEGORIES,
+      expiresAtMs: network.timeMs + DAY_MS,
+    };
+    const { grant } = await network.client(maria.keys).chart().share(terms);
+    return await read(bob, { grant });
+  };
+  const views = async () => [await read(maria), ...(act === 'withheld' ? [await readShare()] : [])];
+  const before = await views();
+
+  const { resent, gains = 0 } = input;
+  const again = { ...input, options, content: resent ?? input.content };
+  const reports = [await importInto(alice.chart({ patient }), again), await importInto(maria.chart(), again)];
+  if (resent === undefined) expect(reports.map((report) => report.stored)).toEqual([gains, 0]);
+  for (const [i, after] of (await views()).entries()) {
+    expect(after).toEqual(expect.arrayContaining(before[i]));
+    expect(after.length).toBeLessThanOrEqual(before[i].length + gains);
+  }
+}
+
+/** The forms by which an import looks for each of its records, without storing any. An HL7 result is found by its message. */
+async function formsOf(client, input: ReimportCase): Promise<string[][]> {
+  const lookUp = vi.spyOn(client.records, 'withoutAnchored').mockResolvedValue({ fresh: [], opened: [] });
+  await importInto(client.chart(), { ...input, options: await optionsFor(client.chart(), input) });
+  const records = lookUp.mock.calls.flatMap(([init]) => init.records);
+  lookUp.mockRestore();
+  return records.map(({ earlierForms = [], originals = [], ...record }) =>
+    [...originals, record, ...earlierForms.map((resource) => ({ ...record, resource }))].map(
+      ({ category, month, resource }) => `${category} ${month} ${new TextDecoder().decode(resource)}`,
+    ),
+  );
+}
+
+it.each(CONVERSIONS)('gives an empty chart the right values of $name', async (input) => {
+  const chart = (await openClinic()).maria.chart();
+  await importInto(chart, input);
+  const shown = (await entriesOf(chart)).flatMap(({ resource }) => input.show(resource) ?? []);
+  expect(shown).toHaveLength(input.shown.length);
+  expect(shown).toEqual(expect.arrayContaining(input.shown));
+});
+
+describe.each(RELEASES)('importing again what %s imported', (release) => {
+  let clinic: Clinic | undefined;
+
+  it.each(FIXTURES)('looks for every record of the fixture $name', async (input) => {
+    const { network, maria } = (clinic ??= await openClinic());
+    const stored = await formsOf(await releasedClientOf(release, network, maria.keys), input);
+    const sought = new Set((await formsOf(maria, input)).flat());
+    expect(stored.map(([first]) => first).filter((form) => !sought.has(form))).toEqual([]);
+  });
+
+  describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
+    it.each(CONVERSIONS)('of $name', (input) =>
+      expectNothingUndone(release, input, act, (resource) => input.show(resource) !== undefined),
+    );
+
+    it.each(IS_LONG && act === 'erased' ? FIXTURES : [])('of the fixture $name', (input) =>
+      expectNothingUndone(release, input, act, ({ resourceType }) => resourceType === 'Observation'),
+    );
+  });
+});
