@@ -193,7 +193,11 @@ function shellOf(outDir: string, chunks: Chunks): string[] {
   const html = readFileSync(join(outDir, 'index.html'), 'utf8');
   const named = [...html.matchAll(/(?:src|href)="\/(assets\/[^"]+)"/g)].map(([, name = '']) => name);
   const found = new Set<string>();
-  const start = Object.keys(chunks).filter((name) => SHELL_SOURCES.includes(chunks[name]?.entry ?? ''));
+  const start = SHELL_SOURCES.flatMap((source) => {
+    const scripts = Object.keys(chunks).filter((name) => chunks[name]?.entry === source);
+    if (scripts.length === 0) throw new Error(`the offline shell lacks the script of ${source}`);
+    return scripts;
+  });
   const waiting = [...named, ...start];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     if (found.has(name)) continue;

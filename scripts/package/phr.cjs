@@ -34,12 +34,16 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
     stdio: 'inherit',
   });
   // A supervisor signals only this process, so forward its signals. Ctrl-C reaches both processes from the
-  // terminal.
+  // terminal. On Windows, any signal would kill the child at once.
   process.on('SIGINT', function () {});
   ['SIGTERM', 'SIGHUP'].forEach(function (signal) {
     process.on(signal, function () {
-      child.kill(signal);
+      if (process.platform !== 'win32') child.kill(signal);
     });
+  });
+  child.on('error', function () {
+    process.stderr.write(runtime.cannotStart + '\n');
+    process.exit(1);
   });
   child.on('exit', function (code) {
     process.exit(code === null ? 1 : code);

@@ -10,7 +10,7 @@ if (isGlobal && !fs.existsSync(path.join(__dirname, '../../node_modules/rolldown
   process.stderr.write(
     'npm cannot build PHR Mesh during a global install. Pack it first, then install the packed file:\n\n' +
       '  npm pack --allow-git=all <git address>\n' +
-      '  npm install -g ./phr-mesh-*.tgz\n\n',
+      `  npm install -g ./phr-mesh-${require('../../package.json').version}.tgz\n\n`,
   );
   process.exit(1);
 }

@@ -1,5 +1,6 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needsLinux } from '../linux-only.ts';
 import { toHex, utf8 } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
 import { ClientError, keysUnderId, ledgerRefusalOf, type PhrClient } from '#client/sdk';
@@ -134,7 +135,8 @@ describe('account recovery on four nodes', () => {
   });
 });
 
-it.runIf(process.platform === 'linux')('a stopped node has no open files', async () => {
+it('a stopped node has no open files', async (context) => {
+  needsLinux(context, 'it lists open files in /proc');
   await nodes.stop('west');
   const open = readdirSync('/proc/self/fd').flatMap((fd) => {
     try {

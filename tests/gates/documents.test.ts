@@ -59,10 +59,25 @@ describe.each(DOCUMENTS)('%s', (document) => {
     expect(broken.map(([link]) => link)).toEqual([]);
   });
 
+  // Interactive zsh passes a comment to the command as arguments.
+  it('has no comment in a shell block', () => {
+    const blocks = text.match(/```(?:sh|bash|zsh|shell)\n[^]*?```/g) ?? [];
+    expect(blocks.flatMap((block) => block.match(/(?:^|[ \t])#.*/gm) ?? [])).toEqual([]);
+  });
+
   it('names only npm scripts that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     expect(namedScripts(text).filter((name) => scripts[name] === undefined)).toEqual([]);
   });
+});
+
+// Windows shells expand no wildcards, and a folder may hold the files of several releases.
+it('names the packed files in full, with the current version', () => {
+  const { version } = JSON.parse(read('package.json')) as { version: string };
+  const named = [...DOCUMENTS, 'scripts/package/Containerfile'].flatMap(
+    (file) => read(file).match(/phr-mesh-[^\s`]*\.tgz/g) ?? [],
+  );
+  expect(new Set(named)).toEqual(new Set([`phr-mesh-${version}.tgz`, `phr-mesh-sdk-${version}.tgz`]));
 });
 
 it.each([

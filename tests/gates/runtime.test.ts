@@ -52,10 +52,17 @@ describe.each([
   ['an npm script', ['-r', './scripts/runtime.cjs', 'scripts/package/main.js']],
   ['the installed phr', ['scripts/package/phr.cjs']],
 ])('%s', (_, args) => {
-  const bundled = `node-${process.platform}-${process.arch}/bin`;
+  const bundled = `node-${process.platform}-${process.arch}/bin`.replace('darwin-arm64', 'bin-darwin-arm64');
 
   it.each(SUPPORTED)('stays on Node $node with SQLite $sqlite', (versions) => {
     expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: versions.node });
+  });
+
+  it('names the cause if the bundled Node cannot start, as on Alpine', () => {
+    mkdirSync(join(folder, 'node_modules', bundled), { recursive: true });
+    writeFileSync(join(folder, 'node_modules', bundled, 'node'), '#!/absent/loader\n', { mode: 0o755 });
+    const stderr = expect.stringMatching(/^PHR Mesh needs .* glibc 2\.33 .*\n$/);
+    expect(runAs({ node: '20.20.2' }, args)).toMatchObject({ status: 1, stderr });
   });
 
   it.each(UNSUPPORTED)(

@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
+import { needsLinux } from '../../linux-only.ts';
 import { createDashboard, DashboardError, type DashboardOptions } from '#dashboard';
 import { PROGRESS_MEDIA_TYPE } from '#node/api';
 import { ServiceError, type NodeServices } from '#node/services';
@@ -133,7 +134,8 @@ describe('a dashboard', () => {
     expect((await served.ask({ path: '/api/v1/status', headers: foreign })).status).toBe(403);
   });
 
-  it('responds to requests for the address that it listens on', async () => {
+  it('responds to requests for the address that it listens on', async (context) => {
+    needsLinux(context, 'it listens on a second loopback address');
     const { port } = await serve({ options: { host: '127.0.0.2', behindProxy: true } });
     expect((await fetch(`http://127.0.0.2:${port}/api/v1/status`)).status).toBe(200);
   });

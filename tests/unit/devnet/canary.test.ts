@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { needsLinux } from '../../linux-only.ts';
 import {
   encodedNeedles,
   findNeedles,
@@ -107,30 +108,28 @@ describe('scanning memory', () => {
     ]);
   });
 
-  it.runIf(process.platform === 'linux')(
-    'finds a word in a process that holds it, and not in one that does not',
-    async () => {
-      const { stem } = generateCanaries('kq');
-      const program = `process.stdin.once('data', (text) => { globalThis.kept = [String(text), Buffer.from(text)]; process.stdout.write('kept') }); setInterval(() => {}, 1e6)`;
-      const [holder, other] = [0, 1].map(() =>
-        spawn(process.execPath, ['-e', program], { stdio: ['pipe', 'pipe', 'ignore'] }),
-      );
-      try {
-        holder!.stdin!.write(`${stem}memory`);
-        other!.stdin!.write('nothing to see');
-        await Promise.all([once(holder!.stdout!, 'data'), once(other!.stdout!, 'data')]);
-        const found = scanMemory(holder!.pid!, encodedNeedles(stem));
-        const clean = scanMemory(other!.pid!, encodedNeedles(stem));
-        if (found.skipped.some((text) => text.startsWith(`memory of pid ${holder!.pid} (`))) return;
-        expect(found.hits.length).toBeGreaterThan(0);
-        expect(clean.hits).toEqual([]);
-        expect(clean.bytes).toBeGreaterThan(1024 * 1024);
-      } finally {
-        holder!.kill('SIGKILL');
-        other!.kill('SIGKILL');
-      }
-    },
-  );
+  it('finds a word in a process that holds it, and not in one that does not', async (context) => {
+    needsLinux(context, 'it reads memory through /proc');
+    const { stem } = generateCanaries('kq');
+    const program = `process.stdin.once('data', (text) => { globalThis.kept = [String(text), Buffer.from(text)]; process.stdout.write('kept') }); setInterval(() => {}, 1e6)`;
+    const [holder, other] = [0, 1].map(() =>
+      spawn(process.execPath, ['-e', program], { stdio: ['pipe', 'pipe', 'ignore'] }),
+    );
+    try {
+      holder!.stdin!.write(`${stem}memory`);
+      other!.stdin!.write('nothing to see');
+      await Promise.all([once(holder!.stdout!, 'data'), once(other!.stdout!, 'data')]);
+      const found = scanMemory(holder!.pid!, encodedNeedles(stem));
+      const clean = scanMemory(other!.pid!, encodedNeedles(stem));
+      if (found.skipped.some((text) => text.startsWith(`memory of pid ${holder!.pid} (`))) return;
+      expect(found.hits.length).toBeGreaterThan(0);
+      expect(clean.hits).toEqual([]);
+      expect(clean.bytes).toBeGreaterThan(1024 * 1024);
+    } finally {
+      holder!.kill('SIGKILL');
+      other!.kill('SIGKILL');
+    }
+  });
 
   it('reports a process that it cannot or may not read', () => {
     expect(scanMemory(2 ** 22 + 1, encodedNeedles('kqx')).skipped[0]).toMatch(/memory of pid/);
