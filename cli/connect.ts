@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '#base';
+import { MINUTE_MS, parseJsonFile } from '#base';
 import { directoryStore } from '#client/node';
 import { CryptoError, derivePersonKeys, unwrapRoot, type Backend, type PersonKeys } from '#crypto';
 import {
@@ -273,7 +273,7 @@ export function parseNodeOrigin(text: string): string {
 
 function parseVault(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return parseJsonFile(bytes);
   } catch {
     throw new UsageError('--vault is not a vault file');
   }

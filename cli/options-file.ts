@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { Option } from 'commander';
 import { UsageError, type Command } from './command.ts';
-import { readSmallTextFile } from './files/small-file.ts';
+import { readSmallJsonFile } from './files/small-file.ts';
 import type { OptionValues } from './options.ts';
 
 export const OPTIONS_FILE_OPTION = {
@@ -15,15 +15,9 @@ export const OPTIONS_FILE_OPTION = {
 
 /** @throws UsageError */
 export function readJsonObject(file: string): Record<string, unknown> {
-  const text = readSmallTextFile(file);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    // The parser's message quotes the text, which may be a secret if the wrong file was named.
-  }
+  const value = readSmallJsonFile(file);
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new UsageError(`${file} is not a JSON object in UTF-8`);
+    throw new UsageError(`${file} is not a JSON object`);
   return value as Record<string, unknown>;
 }
 

@@ -5,6 +5,8 @@ const PASSPHRASE_FILE_BYTES_MAX = 1024;
 export const PASSPHRASE_CHARACTERS_MIN = 12;
 const NEW_PASSPHRASE_ATTEMPTS_MAX = 3;
 const TOO_SHORT = `a passphrase needs at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
+/** What UTF-16 and code pages leave in a text that is read as UTF-8. */
+const GARBLED = /(?!\t)[\p{Cc}\uFFFD]/u;
 
 interface PassphraseRequest {
   /** The prompt's label, such as "Passphrase for anna". */
@@ -21,17 +23,33 @@ export async function obtainPassphrase(
   { label, option = 'passphrase-file', isNew = false }: PassphraseRequest,
 ): Promise<string> {
   const file = options.path(option);
-  if (file !== undefined) return readPassphraseFile(file, option);
+  if (file !== undefined) {
+    if (isNew) return readNewPassphraseFile(file, option);
+    // Earlier releases locked keys with the garbled text of such a file, so it must still read the same.
+    const line = firstLineOf(file, option);
+    if (GARBLED.test(line))
+      io.err(`--${option} is not saved as UTF-8, so it opens only keys that were locked with such a file.\n`);
+    return normalized(line);
+  }
   const { askSecret } = io;
   if (askSecret === undefined)
     throw new UsageError(`--${option} is missing, and there is no terminal to ask for the passphrase`);
   return isNew ? await askTwice(askSecret, io, label) : normalized(await askSecret(`${label}: `));
 }
 
-/** The first line of a file. @throws UsageError */
-export function readPassphraseFile(file: string, option = 'passphrase-file'): string {
+/** The first line of a file, which must be text that somebody could also type. @throws UsageError */
+export function readNewPassphraseFile(file: string, option = 'passphrase-file'): string {
+  const line = firstLineOf(file, option);
+  if (GARBLED.test(line))
+    throw new UsageError(
+      `--${option} must be plain text that is saved as UTF-8; in PowerShell, use "Set-Content -Encoding utf8"`,
+    );
+  return normalized(line);
+}
+
+function firstLineOf(file: string, option: string): string {
   const text = new TextDecoder().decode(readSmallFile(file, PASSPHRASE_FILE_BYTES_MAX, `--${option}`));
-  return normalized(text.split(/\r?\n/)[0] ?? '');
+  return text.split(/\r?\n/)[0] ?? '';
 }
 
 async function askTwice(

@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import { decodeTextFile } from '#base';
 import { ConfigError } from './config.ts';
 
 const SECRET_BYTES_MAX = 4096;
@@ -10,9 +11,9 @@ export function readClientSecret(file: string, setting = 'openid.clientSecretFil
   let secret = '';
   try {
     const stats = statSync(file);
-    if (stats.isFile() && stats.size <= SECRET_BYTES_MAX) secret = readFileSync(file, 'utf8').trim();
+    if (stats.isFile() && stats.size <= SECRET_BYTES_MAX) secret = decodeTextFile(readFileSync(file)).trim();
   } catch (cause) {
-    throw invalid('cannot be read', cause);
+    throw invalid(cause instanceof SyntaxError ? `is ${cause.message}` : 'cannot be read', cause);
   }
   // RFC 6749, appendix A.2.
   if (!/^[ -~]+$/.test(secret)) throw invalid('must hold the secret as one line of ASCII text');

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { CodedError } from '#base';
+import { CodedError, parseJsonFile } from '#base';
 import { STREAMS_MAX_DEFAULT } from './api/routes.ts';
 import { withEnvironment } from './config-environment.ts';
 
@@ -318,20 +318,22 @@ export function traceConfig(file: string): {
   variables: ReadonlyMap<string, string>;
 } {
   const location = resolve(file);
-  let text: string | undefined;
+  let bytes: Uint8Array | undefined;
   try {
-    if (statSync(location).size <= CONFIG_FILE_BYTES_MAX) text = readFileSync(location, 'utf8');
+    if (statSync(location).size <= CONFIG_FILE_BYTES_MAX) bytes = readFileSync(location);
   } catch (cause) {
     throw new ConfigError('config-unreadable', [location], { cause });
   }
-  if (text === undefined || text.length > CONFIG_FILE_BYTES_MAX) {
+  if (bytes === undefined || bytes.length > CONFIG_FILE_BYTES_MAX) {
     throw new ConfigError('config-malformed', [`longer than ${CONFIG_FILE_BYTES_MAX} bytes`]);
   }
   let inFile: unknown;
   try {
-    inFile = JSON.parse(text);
+    inFile = parseJsonFile(bytes);
   } catch (cause) {
-    throw new ConfigError('config-malformed', ['not JSON'], { cause });
+    throw cause instanceof SyntaxError
+      ? new ConfigError('config-malformed', [`${location} is ${cause.message}`])
+      : cause;
   }
   const { value, variables, issues } = withEnvironment(inFile, configSchema, process.env);
   if (issues.length > 0) throw new ConfigError('config-invalid', issues);

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod/mini';
+import { parseJsonFile } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import {
@@ -35,7 +36,7 @@ function readManifest({ options }: CommandArgs): Manifest {
   let value: unknown;
   try {
     if (statSync(file).size > MANIFEST_BYTES_MAX) throw new RangeError('too long');
-    value = JSON.parse(readFileSync(file, 'utf8'));
+    value = parseJsonFile(readFileSync(file));
   } catch {
     throw new UsageError(`no release manifest at ${file}: run "npm run build" in a checkout of it`);
   }

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import * as z from 'zod/mini';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { RESEARCH_DATES, type DatasetSummary } from '#client/clinical';
@@ -13,6 +12,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
+import { readSmallJsonFile } from '../files/small-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
 import { requireUnusedPath, writeFileAtomically } from '../files/atomic-write.ts';
 import { ProgressDisplay } from '../terminal/progress.ts';
@@ -69,6 +69,7 @@ export const omissionLines = ({ omissions }: Pick<DatasetSummary, 'omissions'>):
       `  ${type}, ${reason}: ${entries} entries, ${values} further values`,
   );
 
+const TERMS_BYTES_MAX = 1024 * 1024;
 const termsSchema = z.strictObject({
   protocol: z.string(),
   title: z.string(),
@@ -81,13 +82,7 @@ const termsSchema = z.strictObject({
 });
 
 function readTerms(file: string): StudyTerms {
-  const bytes = readFileSync(file);
-  let json: unknown;
-  try {
-    json = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-  } catch {
-    throw new UsageError('the terms are not JSON in UTF-8');
-  }
+  const json = readSmallJsonFile(file, TERMS_BYTES_MAX, 'the file of terms');
   const { data, error } = termsSchema.safeParse(json);
   if (data === undefined)
     throw new UsageError(`the terms have missing or invalid ${String(error.issues[0]?.path[0] ?? 'fields')}`);

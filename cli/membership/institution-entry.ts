@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
-import { CodedError } from '#base';
+import { CodedError, parseJsonFile } from '#base';
 import {
   fromBase64Url,
   nodeIdOf,
@@ -136,20 +136,15 @@ export function entryFingerprint(entry: InstitutionEntry): string {
  * `entry-malformed`
  */
 export function readJsonFile<T>(file: string, schema: z.ZodType<T>): T {
-  let text: string;
+  let value: unknown;
   try {
     if (statSync(file).size > ENTRY_FILE_BYTES_MAX)
       throw new EntryError('entry-malformed', `${file} is too long`);
-    text = readFileSync(file, 'utf8');
+    value = parseJsonFile(readFileSync(file));
   } catch (cause) {
     if (cause instanceof EntryError) throw cause;
+    if (cause instanceof SyntaxError) throw new EntryError('entry-malformed', `${file} is ${cause.message}`);
     throw new EntryError('entry-unreadable', file, { cause });
-  }
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new EntryError('entry-malformed', `${file} is not JSON`, { cause });
   }
   const parsed = schema.safeParse(value);
   if (!parsed.success) {

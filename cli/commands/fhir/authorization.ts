@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import type { OAuthServerInit } from '#client/fhir';
 import { jsonLine, UsageError, type CommandArgs } from '../../command.ts';
-import { readFirstLine, readSmallFile } from '../../files/small-file.ts';
+import { readFirstLine, readSmallJsonFile } from '../../files/small-file.ts';
 
 const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -22,9 +22,9 @@ export async function readAuthorization({
 }
 
 function readJson<T>(file: string, option: string, parse: (value: unknown) => T): T {
-  const bytes = readSmallFile(file, SETTINGS_BYTES_MAX, option);
+  const value = readSmallJsonFile(file, SETTINGS_BYTES_MAX, option);
   try {
-    return parse(JSON.parse(new TextDecoder().decode(bytes)));
+    return parse(value);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new UsageError(`${option}: ${error.message}`);

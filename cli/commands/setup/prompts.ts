@@ -5,7 +5,7 @@ import { CertificateError, readCertificate, type CertificateFiles } from '#node/
 import { UsageError, type CliIo } from '../../command.ts';
 import { announceAddress } from '../../membership/announce-address.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
-import { obtainPassphrase, readPassphraseFile } from '../../passphrase.ts';
+import { obtainPassphrase, readNewPassphraseFile } from '../../passphrase.ts';
 import { Options } from '../../options.ts';
 import { PEER_PORT_DEFAULT } from '../init.ts';
 
@@ -142,7 +142,7 @@ async function administratorsOf(
   const administrators = options.list('administrator');
   const passphrases = options
     .list('passphrase-file')
-    .map((file) => readPassphraseFile(resolve(io.cwd, file)));
+    .map((file) => readNewPassphraseFile(resolve(io.cwd, file)));
   while (administrators.length + passphrases.length < ADMINISTRATORS_MIN) {
     const number = administrators.length + passphrases.length + 1;
     if (io.ask === undefined)

@@ -1,7 +1,7 @@
 /** Reads and checks the file of an institution's local codes, flags and critical limits. docs/LOCAL-CODES.md describes it. */
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
-import { CodedError } from '#base';
+import { CodedError, decodeTextFile, parseJsonFile } from '#base';
 import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
 import { jsonElements, jsonMembers, jsonValueSpan, type JsonSpan } from '../json-bytes.ts';
 import { urgentMeasureOf, type LocalLimit } from '../laboratory/urgent-limits.ts';
@@ -146,16 +146,10 @@ export function parseLocalCodes(file: Uint8Array | string): LocalCodes {
 export function decodeLocalCodes(file: Uint8Array | string): { json: unknown; text: string } {
   if (file.length > LOCAL_CODES_BYTES_MAX) throw new LocalCodesError(['the file is larger than 2 MiB']);
   try {
-    // Windows editors save UTF-16 with a byte order mark.
-    const encoding = file[0] === 0xff ? 'utf-16le' : file[0] === 0xfe ? 'utf-16be' : 'utf-8';
-    const text = typeof file === 'string' ? file : new TextDecoder(encoding, { fatal: true }).decode(file);
-    return { json: JSON.parse(text.trim()), text: text.trim() };
+    const text = typeof file === 'string' ? file : decodeTextFile(file);
+    return { json: parseJsonFile(text), text: text.trim() };
   } catch (error) {
-    throw new LocalCodesError([
-      error instanceof SyntaxError
-        ? `the file is not JSON: ${error.message}`
-        : 'the file must be saved as UTF-8',
-    ]);
+    throw error instanceof SyntaxError ? new LocalCodesError([`the file is ${error.message}`]) : error;
   }
 }
 

@@ -1,0 +1,93 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { parseJsonFile } from '#base';
+import { Options } from '#cli';
+import { loadConfig } from '#node/config';
+import { readFirstLine } from '../../../cli/files/small-file.ts';
+import { readJsonFile } from '../../../cli/membership/institution-entry.ts';
+import { readJsonObject } from '../../../cli/options-file.ts';
+import { obtainPassphrase } from '../../../cli/passphrase.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'phr-saved-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function saved(content) {
+  writeFileSync(join(folder, 'file'), content);
+  return join(folder, 'file');
+}
+const utf16 = (text) => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le');
+const READABLE = [(text) => `\uFEFF${text}\r\n`, utf16, (text) => utf16(text).swap16()];
+const CONFIG = JSON.stringify({
+  name: 'north',
+  dataDir: 'données',
+  listen: ['/ip4/127.0.0.1/tcp/7400'],
+  api: { port: 7401 },
+});
+
+describe.each([
+  ['a configuration', loadConfig],
+  ["a member's file", (file) => readJsonFile(file, z.unknown())],
+  ['a file of options', readJsonObject],
+])('%s', (_, read) => {
+  it('reads the same with a byte order mark, and in UTF-16', () => {
+    const clean = read(saved(CONFIG));
+    for (const encode of READABLE) expect(read(saved(encode(CONFIG)))).toEqual(clean);
+  });
+
+  it.each([
+    ['{\r\n "a": 1,\r\n}', 'remove the comma at line 2, column 8'],
+    ['{\n"a": [1,\n]}', 'remove the comma at line 2, column 8'],
+    ['\n{\n// north\n}', 'remove the comment at line 3, column 1'],
+    ['{"a": "C:\\data"}', 'double the backslash at line 1, column 10'],
+    ['{“a”: 1}', 'straight double quotes at line 1, column 2'],
+    ['{"a": 1\n"b": 2}', 'unexpected character at line 2, column 1'],
+    ['my secret', /unexpected character at line 1, column 1$/],
+    ['{"a": tr', 'ends too early'],
+    ['\r\n', 'is empty'],
+    [Buffer.from(CONFIG, 'latin1'), 'saved as UTF-8'],
+    [Buffer.from('{}', 'utf16le'), 'saved as UTF-8'],
+  ])('names the cause of fault %#', (content, cause) => {
+    expect(() => read(saved(content))).toThrow(cause);
+  });
+});
+
+it('locates a stray character at every position of a JSON text', () => {
+  const text = String.raw`{"a": [-1.5e+3, true, null, {}], "b": "x y"}`;
+  for (let at = 0; at <= text.length; at += 1)
+    expect(() => parseJsonFile(`${text.slice(0, at)}\u0001${text.slice(at)}`)).toThrow(
+      new RegExp(`column ${at + 1}$`),
+    );
+});
+
+it('reads a token or a recovery code as Windows saves it', () => {
+  for (const encode of READABLE) expect(readFirstLine(saved(encode('a-token')))).toBe('a-token');
+});
+
+describe('a passphrase file', () => {
+  const PASSPHRASE = 'très longue phrase secrète';
+  const obtain = (content, isNew, err = (_text) => {}) =>
+    obtainPassphrase(
+      { options: new Options({ 'passphrase-file': saved(content) }, folder), io: { err } },
+      { label: '', isNew },
+    );
+
+  it('may have a byte order mark in UTF-8', async () => {
+    expect(await obtain(`\uFEFF${PASSPHRASE}\r\n`, true)).toBe(PASSPHRASE);
+  });
+
+  it.each([
+    ['UTF-16', utf16(PASSPHRASE)],
+    ['UTF-16 without a mark', Buffer.from('оченьдлинныйпароль', 'utf16le')],
+    ['a Windows code page', Buffer.from(PASSPHRASE, 'latin1')],
+  ])('in %s locks no new keys, but opens those of earlier releases', async (_, bytes) => {
+    await expect(obtain(bytes, true)).rejects.toThrow('saved as UTF-8');
+    const warnings = [];
+    expect(await obtain(bytes, false, (text) => void warnings.push(text))).toBe(
+      bytes.toString().split('\n')[0],
+    );
+    expect(warnings).toEqual([expect.stringContaining('not saved as UTF-8')]);
+  });
+});
