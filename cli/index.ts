@@ -24,3 +24,5 @@ export {
 export { checkNode, exitCodeForFindings, type CheckFinding } from './commands/check/command.ts';
 export { isDevnetGenesis, readGenesisFile } from './membership/genesis-file.ts';
 export { DEVNET_NAME_PREFIX, isDevnetName } from '#consensus/ledger';
+export { exemptLoopbackFromProxy } from './loopback-proxy.ts';
+export { loadNativeBackend } from './native-backend.ts';

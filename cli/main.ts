@@ -4,6 +4,8 @@ import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
 import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
 import { HEAP_FLAGS, needsHeapFlags } from './heap-flags.ts';
+import { exemptLoopbackFromProxy } from './loopback-proxy.ts';
+import { loadNativeBackend } from './native-backend.ts';
 
 /**
  * The minimum SQLite version. Earlier versions can corrupt a database that one thread writes while another
@@ -15,15 +17,15 @@ const SQLITE_VERSION_MIN = '3.51.3';
  * The composition root, and the only place that imports every package. They are loaded only for `phr start`.
  */
 const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
-  const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
-    await Promise.all([
-      import('#crypto/native'),
-      import('#dashboard'),
-      import('#node/runtime/clock.ts'),
-      import('#node/runtime/logger.ts'),
-      import('#node/node.ts'),
-      import('#storage'),
-    ]);
+  // Loaded first, because it explains why a system cannot load the add-on that the node also imports.
+  const backend = await loadNativeBackend();
+  const [dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] = await Promise.all([
+    import('#dashboard'),
+    import('#node/runtime/clock.ts'),
+    import('#node/runtime/logger.ts'),
+    import('#node/node.ts'),
+    import('#storage'),
+  ]);
   // Only the node's user may read its files, which hold wrapped keys, pseudonyms and the ledger.
   process.umask(0o077);
   const openid = config.openid && {
@@ -37,7 +39,6 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
       : (await import('./local-codes.ts')).readLocalCodesFile(config.localCodesFile, (text) =>
           logger.warn({ problem: text }, 'check the file of local codes'),
         ).bytes;
-  const backend = await native.createNativeBackend();
   const node = await createNode({
     config,
     genesis,
@@ -141,6 +142,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 async function main(): Promise<void> {
   exitIfSqliteIsUnsafe();
   if (needsHeapFlags(process.argv.slice(2))) restartWithHeapLimits();
+  exemptLoopbackFromProxy();
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // Flush the output first: a pipe takes 64 KiB at a time, and the rest would be lost at exit.
   await Promise.all(

@@ -15,11 +15,17 @@ export const devnetCommand: Command = {
       const args = ['--disable-warning=ExperimentalWarning', devnetProgram, ...positionals];
       const child = spawn(process.execPath, args, { cwd: io.cwd, stdio: 'inherit' });
       // The child stops its nodes cleanly and then exits. It also receives Ctrl-C directly from the terminal.
-      const stop = (): void => void child.kill('SIGTERM');
+      // On Windows, any signal would kill it before it has stopped them.
+      const forward = (signal: NodeJS.Signals): void => {
+        if (process.platform !== 'win32') child.kill(signal);
+      };
+      const stop = (): void => forward('SIGTERM');
+      process.on('SIGHUP', forward);
       io.signal.addEventListener('abort', stop, { once: true });
       child.once('error', reject);
       child.once('exit', (code) => {
         io.signal.removeEventListener('abort', stop);
+        process.off('SIGHUP', forward);
         resolve(isExitCode(code) ? code : EXIT.error);
       });
     }),

@@ -16,12 +16,17 @@ export const CLI_ERROR_TEXTS: Readonly<
     | EntryErrorCode
     | CertificateErrorCode
     | 'genesis-unreadable'
+    | 'native-unavailable'
     | 'person-key-unknown'
     | 'usage',
     ErrorHelp
   >
 > = {
   usage: ['Wrong arguments for this command.', 'See "phr <command> --help".'],
+  'native-unavailable': [
+    'The cryptography library cannot be loaded. On Linux it needs glibc 2.33 or newer, which Alpine, Debian 11, Ubuntu 20.04 and RHEL 8 lack.',
+    'Use Debian 12, Ubuntu 22.04, RHEL 9 or newer, or a container of one. If you already do, install the package again.',
+  ],
   'person-key-unknown': [
     'The network does not know this key: nobody registered it, or the account’s keys were replaced.',
     'Use the account’s current passphrase, recovery code or key file. New users register on their institution’s pages.',

@@ -6,14 +6,14 @@ import { Writable } from 'node:stream';
 import { styleText } from 'node:util';
 import type { CliIo } from '../command.ts';
 
-/** The standard streams of this process. Ctrl-C or Ctrl-D at a prompt aborts `stop`. */
-export function createProcessIo(stop: AbortController): CliIo {
+/**
+ * The standard streams of this process. Ctrl-C or Ctrl-D at a prompt aborts `stop`.
+ *
+ * @param onOutputError replaces exiting, for a program that must clean up first
+ */
+export function createProcessIo(stop: AbortController, onOutputError = exitIfReaderLeft): CliIo {
   const { stdin, stdout, stderr } = process;
-  // In `phr status | head`, the reader may close the pipe early.
-  stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
-    process.exit(0);
-  });
+  stdout.on('error', onOutputError);
   const isInteractive = stdin.isTTY && stderr.isTTY;
   return {
     out: (text) => void stdout.write(text),
@@ -30,6 +30,12 @@ export function createProcessIo(stop: AbortController): CliIo {
     cwd: process.cwd(),
     signal: stop.signal,
   };
+}
+
+/** In `phr status | head`, the reader may close the pipe early. */
+function exitIfReaderLeft(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit(0);
 }
 
 function stateDirectory(): string {

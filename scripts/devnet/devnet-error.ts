@@ -11,6 +11,7 @@ export type DevnetErrorCode =
   | 'ports-taken'
   | 'scenario-failed'
   | 'state-malformed'
+  | 'unsupported'
   | 'wrong-plan';
 
 /** A failed devnet operation; `lines` are the messages for the user. */

@@ -21,6 +21,7 @@ export const AUDIT_ENTRY = program('scripts/devnet/demo/verify-audit');
 export const RECORDER_ENTRY = program('scripts/devnet/canary/traffic-recorder');
 /** Synthetic patients as FHIR Bundles. */
 export const FHIR_FIXTURES = join(ROOT, 'tests/fixtures/fhir/');
+const IS_CHECKOUT = IS_SOURCE || process.env['PHR_DEVNET_IN_CHECKOUT'] !== undefined;
 /** The command with which a user runs the devnet. */
-export const DEVNET_COMMAND =
-  IS_SOURCE || process.env['PHR_DEVNET_IN_CHECKOUT'] !== undefined ? 'npm run devnet --' : 'phr devnet';
+export const DEVNET_COMMAND = IS_CHECKOUT ? 'npm run devnet --' : 'phr devnet';
+export const CLINIC_COMMAND = IS_CHECKOUT ? 'npm run clinic' : 'phr devnet up --scenario clinic';

@@ -2,6 +2,8 @@
 const FIRST_NAMES = ['north', 'east', 'south', 'west'] as const;
 
 export const NODES_DEFAULT = 4;
+/** A passphrase is checked with the help of another institution, so nobody could sign in at a single node. */
+export const NODES_MIN = 2;
 export const NODES_MAX = 16;
 export const SEED_DEFAULT = 'demo';
 export const BASE_PORT_DEFAULT = 7400;

@@ -107,7 +107,7 @@ export function requireNotRunning(dataDir: string): void {
   if (alive.length === 0) return;
   throw new DevnetError('already-running', [
     `a devnet is already running in ${dataDir}: ${alive.map(({ name, id }) => `${name} (pid ${id.pid})`).join(', ')}`,
-    `stop it with "${DEVNET_COMMAND} down"`,
+    `stop it with: ${DEVNET_COMMAND} down --data "${dataDir}"`,
   ]);
 }
 

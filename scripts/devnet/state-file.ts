@@ -47,7 +47,9 @@ export function readDevnetState(dataDir: string): DevnetState | undefined {
   return {
     scenario,
     plan: planDevnet({ seed, nodes, basePort, founders }),
-    processes: new Map(Object.entries(processes)),
+    processes: new Map(
+      Object.entries(processes).map(([name, id]) => [name, { ...id, owner: { dataDir, name } }]),
+    ),
   };
 }
 
@@ -62,7 +64,9 @@ export function writeDevnetState(dataDir: string, state: DevnetState): void {
     basePort,
     ...(state.scenario === undefined ? {} : { scenario: state.scenario }),
     ...(founders === nodes.length ? {} : { founders }),
-    processes: Object.fromEntries(state.processes),
+    processes: Object.fromEntries(
+      [...state.processes].map(([name, { pid, startTicks }]) => [name, { pid, startTicks }]),
+    ),
   };
   const draft = join(dataDir, `${STATE_FILE}.${process.pid}.draft`);
   writeFileSync(draft, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o644, flush: true });

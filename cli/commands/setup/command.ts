@@ -122,7 +122,7 @@ interface Plan {
 
 /** The settings whose defaults suit most machines, and that are not prompted for. */
 function setupPlan(options: Options): Plan {
-  const self = userInfo().username;
+  const self = currentUser();
   const plan = {
     port: options.integer('port', { min: 1, max: 65_535 }) ?? PEER_PORT_DEFAULT,
     apiPort: options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT,
@@ -138,6 +138,15 @@ function setupPlan(options: Options): Plan {
   if ([plan.apiPort, plan.apiPort + 1].includes(plan.port))
     throw new UsageError(`--port ${plan.port} is also the API or monitoring port`);
   return plan;
+}
+
+/** The user's name, or her id if she has no entry in the password database, as in a container. */
+function currentUser(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return String(process.getuid?.() ?? 'phr');
+  }
 }
 
 /** Keystore and public keys of each administrator whose keys are made here. */
@@ -201,7 +210,7 @@ function writeNodeServices(io: CliIo, options: ServiceOptions): string[] {
 function foundingSteps(answers: SetupAnswers, { port, user, certificateKey }: Plan): string[] {
   const { directory, passphrases, isTls, publicOrigin, trustedNetworks } = answers;
   const owner =
-    user === userInfo().username
+    user === currentUser()
       ? []
       : [
           `Make the service's user the owner of the folder: useradd --system ${user}; chown -R ${user}: ${directory}`,

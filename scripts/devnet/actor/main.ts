@@ -62,3 +62,5 @@ process.on('message', (request: ActorRequest) => {
 flushCompileCache();
 // Exit when the parent is gone.
 process.on('disconnect', () => process.exit(0));
+// The parent decides whether a closed terminal ends the demo.
+process.on('SIGHUP', () => undefined);

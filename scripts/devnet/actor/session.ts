@@ -2,7 +2,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
 import { derivePersonKeys, type Backend, type PersonKeys } from '#crypto';
 import { createClient, emptyVault, sealVault, TRUST_NODE, type Hit, type PhrClient } from '#client/sdk';
-import { createNativeBackend } from '#crypto/native';
 import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';
 
 const ROOT_BYTES = 32;
@@ -41,6 +40,8 @@ export class PersonSession {
   }
 
   static async begin(args: SessionInit): Promise<PersonSession> {
+    // Loaded on demand, so that the devnet can explain why a system cannot load it.
+    const { createNativeBackend } = await import('#crypto/native');
     return new PersonSession(await createNativeBackend(), args);
   }
 

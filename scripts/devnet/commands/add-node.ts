@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { DAY_MS } from '#base';
 import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
-import { createNativeBackend } from '#crypto/native';
 import { membershipMajority, signAdmission } from '#consensus/ledger';
 import { createClient, isLedgerRefusal, TRUST_NODE, type PhrClient } from '#client/sdk';
-import { EXIT, type CliIo, type Command } from '#cli';
+import { EXIT, loadNativeBackend, type CliIo, type Command } from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { startDevnetNode } from '../processes/lifecycle.ts';
 import { planDevnet, type DevnetPlan, type NodePlan } from '../plan.ts';
@@ -96,7 +95,7 @@ async function administratorClients(
   plan: DevnetPlan,
   genesis: Uint8Array,
 ): Promise<PhrClient[]> {
-  const backend = await createNativeBackend();
+  const backend = await loadNativeBackend();
   const views = (await inspectNodes(dataDir)).flatMap((view) => (view.answers ? [view] : []));
   return views.flatMap(({ node, status }) =>
     node.administrators.map((name) =>

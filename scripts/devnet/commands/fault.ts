@@ -1,5 +1,11 @@
 import { EXIT, type Command } from '#cli';
-import { requireNode, signalNode, startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
+import {
+  foreignProcessReport,
+  requireNode,
+  signalNode,
+  startDevnetNode,
+  stopNodes,
+} from '../processes/lifecycle.ts';
 import { removeDevnet } from '../prepare.ts';
 import { waitReady } from '../processes/readiness.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
@@ -13,7 +19,8 @@ export const faultCommand: Command = {
   summary: 'kill, restart, pause or resume one node',
   description: `
 Injects a fault. "kill" sends SIGKILL, so the node flushes nothing. "restart" starts the node again, killing it first if
-it is running. "pause" sends SIGSTOP, so the node keeps its connections but does not answer. "resume" sends SIGCONT.`,
+it is running. "pause" sends SIGSTOP, so the node keeps its connections but does not answer. "resume" sends SIGCONT.
+Windows cannot pause a node.`,
   arguments: { '<fault>': { description: 'what to do', choices: FAULTS }, '<node>': 'name of the node' },
   options: DATA_OPTION,
   async run({ options, positionals, io }) {
@@ -49,8 +56,12 @@ export const downCommand: Command = {
   description: 'Asks each node to stop, and kills those that do not. The data is kept.',
   options: DATA_OPTION,
   async run({ options, io }) {
-    const { ended, forced } = await stopNodes(dataDirOption(options, io));
-    io.out(ended.length === 0 ? 'nothing was running\n' : `ended ${ended.join(', ')}\n`);
+    const dataDir = dataDirOption(options, io);
+    const foreign = foreignProcessReport(dataDir);
+    const { ended, forced } = await stopNodes(dataDir);
+    if (ended.length > 0) io.out(`ended ${ended.join(', ')}\n`);
+    else if (foreign === '') io.out('nothing was running\n');
+    io.out(foreign);
     if (forced.length > 0) io.out(`${forced.join(', ')} had to be killed\n`);
     return EXIT.ok;
   },
@@ -63,7 +74,7 @@ export const resetCommand: Command = {
   options: DATA_OPTION,
   async run({ options, io }) {
     const dataDir = dataDirOption(options, io);
-    requireDevnetState(dataDir);
+    io.out(foreignProcessReport(dataDir));
     await stopNodes(dataDir);
     removeDevnet(dataDir);
     io.out(`removed ${dataDir}\n`);

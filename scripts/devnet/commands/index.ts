@@ -1,6 +1,15 @@
-import { createProcessIo, EXIT, runCommandLine, type CommandLine } from '#cli';
+import { CodedError } from '#base';
+import {
+  createProcessIo,
+  describeError,
+  exemptLoopbackFromProxy,
+  EXIT,
+  runCommandLine,
+  type CommandLine,
+} from '#cli';
 import { DevnetError } from '../devnet-error.ts';
 import { DEVNET_COMMAND } from '../entry-points.ts';
+import { isUnderNohup } from '../processes/nohup.ts';
 import { addNodeCommand } from './add-node.ts';
 import { accountsCommand, devnetStatusCommand, envCommand, logsCommand } from './inspect.ts';
 import { demoCommand } from '../demo/command.ts';
@@ -26,7 +35,12 @@ export const DEVNET_COMMAND_LINE: CommandLine = {
   describeError: (error) => ({
     ...(error instanceof DevnetError
       ? { code: error.code, message: error.message }
-      : { code: 'failed', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
+      : error instanceof CodedError
+        ? describeError(error)
+        : {
+            code: 'failed',
+            message: error instanceof Error ? (error.stack ?? error.message) : String(error),
+          }),
     exitCode: EXIT.error,
   }),
 };
@@ -37,12 +51,17 @@ export async function runDevnetCommandLine(
   overrides: Partial<CommandLine> = {},
 ): Promise<void> {
   const stop = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
+  const end = (): void => stop.abort();
+  const hangUp = isUnderNohup() ? (): void => undefined : end;
+  process.on('SIGINT', end).on('SIGTERM', end).on('SIGHUP', hangUp);
+  // Writing to a closed terminal or pipe fails, which must not end this process before its nodes.
+  process.stderr.on('error', hangUp);
+  exemptLoopbackFromProxy();
   const commandLine: CommandLine = {
     ...DEVNET_COMMAND_LINE,
     ...overrides,
     // After a signal, the operation in progress fails, and the error details are not useful.
     describeError: (error) => DEVNET_COMMAND_LINE.describeError(stop.signal.aborted ? 'interrupted' : error),
   };
-  process.exitCode = await runCommandLine(commandLine, args, createProcessIo(stop));
+  process.exitCode = await runCommandLine(commandLine, args, createProcessIo(stop, hangUp));
 }

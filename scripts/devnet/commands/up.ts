@@ -4,7 +4,15 @@ import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import { ensureBuilt } from '#dashboard/build';
 import { readFileSync } from 'node:fs';
-import { EXIT, UsageError, type CliIo, type Command, type ExitCode, type Options } from '#cli';
+import {
+  EXIT,
+  loadNativeBackend,
+  UsageError,
+  type CliIo,
+  type Command,
+  type ExitCode,
+  type Options,
+} from '#cli';
 import { resetTraffic } from '../canary/traffic.ts';
 import { hospitalPorts } from '../hospital/layout.ts';
 import {
@@ -19,6 +27,7 @@ import {
   BASE_PORT_DEFAULT,
   NODES_DEFAULT,
   NODES_MAX,
+  NODES_MIN,
   planDevnet,
   SCENARIOS,
   SEED_DEFAULT,
@@ -36,7 +45,7 @@ import { readDevnetState, requireDevnetState } from '../state-file.ts';
 export const DATA_DEFAULT = '.devnet';
 export const DATA_OPTION = { '--data <directory>': `the devnet's directory (default: ${DATA_DEFAULT})` };
 export const NETWORK_OPTIONS = {
-  '--nodes <n>': `number of institutions: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
+  '--nodes <n>': `number of institutions, from ${NODES_MIN} to ${NODES_MAX}: north, east, south, west, n5 and so on (default: ${NODES_DEFAULT})`,
   '--seed <text>': `seed for all keys (default: ${SEED_DEFAULT})`,
   ...DATA_OPTION,
   '--port <port>': `first port (default: ${BASE_PORT_DEFAULT})`,
@@ -49,7 +58,8 @@ export const upCommand: Command = {
   summary: 'start the network; Ctrl-C stops it',
   description: `
 Starts one process for each institution and waits until they agree. The same seed, size and port give the same keys and
-genesis, and a second "up" resumes where the first one stopped.
+genesis, and a second "up" resumes where the first one stopped. Closing the terminal stops the nodes too, unless the
+command runs under nohup or with --detach.
 
 The "empty" scenario has only administrators. The "clinic" scenario adds patients with charts and a month of wearable
 data, doctors, studies, requests, grants and emergencies. It also starts FHIR servers for a doctor and an institution, an
@@ -67,10 +77,10 @@ and is kept by a later "up".`,
     const scenario = scenarioNamed(options.text('scenario'));
     const { dataDir, plan, hasHospital } = await startScenario(scenario, options, io);
     const data = options.text('data');
-    const place = data === undefined ? '' : ` --data ${data}`;
+    const place = data === undefined ? '' : ` --data ${/\s/.test(data) ? `'${data}'` : data}`;
     if (hasHospital)
       io.out(
-        `\n${clinicInvitation(plan)}\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
+        `\n${clinicInvitation(plan)}\nIf your browser cannot find that address, open ${plan.nodes[0]?.apiUrl ?? ''} instead.\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
       );
     if (options.flag('detach')) {
       io.out(`running in the background; stop it with "${DEVNET_COMMAND} down${place}"\n`);
@@ -117,7 +127,7 @@ export function planFromOptions(options: Options, existing: DevnetPlan | undefin
   const seed = options.text('seed') ?? existing?.seed ?? SEED_DEFAULT;
   if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(seed))
     throw new UsageError('--seed takes lowercase letters, digits and -');
-  const given = options.integer('nodes', { min: 1, max: NODES_MAX });
+  const given = options.integer('nodes', { min: NODES_MIN, max: NODES_MAX });
   const nodes = given ?? existing?.nodes.length ?? NODES_DEFAULT;
   return planDevnet({
     seed,
@@ -142,6 +152,8 @@ export async function startDevnet(
   const { io, entry = NODE_ENTRY, hasHospital = false, recordTraffic = false } = options;
   const begun = performance.now();
   requireNotRunning(dataDir);
+  // Fails with the reason on a system that cannot run a node.
+  await loadNativeBackend();
   await requireFreePorts(plan, hasHospital ? hospitalPorts(plan) : []);
   if (options.fresh) removeDevnet(dataDir);
   if (entry === NODE_ENTRY) await buildPages(io);
@@ -161,7 +173,9 @@ export async function startDevnet(
     await waitReady(dataDir, names, {
       signal: io.signal,
       onReady: (node, status) =>
-        io.out(`  ${node.name.padEnd(6)} ready at height ${status.height}  ${node.dashboardUrl}\n`),
+        io.out(
+          `  ${node.name.padEnd(6)} ready at height ${status.height}  ${node.dashboardUrl} or ${node.apiUrl}\n`,
+        ),
     });
   } catch (error) {
     await stopNodes(dataDir);

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EXIT, type CliIo, type Command, type ExitCode } from '#cli';
-import { DEVNET_COMMAND } from '../entry-points.ts';
+import { CLINIC_COMMAND, DEVNET_COMMAND } from '../entry-points.ts';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
@@ -28,7 +28,7 @@ Each step appears once it has been checked. This takes a minute or two.
 const NEXT_STEP = `
 To try it in your browser, start the sample clinic:
 
-  ${DEVNET_COMMAND} up --scenario clinic
+  ${CLINIC_COMMAND}
 `;
 
 export const demoCommand: Command = {
@@ -39,8 +39,8 @@ Starts four nodes with fresh data on free ports, and prints one line for each st
 sends readings. His doctor shares part of his record and goes offline, a colleague treats him, and a study gets its
 data. Ove sees all of this, and ends their access. Then nodes crash, and the demo searches them for leaks.
 
-For that search, the demo records the traffic of its own processes in the data directory and reads their memory.
-Where the system forbids reading memory, that step is reported as inconclusive.
+For that search, the demo records the traffic of its own processes in the data directory. On Linux it also reads
+their memory; where Linux forbids that, the step is reported as inconclusive.
 The exit code is 0 only if no step fails.`,
   options: {
     '--data <directory>': `where the data goes; deleted unless a step fails (default: ${join(DATA_DEFAULT, 'demo')})`,

@@ -1,5 +1,5 @@
 import { DAY_MS } from '#base';
-import { identifyProcess, processState } from '../processes/process-table.ts';
+import { pidExists } from '../processes/process-table.ts';
 import { waitForAgreement } from './network-state.ts';
 import { OVE, VITAL_SIGNS } from './records.ts';
 import { assertSameItems, assertThat, type DemoStep } from './step.ts';
@@ -39,9 +39,8 @@ export const shareStep: DemoStep = {
     const { grant, height } = await alice.call('share', terms);
     demo.results.grant = grant;
     const pid = alice.process.pid ?? 0;
-    const id = identifyProcess(pid);
     const { vaultBytes } = await alice.leave();
-    assertThat(processState(id) === 'gone', `Alice's process (pid ${pid}) to have exited`, processState(id));
+    assertThat(!pidExists(pid), `Alice's process (pid ${pid}) to have exited`, 'running');
 
     await waitForAgreement(demo);
     const { patientName, treatment } = await bob.call('readShare', grant);

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodedNeedles, generateCanaries, plainNeedles, type Needle } from '../canary/needles.ts';
 import { mergeScans, scanDirectory, type ScanResult } from '../canary/scan-files.ts';
@@ -19,6 +19,7 @@ import type { DemoContext } from './context.ts';
 const FAMILY_NAMES = [OVE.family, OVE.family.toUpperCase(), TOM_FAMILY_NAME];
 const MEGABYTE = 1024 * 1024;
 const SCAN_ATTEMPTS_MAX = 5;
+const CAN_SEARCH_MEMORY = existsSync('/proc/self');
 
 /**
  * Checks that no node holds any plaintext from records, keywords or passphrases, and that the scan would
@@ -26,7 +27,9 @@ const SCAN_ATTEMPTS_MAX = 5;
  */
 export const canariesStep: DemoStep = {
   number: 13,
-  title: "A search of the nodes' disks, memory and traffic finds no patient's secrets.",
+  title: CAN_SEARCH_MEMORY
+    ? "A search of the nodes' disks, memory and traffic finds no patient's secrets."
+    : "A search of the nodes' disks and traffic finds no patient's secrets. Memory is searched only on Linux.",
   needs: [3],
   async run(demo) {
     const needles = [...encodedNeedles(demo.canaries.stem), ...FAMILY_NAMES.flatMap(plainNeedles)];
@@ -41,12 +44,14 @@ export const canariesStep: DemoStep = {
     assertThat(gaps.length === 0, 'a complete search', `gaps: ${gaps.join('; ')}`);
     assertThat(traffic.bytes > MEGABYTE, 'more than a megabyte of recorded traffic', traffic.bytes);
     // Memory takes longest, so it comes last.
-    const memory = await assertClean('node memory', () => scanNodes(demo, needles));
-    const [unread] = memory.skipped;
+    const memory = CAN_SEARCH_MEMORY
+      ? await assertClean('node memory', () => scanNodes(demo, needles))
+      : undefined;
+    const unread = memory?.skipped[0];
     return {
       evidence: [
         'The search is for two family names, and for a marker placed in a record, a keyword and a passphrase.',
-        `It covered ${files.parts} files (${megabytes(files)}), ${megabytes(memory)} of memory and ${megabytes(traffic)} of traffic.`,
+        `It covered ${files.parts} files (${megabytes(files)})${memory ? `, ${megabytes(memory)} of memory` : ''} and ${megabytes(traffic)} of traffic.`,
         'The traffic is what nodes and clients have sent so far, and the HTTP requests that nodes received.',
         'Traffic between nodes was searched as it travels, with its transport encryption.',
         control,

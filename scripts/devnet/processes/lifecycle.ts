@@ -3,6 +3,7 @@ import { spawnNode } from './spawn.ts';
 import { NODE_ENTRY } from '../entry-points.ts';
 import type { NodePlan } from '../plan.ts';
 import {
+  isForeign,
   processState,
   signalProcess,
   terminateProcesses,
@@ -48,7 +49,12 @@ export async function signalNode(
   signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT',
 ): Promise<ProcessId> {
   requireNode(dataDir, name);
+  if (process.platform === 'win32' && signal !== 'SIGKILL')
+    throw new DevnetError('unsupported', [
+      'Windows cannot pause or resume a process; use "kill" and "restart"',
+    ]);
   const id = requireDevnetState(dataDir).processes.get(name);
+  if (id !== undefined && isForeign(id)) throw new DevnetError('not-running', [foreignText(id)]);
   if (id === undefined || !signalProcess(id, signal))
     throw new DevnetError('not-running', [`${name} is not running`]);
   if (signal === 'SIGKILL' && !(await waitForExit(id, SIGNAL_TIMEOUT_MS))) {
@@ -72,3 +78,15 @@ export async function stopNodes(dataDir: string): Promise<{ ended: string[]; for
     forced: alive.filter(({ id }) => stubborn.includes(id)).map(({ name }) => name),
   };
 }
+
+/** One line for each recorded pid that the devnet will not signal. */
+export function foreignProcessReport(dataDir: string): string {
+  const ids = [...requireDevnetState(dataDir).processes.values()];
+  return ids
+    .filter(isForeign)
+    .map((id) => `${foreignText(id)}\n`)
+    .join('');
+}
+
+const foreignText = ({ pid, owner }: ProcessId): string =>
+  `pid ${pid} was left alone: ${owner.name} once had it, but it is not recognised as a process of this devnet`;

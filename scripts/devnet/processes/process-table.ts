@@ -1,35 +1,42 @@
+import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isCommandLineOf, queryProcess, type ProcessOwner } from './command-line.ts';
 
 /**
- * Identifies a local process. Pids are reused, so the kernel's start time is stored with the pid and checked
- * before any signal is sent. An unrelated process that inherits a dead node's pid is never signalled.
+ * Identifies a local process. Pids are reused, so before any signal is sent, the process must have the same start time
+ * or, without /proc, its owner's command line.
  */
 export interface ProcessId {
   pid: number;
   /** Field 22 of /proc/<pid>/stat, in clock ticks since boot; null where there is no /proc. */
   startTicks: number | null;
+  owner: ProcessOwner;
 }
 
 export type ProcessState = 'running' | 'stopped' | 'gone';
 
 const POLL_MS = 20;
+/** The children of this process, whose pids cannot be reused until it has seen them exit. */
+const children = new Set<number>();
 
-export function identifyProcess(pid: number): ProcessId {
-  return { pid, startTicks: readStat(pid)?.startTicks ?? null };
+/** @returns undefined if the child did not start */
+export function identifyChild(child: ChildProcess, owner: ProcessOwner): ProcessId | undefined {
+  const { pid } = child;
+  if (pid === undefined) return undefined;
+  children.add(pid);
+  child.once('exit', () => children.delete(pid));
+  return { pid, startTicks: readStat(pid)?.startTicks ?? null, owner };
 }
 
-/**
- * `stopped` is a process under SIGSTOP. A zombie counts as gone once none of its threads holds open files.
- */
+/** `stopped` is a process under SIGSTOP. */
 export function processState(id: ProcessId): ProcessState {
-  if (!existsSync('/proc/self/stat')) return answersSignals(id.pid) ? 'running' : 'gone';
-  const stat = readStat(id.pid);
-  if (stat === undefined || stat.state === 'X') return 'gone';
-  if (stat.state === 'Z' && stat.threads <= 1) return 'gone';
-  if (id.startTicks !== null && stat.startTicks !== id.startTicks) return 'gone';
-  return stat.state === 'T' ? 'stopped' : 'running';
+  const state = inspect(id);
+  return state === 'foreign' ? 'gone' : state;
 }
+
+/** Whether a process has this pid, but is another program or cannot be identified. */
+export const isForeign = (id: ProcessId): boolean => inspect(id) === 'foreign';
 
 /** Sends a signal to exactly this process. @returns false when it is gone */
 export function signalProcess(id: ProcessId, signal: NodeJS.Signals): boolean {
@@ -68,6 +75,27 @@ export async function terminateProcesses(ids: readonly ProcessId[], graceMs: num
   return stubborn;
 }
 
+function inspect(id: ProcessId): ProcessState | 'foreign' {
+  if (id.startTicks === null || !existsSync('/proc/self/stat')) return inspectWithoutProc(id);
+  const stat = readStat(id.pid);
+  if (stat === undefined || stat.state === 'X') return 'gone';
+  // A zombie counts as gone once none of its threads holds open files.
+  if (stat.state === 'Z' && stat.threads <= 1) return 'gone';
+  if (stat.startTicks !== id.startTicks) return 'foreign';
+  return stat.state === 'T' ? 'stopped' : 'running';
+}
+
+function inspectWithoutProc({ pid, owner }: ProcessId): ProcessState | 'foreign' {
+  if (!pidExists(pid)) return 'gone';
+  const isChild = children.has(pid);
+  // Windows pauses no process, and is slow to answer.
+  const found = isChild && process.platform === 'win32' ? undefined : queryProcess(pid);
+  const state = found?.state === 'T' ? 'stopped' : 'running';
+  if (isChild) return state;
+  if (found?.state === 'Z' || !pidExists(pid)) return 'gone';
+  return found !== undefined && isCommandLineOf(owner, found.commandLine) ? state : 'foreign';
+}
+
 function readStat(pid: number): { state: string; threads: number; startTicks: number } | undefined {
   let text: string;
   try {
@@ -82,7 +110,7 @@ function readStat(pid: number): { state: string; threads: number; startTicks: nu
   return state === undefined || !Number.isFinite(startTicks) ? undefined : { state, threads, startTicks };
 }
 
-function answersSignals(pid: number): boolean {
+export function pidExists(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

@@ -4,12 +4,11 @@ import { join } from 'node:path';
 import { prepareRecorder } from '../canary/traffic.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { NodePlan } from '../plan.ts';
-import { identifyProcess, type ProcessId } from './process-table.ts';
+import { NODE_FLAGS } from './command-line.ts';
+import { identifyChild, type ProcessId } from './process-table.ts';
 import { NODE_ENTRY } from '../entry-points.ts';
 
 const LAST_LOG_LINES = 8;
-/** Pass the heap flags here; otherwise `phr start` would restart itself to set them. */
-const HEAP_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=50'];
 
 export interface NodeFiles {
   directory: string;
@@ -56,13 +55,7 @@ export function spawnPhr(
   try {
     const child = spawn(
       process.execPath,
-      [
-        '--disable-warning=ExperimentalWarning',
-        ...HEAP_FLAGS,
-        ...prepareRecorder(dataDir, name),
-        entry,
-        ...words,
-      ],
+      [...NODE_FLAGS, ...prepareRecorder(dataDir, name), entry, ...words],
       {
         detached: true,
         stdio: ['ignore', out, err],
@@ -74,8 +67,9 @@ export function spawnPhr(
       },
     );
     child.unref();
-    if (child.pid === undefined) throw new DevnetError('node-ended', [`${name} could not be started`]);
-    return identifyProcess(child.pid);
+    const id = identifyChild(child, { dataDir, name });
+    if (id === undefined) throw new DevnetError('node-ended', [`${name} could not be started`]);
+    return id;
   } finally {
     closeSync(out);
     closeSync(err);

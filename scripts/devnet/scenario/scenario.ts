@@ -61,7 +61,12 @@ export async function playScenario(
     if (scenario === 'clinic') await playClinic(dataDir, plan, planClinic(plan, nowMs), io, init);
     else await playEmpty(dataDir, plan, io);
   } catch (cause) {
-    if (io.signal.aborted) throw cause;
+    if (io.signal.aborted) {
+      io.out(
+        `The set-up did not finish. Start it again with --fresh, as in "${DEVNET_COMMAND} up --scenario ${scenario} --fresh".\n`,
+      );
+      throw cause;
+    }
     const what = ledgerRefusalOf(cause) ?? (cause instanceof Error ? cause.message : 'an unknown failure');
     throw new DevnetError(
       'scenario-failed',

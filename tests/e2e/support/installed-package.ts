@@ -71,7 +71,7 @@ export function expectDemoPassed(output: string): void {
   const passed = [...output.matchAll(/^ ?(\d+)\. (?![A-Z]+:)/gm)].map(([, step]) => Number(step));
   expect(passed, output).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
   expect(output).toMatch(/^13 of 13 steps passed/m);
-  expect(output).toMatch(/ up --scenario clinic$/m);
+  expect(output).toMatch(/ (?:up --scenario|npm run) clinic$/m);
 }
 
 /** Packs the checkout and installs it as the dependency of a new project. Returns the project's folder. */

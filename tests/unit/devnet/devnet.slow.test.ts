@@ -12,11 +12,7 @@ import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { planDevnet, plannedPorts } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort, requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { devnetGenesis, genesisFile, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
-import {
-  identifyProcess,
-  processState,
-  signalProcess,
-} from '../../../scripts/devnet/processes/process-table.ts';
+import { processState, signalProcess } from '../../../scripts/devnet/processes/process-table.ts';
 import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
@@ -135,9 +131,7 @@ describe('ports', () => {
 
 describe('processes', () => {
   it("never signals an unrelated process that inherited a dead node's pid", () => {
-    const self = identifyProcess(process.pid);
-    expect(processState(self)).toBe('running');
-    const stranger = { pid: process.pid, startTicks: (self.startTicks ?? 0) - 1 };
+    const stranger = { pid: process.pid, startTicks: 1, owner: { dataDir: scratch(), name: 'north' } };
     expect(processState(stranger)).toBe('gone');
     expect(signalProcess(stranger, 'SIGKILL')).toBe(false);
   });
