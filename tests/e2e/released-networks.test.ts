@@ -3,6 +3,7 @@
  * release can read all of it.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { byTier } from '../tier.ts';
 import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
@@ -33,7 +34,10 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-describe.each(['0.2.0', '0.3.0', '0.4.0'] as const)('the network stored by release %s', (release) => {
+// In CI, installed-programs.test.ts opens the networks of the later releases.
+const RELEASES = ['0.2.0', '0.3.0', ...byTier([], ['0.4.0', '0.5.0'])];
+
+describe.each(RELEASES)('the network stored by release %s', (release) => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
     network = new ReleasedNetwork(release);

@@ -1,4 +1,4 @@
-/** Networks of the first and the last two releases keep working while their nodes are updated one at a time. */
+/** Networks of the first and the last three releases keep working while their nodes are updated one at a time. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RULES_KNOWN } from '#consensus/ledger';
@@ -103,6 +103,7 @@ describe('a network of release 0.1.0', () => {
 describe.each([
   { release: '0.4.0', rules: 5 },
   { release: '0.5.0', rules: 6 },
+  { release: '0.6.0', rules: 6 },
 ] as const)('a network of release $release', ({ release, rules }) => {
   const network = new ReleasedNetwork(release);
   const oldPhr = unpackReleasedPhr(release, join(network.scratch, 'installed'));

@@ -9,13 +9,15 @@ import { toHex, type Backend, type PersonKeys } from '#crypto';
 import type * as Native from '#crypto/native';
 import type * as Sdk from '#node/client';
 import type { World } from '../sim/lifetimes/world.ts';
+import { byTier } from '../tier.ts';
 import type { FakeNetwork } from '../unit/sdk/support/fake-network.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** The releases whose installed programs must keep working under every version of the rules. */
-export const INSTALLED_RELEASES = ['0.3.0', '0.4.0', '0.5.0', '0.6.0'] as const;
-export type InstalledRelease = (typeof INSTALLED_RELEASES)[number];
+const PACKED_RELEASES = ['0.3.0', '0.4.0', '0.5.0', '0.6.0'] as const;
+export type InstalledRelease = (typeof PACKED_RELEASES)[number];
+/** The releases whose installed programs must keep working: the last three, and older ones in the long tier. */
+export const INSTALLED_RELEASES = PACKED_RELEASES.slice(byTier(-3, 0));
 
 export interface ReleasedSdk {
   /** Typed as the current package, which still exports every name of that release. */

@@ -24,6 +24,7 @@ import { NODE_ENTRY, ROOT } from '../../../scripts/devnet/entry-points.ts';
 import { inspectNodes, waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededPassphrase, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import type { InstalledRelease } from '../../support/released-programs.ts';
 import { until } from '../../until.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/released');
@@ -37,7 +38,7 @@ export class ReleasedNetwork {
   #portLock: Server | undefined;
 
   /** Unpacks the network of a release into a temporary directory. */
-  constructor(release: '0.1.0' | '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0') {
+  constructor(release: '0.1.0' | '0.2.0' | InstalledRelease) {
     this.#fixture = join(FIXTURES, release);
     mkdirSync(this.dataDir);
     const input = zstdDecompressSync(readFileSync(this.file('network.tar.zst')));
@@ -117,7 +118,7 @@ export class ReleasedNetwork {
 /**
  * A stored network cannot move to other ports, because its genesis contains the nodes' addresses. Test files that start
  * the same network therefore take turns. The lock is the spare port that `findFreeBasePort` reserves until its process
- * ends, so no other test may search for ports between 12,000 and 16,000.
+ * ends, so no other test may search for ports between 12,000 and 17,000.
  */
 async function lockPorts(basePort: number): Promise<Server> {
   const port = basePort + PORTS_PER_NODE - 1;
