@@ -1,7 +1,7 @@
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../records-error.ts';
 import { restricts } from './confidentiality.ts';
-import { NarrativeLines } from './narrative-lines.ts';
+import { NarrativeLines, type NarrativeRow } from '../datatypes/narrative-lines.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
 /** A section of a CDA document. */
@@ -25,6 +25,9 @@ export interface CdaNarrative {
   /** The document's patients: names with dates of birth. */
   readonly people: readonly string[];
   readonly text: string;
+  readonly rows: readonly NarrativeRow[];
+  /** The people who wrote it, and their organisation or else the document's custodian. */
+  readonly author: string;
   readonly sections: readonly CdaSection[];
   /** Whether the document, its body, a section or an entry has a restricting confidentiality code. */
   readonly isRestricted: boolean;
@@ -40,6 +43,8 @@ const DEPTH_MAX = 256;
  */
 const SECTIONS_MAX = 500;
 const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
+const AUTHOR = 'ClinicalDocument/author/assignedAuthor/assignedPerson/name';
+const ORGANISATION = /^ClinicalDocument\/(?:author|custodian)\/.*Organization\/name$/;
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 const CONFIDENTIALITY_OID = '2.16.840.1.113883.5.25';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
@@ -62,7 +67,9 @@ class NarrativeReader {
   readonly #path: string[] = [];
   readonly #sections: Section[] = [];
   readonly #closedSections: CdaSection[] = [];
-  readonly #lines = new NarrativeLines();
+  readonly #lines: NarrativeLines;
+  readonly #authors: string[][] = [];
+  #organisation = '';
   readonly #people: string[] = [];
   #title = '';
   #made = '';
@@ -71,6 +78,10 @@ class NarrativeReader {
   #file = { contentType: '', data: '' };
   /** The open section text or entry, and its depth. */
   #block: { readonly is: 'text' | 'entry'; readonly depth: number } | undefined;
+
+  constructor(isAsImported: boolean) {
+    this.#lines = new NarrativeLines(isAsImported);
+  }
 
   open(name: string, said: (attribute: string) => string): void {
     const parent = this.#path.at(-1);
@@ -94,8 +105,11 @@ class NarrativeReader {
         start: this.#lines.length,
       });
     } else if (section !== undefined && parent === 'section' && name === 'code') section.code = said('code');
-    else if (parent === 'section' && name === 'title') this.#lines.line('\n');
-    else if (parent === 'section' && name === 'text') {
+    else if (parent === 'section' && name === 'title') {
+      this.#lines.line('');
+      this.#lines.line('');
+      this.#lines.style = 'title';
+    } else if (parent === 'section' && name === 'text') {
       this.#lines.line('');
       this.#block = { is: 'text', depth: this.#path.length };
     } else if (section !== undefined && name === 'entry') {
@@ -133,13 +147,16 @@ class NarrativeReader {
       case `${PERSON}/birthTime`:
         this.#person += `, ${parseHl7Date(said('value')) ?? ''}`;
         return;
+      case AUTHOR:
+        this.#authors.push([]);
+        return;
       case BODY:
         if (said('compression') !== '') this.#lines.line('(The document is packed inside the original.)');
         else if (said('representation') === 'B64')
           this.#file.contentType = said('mediaType') || 'application/octet-stream';
         return;
       case `${BODY}/reference`:
-        this.#lines.line(`(The document is another file: ${said('value')})`);
+        this.#plainText(`(The document is another file: ${said('value')})`);
         return;
     }
   }
@@ -160,8 +177,16 @@ class NarrativeReader {
   #headerText(text: string): void {
     const place = this.#path.join('/');
     if (place.startsWith(`${PERSON}/name`)) this.#person += ` ${text.trim()}`;
+    else if (place.startsWith(AUTHOR)) this.#authors.at(-1)?.push(text.trim());
+    else if (ORGANISATION.test(place)) this.#organisation ||= text.trim();
     else if (place === BODY && this.#file.contentType !== '') this.#file.data += text.replaceAll(/\s+/g, '');
-    else if (place === BODY) for (const line of text.split('\n')) this.#lines.line(line);
+    else if (place === BODY) this.#plainText(text);
+  }
+
+  #plainText(text: string): void {
+    this.#lines.style = 'preformatted';
+    for (const line of text.split('\n')) this.#lines.line(line);
+    this.#lines.style = undefined;
   }
 
   close(name: string): void {
@@ -178,6 +203,7 @@ class NarrativeReader {
   }
 
   #closeTitle(): void {
+    this.#lines.style = undefined;
     const section = this.#sections.at(-1);
     if (section === undefined || section.hasText) return;
     section.title = this.#lines.textFrom(section.start);
@@ -213,11 +239,14 @@ class NarrativeReader {
     if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
     const file = isWhole ? { file: this.#file } : {};
     const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
+    const authors = new Set([...this.#authors.map((name) => name.join(' ')), this.#organisation]);
     return {
       title,
       made,
       people,
       text: this.#lines.textFrom(0),
+      rows: this.#lines.rows(),
+      author: [...authors].filter(Boolean).join(', '),
       sections: this.#closedSections,
       isRestricted: this.#isRestricted,
       ...file,
@@ -239,11 +268,12 @@ export function parseHl7Date(value: string): string | undefined {
  * machine-readable form, so their texts are omitted. Otherwise a reference range could appear after the wrong
  * result.
  *
+ * @param isAsImported see `NarrativeLines`
  * @throws RecordsError `breaks-off`, `too-large`
  */
-export function extractCdaNarrative(document: string): CdaNarrative {
+export function extractCdaNarrative(document: string, isAsImported = false): CdaNarrative {
   const parser = new SaxesParser();
-  const reader = new NarrativeReader();
+  const reader = new NarrativeReader(isAsImported);
   const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
   parser.on('error', (error) => {
     throw error;

@@ -1,29 +1,42 @@
 import { textOf } from '../resource.ts';
 
-/**
- * Decodes an attached text file with the character set of its media type. The default is UTF-8, falling back
- * to the Windows encoding, because a garbled `µg` could be read as g or mg.
- */
+/** Decodes an attached text file; '' for any other file. */
 export function attachedText(contentType: unknown, data: unknown): string {
   const type = textOf(contentType) ?? '';
   const base64 = textOf(data)?.replaceAll(/\s/g, '') ?? '';
   if (!/^text\/(plain|markdown|csv|html|xml)|^application\/(xhtml|xml)/i.test(type) || base64 === '')
     return '';
-  const charset = /charset\s*=\s*"?([\w-]+)/i.exec(type)?.[1];
   try {
-    const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
-    return decoded(bytes, charset);
+    return fileText(
+      type,
+      Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)),
+    );
   } catch {
-    // Invalid base64 or an unknown character set. The file itself is still available.
+    // Invalid base64.
     return '';
   }
 }
 
-function decoded(bytes: Uint8Array, charset: string | undefined): string {
-  if (charset !== undefined) return new TextDecoder(charset).decode(bytes);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes);
+/**
+ * Decodes a text with the first character set that fits: that of its media type, UTF-8, or the one that the file
+ * declares. The last resort is the Windows encoding, because a garbled `µg` could be read as g or mg.
+ */
+export function fileText(contentType: string, bytes: Uint8Array): string {
+  const windows = new TextDecoder('windows-1252');
+  const start = windows.decode(bytes.subarray(0, 1024));
+  const named = (text: string): string | undefined =>
+    /(?:charset|encoding)\s*=\s*["']?([\w-]+)/i.exec(text)?.[1];
+  const marked = start.startsWith('ÿþ') ? 'utf-16le' : start.startsWith('þÿ') ? 'utf-16be' : undefined;
+  for (const [charset, fatal] of [
+    [named(contentType) ?? marked, false],
+    ['utf-8', true],
+    [named(start), true],
+  ] as const) {
+    try {
+      if (charset !== undefined) return new TextDecoder(charset, { fatal }).decode(bytes);
+    } catch {
+      // The character set is unknown, or is not this file's.
+    }
   }
+  return windows.decode(bytes);
 }

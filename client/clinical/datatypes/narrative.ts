@@ -1,6 +1,8 @@
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { hasColumns } from '../wording/columns.ts';
 import { nonEmptyText } from './codeable-concept.ts';
+import { narrativeRows } from './html.ts';
+import { rowText } from './narrative-lines.ts';
 
 const LENGTH_MAX = 4_000;
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -57,58 +59,6 @@ export function commentText(
 const MACHINE_TEXT =
   /^Generated Narrative|^(\w+: [^;]*; )?status: [\w-]+; |^\[Put rendering here\]$|Identifier: urn:|\bEntries:; [A-Z][A-Za-z]+\/|^Code: [^;]*\(https?:[^ ]*#[\w-]+\)$/;
 
-/** A paragraph, an item of a list, or a row of a table. */
-export interface NarrativeRow {
-  readonly cells: readonly string[];
-  readonly isHeading: boolean;
-}
-
-const BLOCK_TAGS = new Set('br p li div h1 h2 h3 h4 h5 h6 caption dt dd table tr'.split(' '));
-
-/**
- * All rows of an XHTML narrative, without truncation. Empty cells are kept, so that values stay in their
- * columns.
- */
-export function narrativeRows(div: string): NarrativeRow[] {
-  const rows: NarrativeRow[] = [];
-  let [cells, isHeading, cellDepth] = [[''], true, 0];
-  const write = (text: string): void => void cells.push(`${cells.pop() ?? ''}${text}`);
-  const endRow = (): void => {
-    const texts = cells.map((cell) =>
-      cell
-        .split('\n')
-        .map((line) =>
-          line
-            .replaceAll(/&(#?\w+);/g, entityText)
-            .replaceAll(/\s+/g, ' ')
-            .trim(),
-        )
-        .filter(Boolean)
-        .join(' / '),
-    );
-    const inRow = texts.length > 1 && texts[0] === '' ? texts.slice(1) : texts;
-    if (texts.some(Boolean))
-      rows.push({ cells: inRow.map((cell) => cell || '–'), isHeading: isHeading && texts.length > 1 });
-    [cells, isHeading] = [[''], true];
-  };
-  const visible = div.replaceAll(/<!--[\s\S]*?(?:-->|$)|<(style|script)\b[\s\S]*?(?:<\/\1\s*>|$)/gi, '');
-  for (const piece of visible.split(/(<[^<>]*>)/)) {
-    const [, slash, tag] = /^<(\/?)(?:\w+:)?(\w+)/.exec(piece) ?? [];
-    const name = tag?.toLowerCase();
-    if (name === undefined) write(piece.replaceAll(/\s+/g, ' '));
-    else if (name === 'td' || name === 'th') {
-      if (slash === '' && cellDepth === 0) cells.push('');
-      else write('\n');
-      isHeading &&= name === 'th';
-      cellDepth = Math.max(0, cellDepth + (slash === '/' ? -1 : piece.endsWith('/>') ? 0 : 1));
-    } else if (name === 'sup' && slash === '') write('^');
-    else if (BLOCK_TAGS.has(name) && cellDepth > 0) write('\n');
-    else if (BLOCK_TAGS.has(name)) endRow();
-  }
-  endRow();
-  return rows;
-}
-
 /** Whether a narrative is a machine-generated list of the resource's elements. */
 export const isMachineNarrative = (div: string): boolean =>
   div.length < LENGTH_MAX * 16 && narrativeText(div) === '';
@@ -116,17 +66,9 @@ export const isMachineNarrative = (div: string): boolean =>
 /** The plain text of an XHTML narrative. Cells and lines stay separate, and no markup survives. */
 export function narrativeText(narrative: unknown): string {
   const div = textOf(at(narrative, 'div')) ?? textOf(narrative) ?? '';
-  const text = div
-    .slice(0, LENGTH_MAX * 16)
-    .replaceAll(/<!--[\s\S]*?-->|<(style|script)\b[\s\S]*?<\/\1\s*>/gi, '')
-    .replaceAll(/\s+/g, ' ')
-    .replaceAll(/<\/(?:td|th)\s*>/gi, ' | ')
-    .replaceAll(/<br\b[^>]*>|<\/(?:p|li|tr|div|h\d|caption|dt|dd|table|thead)\s*>/gi, '; ')
-    .replaceAll(/<[^>]*>/g, '')
-    .replaceAll(/&(#?\w+);/g, entityText)
-    .replaceAll(/\s+/g, ' ')
-    .replaceAll(/(?:[;|]\s*)*;\s*(?:[;|]\s*)*/g, '; ')
-    .replaceAll(/^[\s;|]+|[\s;|]+$/g, '');
+  const text = narrativeRows(div.slice(0, LENGTH_MAX * 16))
+    .map((row) => rowText(row).replaceAll(/\s+/g, ' ').trim().replace(/;$/, ''))
+    .join('; ');
   if (MACHINE_TEXT.test(text)) return '';
   return text.length > LENGTH_MAX ? `${text.slice(0, LENGTH_MAX)} …` : text;
 }

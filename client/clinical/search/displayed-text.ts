@@ -5,7 +5,9 @@
 import { isXml, readCda } from '../cda/attached-cda.ts';
 import { isOriginal } from '../codes/hl7-names.ts';
 import { attachedText } from '../datatypes/attached-text.ts';
-import { isMachineNarrative, narrativeRows, narrativeText } from '../datatypes/narrative.ts';
+import { isMachineNarrative, narrativeText } from '../datatypes/narrative.ts';
+import { narrativeRows } from '../datatypes/html.ts';
+import { rowText } from '../datatypes/narrative-lines.ts';
 import { displayResource } from '../display/display-resource.ts';
 import { headPhrase, valuePhrase } from '../display/line.ts';
 import { performerOf } from '../display/performer.ts';
@@ -159,7 +161,7 @@ function withRecordedWords(resource: Resource): (phrase: Phrase) => Phrase {
 }
 
 const divOf = ({ text }: JsonObject): string => textOf(at(text, 'div')) ?? '';
-const rowsOf = (markup: string): string[] => narrativeRows(markup).map(({ cells }) => cells.join(' | '));
+const rowsOf = (markup: string): string[] => narrativeRows(markup).map((row) => rowText(row));
 
 /** Whether the display shows only the beginning of the resource's narrative. */
 function isShortened({ text }: JsonObject, shown: Phrase): boolean {

@@ -10,7 +10,9 @@ import { isXml, readCda } from '../../cda/attached-cda.ts';
 import type { CdaNarrative, CdaSection } from '../../cda/narrative.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode } from '../../datatypes/codeable-concept.ts';
-import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../../datatypes/narrative.ts';
+import { isMachineNarrative } from '../../datatypes/narrative.ts';
+import { narrativeRows } from '../../datatypes/html.ts';
+import { CELL, rowText, type NarrativeRow } from '../../datatypes/narrative-lines.ts';
 import { displayResource } from '../display-resource.ts';
 import { keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -24,6 +26,7 @@ import {
 } from '../../meaning/absence.ts';
 import { DIRECTIVE_CODES, DIRECTIVE_NAME } from '../../meaning/directive.ts';
 import { comparable } from './entry.ts';
+import { ROW_BREAK } from './quote-rows.ts';
 import {
   ALLERGY_NAME,
   keyInformationSectionFor,
@@ -91,11 +94,6 @@ const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set([
 const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
-/**
- * The separator between rows. Pages show each row on its own line; where the text is shown on one line, the
- * semicolon separates the rows.
- */
-const ROW_BREAK = ';\n';
 
 /** CSS classes of the paragraphs in which our own patient summaries keep text that has no entry. */
 export const SUMMARY_NOTE_CLASSES = {
@@ -240,7 +238,8 @@ export const hasUnquotedSections = (document: Resource, context: RecordContext):
 const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[] =>
   cdasOf(document, context).flatMap(({ sections }) => sections);
 
-const cdasOf = (document: Resource, context: RecordContext): CdaNarrative[] =>
+/** The CDA documents that a DocumentReference holds. The context must have its Binary. */
+export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative[] =>
   xmlAttachments(document)
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
     .flatMap((file) => (file === undefined ? [] : (readCda(file) ?? [])));
@@ -332,8 +331,7 @@ const deniesAllergies = ([first = '']: readonly string[]): boolean =>
 
 const isNilKnown = (holder: JsonObject): boolean => firstConceptCode(holder['emptyReason']) === 'nilknown';
 const divOf = (section: JsonObject | undefined): string => textOf(at(section, 'text', 'div')) ?? '';
-const rowsText = (rows: readonly NarrativeRow[]): string =>
-  rows.map(({ cells }) => cells.join(' | ')).join(ROW_BREAK);
+const rowsText = (rows: readonly NarrativeRow[]): string => rows.map((row) => rowText(row)).join(ROW_BREAK);
 
 /**
  * Whether this project generated the summary. Only then is its text known to be built from its entries, and
@@ -418,7 +416,11 @@ function sectionContent(
         comparable(conceptName(one['code'] ?? one['medicationCodeableConcept'], context.language)),
       ),
   );
-  const unnamed = rows.filter(({ cells }) => !cells.some((cell) => names.has(comparable(cell))));
+  // A row stays if the next one continues it.
+  const unnamed = rows.filter(
+    ({ cells }, i) =>
+      !cells.some((cell) => names.has(comparable(cell))) || rows[i + 1]?.cells.includes(CELL.above),
+  );
   const rest = unnamed.every(({ isHeading }) => isHeading) && entries.length > 0 ? '' : rowsText(unnamed);
   const isEmpty =
     references.length === 0

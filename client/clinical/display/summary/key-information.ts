@@ -10,6 +10,7 @@
  */
 import { DAY_MS } from '#base';
 import { authorshipOf } from '../../identity/authorship.ts';
+import { extractSectionOf } from '../../fhir/extract.ts';
 import { changeOf } from '../../identity/clinical-change.ts';
 import { at, textOf, type Resource } from '../../resource.ts';
 import {
@@ -563,6 +564,14 @@ function attributed(entries: Parameters<typeof authorsOf>[0]): Pick<KeyInformati
   return authors.length === 0 ? {} : { authors };
 }
 
+/** Whoever stores a letter or its extract has not stated what it says. */
+function quoteAuthors(quote: Quote): Pick<KeyInformationLine, 'authors'> {
+  const { resource } = quote;
+  const isLetter = resource.resourceType === 'DocumentReference' || extractSectionOf(resource) !== undefined;
+  const authors = authorsOf([quote]).map((one) => ({ ...one, isImported: one.isImported || isLetter }));
+  return authors.length === 0 ? {} : { authors };
+}
+
 function itemLines(item: Item): KeyInformationLine[] {
   const lineOf = (
     { resource, display }: Entry,
@@ -599,7 +608,7 @@ export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
         text: quotePhrase(quote),
         ...(quote.kind === 'note' && { isNote: true }),
         resource: quote.resource,
-        ...(!isCount && attributed([quote])),
+        ...(!isCount && quoteAuthors(quote)),
       }));
   const lines: KeyInformationLine[] = [
     ...items.flatMap(itemLines),

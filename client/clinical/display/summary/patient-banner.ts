@@ -1,14 +1,14 @@
 import type { DisplayMessages } from '../../wording/english.ts';
 import { shortAllergyPhrase } from './allergy-list.ts';
 import { authorsOf, type LineAuthor } from '../authorship.ts';
-import { omissionPhrase, ownEntries } from './entry.ts';
+import { comparable, omissionPhrase, ownEntries } from './entry.ts';
 import {
   buildKeyInformation,
   correctionLinePhrase,
-  quotePhrase,
   type KeyInformationGroup,
   type Quote,
 } from './key-information.ts';
+import { bannerQuote, onlyDeniesAllergies, quotedAllergies } from './quoted-lists.ts';
 import { dayOrUndated } from './shared-lists.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../../datatypes/person.ts';
@@ -37,7 +37,7 @@ export interface PatientBannerData {
   readonly omittedDirectives: Phrase;
   /**
    * Allergies, most dangerous first, e.g. `Penicillin (high risk: Anaphylaxis, severe)`, followed by the
-   * allergy sections of documents.
+   * allergies in documents.
    */
   readonly allergies: readonly Phrase[];
   /** The authors of each entry in `allergies`, in the same order. */
@@ -55,7 +55,7 @@ const shownQuotes = (group: KeyInformationGroup | undefined, kind: Quote['kind']
   (group?.quotes ?? []).filter((quote) => quote.kind === kind && quote.rest !== '');
 
 const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Phrase[] =>
-  shownQuotes(group, kind).map(({ source, text, rest }) => quotePhrase({ source, text: rest ?? text }));
+  shownQuotes(group, kind).map(bannerQuote);
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, language } = context;
@@ -67,10 +67,20 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     { text: shortAllergyPhrase(item, language), entries: ownEntries(item) },
     ...(item.corrections ?? []).map((one) => ({ text: correctionLinePhrase(one), entries: [one] })),
   ]);
-  const allergyAuthors = [
-    ...listed.map(({ entries }) => authorsOf(entries)),
-    ...shownQuotes(allergies, 'text').map((quote) => authorsOf([quote])),
-  ];
+  const { denials = [], quotes = [] } = Object.groupBy(shownQuotes(allergies, 'text'), (quote) =>
+    onlyDeniesAllergies(quote) ? 'denials' : 'quotes',
+  );
+  const shown = listed.map(({ text, entries }) => ({ text, entries: [...entries] }));
+  // Only equal rows merge. A newer letter never overrules an older one.
+  const byText = new Map(shown.map((one) => [comparable(one.text), one.entries]));
+  for (const quote of quotes)
+    for (const text of quotedAllergies(quote)) {
+      const entries = byText.get(comparable(text)) ?? [];
+      if (entries.push(quote) > 1) continue;
+      byText.set(comparable(text), entries);
+      shown.push({ text, entries });
+    }
+  const allergyAuthors = shown.map(({ entries }) => authorsOf(entries));
   return {
     name: patient === null ? '' : currentNameOf(patient, context),
     hasDied: patient !== null && deathOf(patient) !== null,
@@ -93,9 +103,9 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
       ],
       '; ',
     ),
-    allergies: [...listed.map(({ text }) => text), ...quotesIn(allergies, 'text')],
+    allergies: shown.map(({ text }) => text),
     ...(allergyAuthors.flat().length > 0 && { allergyAuthors }),
-    allergyNotes: quotesIn(allergies, 'note'),
+    allergyNotes: [...quotesIn(allergies, 'note'), ...denials.map(bannerQuote)],
     noAllergies: allergies?.absence?.text ?? '',
     omittedAllergies: joinPhrases([omissionPhrase(omitted), ...quotesIn(allergies, 'count')], '; '),
   };

@@ -1,10 +1,10 @@
-import { at, isByClinician } from '#client/clinical';
+import { at, isByClinician, xmlOriginalsOf } from '#client/clinical';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { parseRecordResource } from '../../records/store/versions.ts';
 
 /**
- * The newest note by a clinician. A note is plain text without a period (which files have) or an origin
- * (which imports have).
+ * The newest note by a clinician. A note is plain text without a period (which files have), an origin
+ * (which imports have) or an original (which hospital letters have).
  */
 export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
   const notes = records.filter((record) => {
@@ -16,6 +16,7 @@ export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undef
       resource['context'] === undefined &&
       at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
       origin?.fullUrl === undefined &&
+      xmlOriginalsOf(resource).length === 0 &&
       isByClinician(resource)
     );
   });

@@ -305,7 +305,7 @@ describe('a CDA document', () => {
   it('sections are quoted according to their codes, regardless of their titles', async () => {
     const context = contextOf(await letter());
     const allergies = 'Discharge letter, 13-Mar-2026, Cave: “Penicillin | Hives & wheeze”';
-    expect(banner(context)).toContain(`Allergies: ${allergies}`);
+    expect(banner(context)).toContain(`Allergies: ${allergies.replace(' |', ',')}`);
     for (const text of [emergency(context), summary(context)]) {
       expect(text).toContain(allergies);
       expect(text).toContain('“Warfarin 3 mg; If needed; Codeine”');
@@ -315,7 +315,7 @@ describe('a CDA document', () => {
 
   it('still quotes the document when only the patient summary is available', async () => {
     const context = throughIps(await letter());
-    expect(banner(context)).toContain('Penicillin | Hives & wheeze');
+    expect(banner(context)).toContain('Penicillin, Hives & wheeze');
     expect(emergency(context)).toContain('Warfarin 3 mg');
   });
 
@@ -362,7 +362,7 @@ describe('a CDA document', () => {
       `<entry><observation negationInd="${isNegated}"><playingEntity><code displayName="${name}"/></playingEntity></observation></entry>`;
     const entries = entry('Latex', false) + entry('Codeine', false) + entry('Peanut', true);
     const text = banner(contextOf(await imported(section('48765-2', 'Allergies', 'Latex', entries))));
-    expect(text).toContain('status not read: “Codeine”');
+    expect(text).toContain('Codeine (named only in its coded entries, status not read)');
     expect(text).not.toContain('Peanut');
   });
 

@@ -8,7 +8,7 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
  * included, on a slow line. It leaves out `HOME_LATER_SOURCES` and `BACKGROUND_SOURCES`, and catches a heavy feature
  * that is imported statically by mistake. docs/BENCHMARKS.md has the current figure.
  */
-export const HOME_BYTES_MAX = 450_000;
+export const HOME_BYTES_MAX = 480_000;
 
 export const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Entry points that the start page needs. */

@@ -1,0 +1,110 @@
+/** Fills in the form of an allergy, a medicine or a problem from a quoted row. A person checks it before saving. */
+import { parseHl7Date } from '../../cda/narrative.ts';
+import { STRUCK_OUT } from '../../datatypes/narrative-lines.ts';
+import type { KeyInformationEntry } from '../../fhir/key-information-entry.ts';
+import type { Column } from './quote-columns.ts';
+import { fieldText, isOneDate, OVER, type Field, type ShortRow } from './quote-rows.ts';
+import type { QuotedList } from './quoted-lists.ts';
+
+/** Statuses that the form cannot express. */
+const UNLISTABLE =
+  /\b(?:refuted|ruled out|error|erroneous|nullified|cancell?ed|hold|held|suspended|paused)\b/i;
+const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
+const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
+const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
+const NAME_LENGTH_MAX = 200;
+
+/**
+ * An entry for each row; undefined for a heading, a caption, a denial, and a row that is struck out.
+ * @param today as `2026-03-13`
+ */
+export function quotedEntries(
+  { rows, title }: QuotedList,
+  kind: KeyInformationEntry['kind'],
+  today: string,
+): (KeyInformationEntry | undefined)[] {
+  const hasTable = rows.some(({ cells }) => cells.length > 1);
+  let caption = '';
+  return rows.map((row) => {
+    const { name, text, cells, isHeading } = row;
+    const isCaption = name === '' && (hasTable ? text === cells[0] : text.endsWith(':'));
+    if (isCaption) caption = text;
+    // A past medical history lists lasting conditions too.
+    const above = `${title} ${caption}`.replaceAll(/past medical/gi, '');
+    const isLeft = isHeading || isCaption || DENIAL.test(text) || text.includes(STRUCK_OUT);
+    const status = `${above} ${statusOf(row)}`;
+    if (isLeft || UNLISTABLE.test(status)) return undefined;
+    // Under "Current and past medicines", only the row can tell.
+    const isOver = OVER.test(/\b(?:active|current)\b/i.test(above) ? statusOf(row) : status);
+    return entryOf(row, { kind, isOver, today });
+  });
+}
+
+/** The cells that may be a row's status. Longer ones are prose, as in "until the course is completed". */
+function statusOf({ name, cells, fields }: ShortRow): string {
+  const stated = fields.filter(({ column }) => column === 'status').map(({ value }) => value);
+  // A reaction that has resolved does not end its allergy.
+  const others = cells.filter(
+    (cell) => !fields.some(({ column, value }) => column === 'reaction' && value === cell),
+  );
+  const parts = others.flatMap((cell) => cell.split(/[,;:()]| [/–-] /)).map((part) => part.trim());
+  const isStatus = (part: string): boolean =>
+    part !== name &&
+    [OVER, UNLISTABLE].some(
+      (words) => words.test(part) && /^(?:on)?\P{L}*(?:active)?$/iu.test(part.replace(words, '')),
+    );
+  return [...stated, ...parts.filter(isStatus)].join(' ');
+}
+
+function entryOf(
+  { name, cells, fields, text }: ShortRow,
+  { kind, isOver, today }: Pick<KeyInformationEntry, 'kind' | 'isOver'> & { today: string },
+): KeyInformationEntry {
+  const inColumn = (wanted: Column): Field[] => fields.filter(({ column }) => column === wanted);
+  const details = kind === 'condition' ? [] : inColumn(kind === 'drug' ? 'dose' : 'reaction');
+  const [graded] = kind === 'allergy' ? inColumn('severity') : [];
+  const severity = SEVERITIES.find((one) => one === graded?.value.toLowerCase()) ?? '';
+  const [dated] = [...inColumn('start'), ...fields.filter(({ heading }) => /^dates?$/i.test(heading))];
+  const [start = '', periodEnd = ''] = dated?.value.split(/ (?:[–-]|to) /) ?? [];
+  const end = dateIn(inColumn('end')[0]?.value ?? periodEnd);
+  // A clinician's name can reveal the clinic to readers who do not have the letter.
+  const rest = fields.filter(
+    (one) =>
+      !details.includes(one) &&
+      one.column !== 'person' &&
+      !(severity && one === graded) &&
+      !/^active$/i.test(one.value),
+  );
+  const isName = cells.length === 1 && text.length <= NAME_LENGTH_MAX;
+  return {
+    kind,
+    name: isName ? text : name,
+    detail: details.map(fieldText).join(', '),
+    severity,
+    since: dateIn(start),
+    ...(kind === 'drug' && end.length === today.length && { until: end }),
+    isOver: isOver || (end !== '' && end < today.slice(0, end.length)),
+    note: name === '' && !isName ? text : rest.map(fieldText).join(', '),
+    isNone: false,
+  };
+}
+
+/** A date as far as it is certain, or ''. `05/10/1980` gives only its year, because either number can be the month. */
+function dateIn(written: string): string {
+  if (!isOneDate(written)) return '';
+  const numbers: string[] = written.replace(/\d\d?:[\d:+-]+/, '').match(/\d+/g) ?? [];
+  const year = numbers.find((one) => /^(?:19|20)\d\d/.test(one));
+  if (year === undefined) return '';
+  const others = numbers.filter((one) => one !== year).map(Number);
+  const month = MONTHS.findIndex((one) => written.toLowerCase().includes(one)) + 1;
+  const isCertain = new Set(others.filter((one) => one <= 12)).size === 1;
+  const parts =
+    month > 0
+      ? [month, ...others]
+      : numbers[0] === year
+        ? others
+        : isCertain
+          ? others.toSorted((a, b) => a - b)
+          : [];
+  return parseHl7Date(year + parts.map((one) => String(one).padStart(2, '0')).join('')) ?? '';
+}

@@ -1,0 +1,183 @@
+import { describe, expect, it } from 'vitest';
+import {
+  attachedLetter,
+  buildKeyInformation,
+  buildPatientBanner,
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  extractResource,
+  lettersWithResults,
+  planExtracts,
+  quotedEntries,
+  quotedList,
+  renderPhraseInline,
+  rowText,
+  type Resource,
+} from '#client/clinical';
+import { extractCdaNarrative } from '../../../../client/clinical/cda/narrative.ts';
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const table = (...rows: string[]): string =>
+  `<table>${rows.map((row) => `<tr><td>${row.replaceAll('|', '</td><td>')}</td></tr>`).join('')}</table>`;
+const cda = (text: string, title: string): string =>
+  `<ClinicalDocument><component><structuredBody><component><section><title>${title}</title><text>${text}</text></section></component></structuredBody></component></ClinicalDocument>`;
+const letter = (text: string, title = 'Allergies', year = 2019): Resource => ({
+  resourceType: 'DocumentReference',
+  status: 'current',
+  type: { text: 'Letter' },
+  context: { period: { start: String(year) } },
+  content: [{ attachment: { contentType: 'application/xml', data: base64(cda(text, title)) } }],
+});
+const contextOf = (...resources: Resource[]) => createRecordContext(resources, { nowMs: Date.UTC(2024, 0) });
+const red = (...resources: Resource[]): string =>
+  buildPatientBanner(contextOf(...resources))
+    .allergies.map((one) => renderPhraseInline(one, ENGLISH_DISPLAY_MESSAGES))
+    .join('; ');
+const linesOf = (html: string) =>
+  attachedLetter({ contentType: 'text/html', data: base64(html) })?.rows.map((row) => rowText(row));
+
+describe('the reader of markup', () => {
+  it.each([
+    ['<del>No</del> known metastases', ['[struck out: No] known metastases']],
+    [
+      '<style>.c1{text-decoration:line-through}</style><b class="a c1">No</b> pain',
+      ['[struck out: No] pain'],
+    ],
+    [
+      '<s><p>one <b>two</b></p><p>three</p></s>four',
+      ['[struck out: one two]', '[struck out: three]', 'four'],
+    ],
+    [
+      '<table><tr style="text-decoration: line-through"><td>Latex<td>Rash<tr><td>Egg<td>Itch',
+      ['[struck out: Latex] | [struck out: Rash]', 'Egg | Itch'],
+    ],
+    ['If K < 3.0 stop, if > 5.5 call', ['If K < 3.0 stop, if > 5.5 call']],
+    ['<p>halve if <target, double if >15</p>', ['halve if <target, double if >15']],
+    ['<p>age <five penicillin</p><p>Latex</p>', ['age <five penicillin', 'Latex']],
+    ['x10<sup>9</sup>, 50 &micro;g<![CDATA[ <b]]>', ['x10^9, 50 µg <b']],
+    [
+      '<table><tr><td rowspan=2>A<td colspan=2>1<td>2<tr><td><td>3<td>4</table>',
+      ['A | 1 | … | 2', '″ | – | 3 | 4'],
+    ],
+    ['<table><td>Latex</td><td>Rash</td></table><td>2</td><td>5 mg</td>', ['Latex | Rash', '2', '5 mg']],
+    [
+      `<table><tr><td></td><td><h1>Plan</h1>${table('A|1', 'B|2')}</td></tr></table>`,
+      ['Plan', 'A | 1', 'B | 2'],
+    ],
+    ['<table><tr><td><font>A<td><p>1<tr><td><s>B<td>2</table>', ['A | 1', '[struck out: B] | 2']],
+    ['<pre>Na   K\n     4.1</pre>', ['Na   K', '     4.1']],
+    ['<input type=checkbox>Latex<input type=checkbox checked>Egg', ['☐ Latex ☑ Egg']],
+    [
+      '<title/><script>a<b</script><!-- <p>x --><p>Seen</p><img src=x>',
+      ['Seen', '(picture, see the original)'],
+    ],
+  ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
+
+  it('keeps all of a long letter whose tags are never closed', () => {
+    expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
+  });
+
+  it('separates a caption from its dose, except in the text on which record ids depend', () => {
+    const document = cda('<list><item><caption>week 2</caption>5 mg</item></list>', 'Plan');
+    expect(extractCdaNarrative(document).text).toBe('Plan\n\nweek 2: 5 mg');
+    expect(extractCdaNarrative(document, true).text).toBe('Plan\n\nweek 25 mg');
+  });
+});
+
+describe('the banner', () => {
+  it.each([
+    [['Substance|Reaction|Status', 'Latex|Rash|Active', 'Egg||Completed'], 'Latex (Rash); Egg (Completed)'],
+    [['Code|Onset|Allergen|End date', '733|05/01/1980|Ampicillin|2001'], 'Ampicillin (End date: 2001)'],
+    [
+      ['Name|Effective dates|Code', 'Egg|1980 - 1990|also nuts'],
+      'Egg (Effective dates: 1980 - 1990, Code: also nuts)',
+    ],
+    [['Name|Details', 'Codeine|Reaction: Nausea<br/>Status: Active'], 'Codeine (Nausea)'],
+    [['Codeine|Onset: 1980|Reaction: Hives'], 'Codeine (Hives)'],
+    [['Substance|Status', 'Drug allergy|Resolved', 'Egg|Active'], 'Drug allergy (Resolved); Egg'],
+    [['Substance|Reaction', 'No known allergies|Anaphylaxis'], 'No known allergies (Anaphylaxis)'],
+    [['Substance|Reaction', 'No known allergies|'], ''],
+  ])('names the allergens of %j, also from an extract', (rows, shown) => {
+    const one = letter(table(...rows));
+    expect(red(one)).toBe(shown);
+    expect(
+      red(...planExtracts(contextOf(one), () => false).map((extract) => extractResource(extract, []))),
+    ).toBe(shown);
+  });
+
+  it.each([
+    ['Allergies', table('Ampicillin|Hives', 'Egg|Rash'), 'Ampicillin, Hives; Egg, Rash'],
+    [
+      'Allergies',
+      table('Tolerated drug|Status', 'Cefalexin|Active'),
+      'Tolerated drug, Status; Cefalexin, Active',
+    ],
+    ['Outgrown allergies', table('Substance|Reaction', 'Egg|Rash'), 'Egg (Rash)'],
+    ['Allergies', `Her mother’s${table('Substance|Reaction', 'Egg|Rash')}`, 'Her mother’s; Egg (Rash)'],
+    [
+      'Allergies',
+      table('Substance|Reaction', 'Egg|Rash', 'Inactive|', 'Nut|Itch'),
+      'Egg (Rash); Inactive; Nut (Itch)',
+    ],
+    [
+      'Allergies',
+      table('Substance|Reaction', 'Egg|Rash', 'Refuted|Reaction', 'Nut|Itch'),
+      'Egg (Rash); Refuted, Reaction; Nut, Itch',
+    ],
+  ])('keeps the whole quote of %s: %s', (title, text, shown) => {
+    expect(red(letter(text, title))).toBe(`Letter, 2019, ${title}: “${shown}”`);
+  });
+
+  it('merges equal rows, and never lets the newest letter win', () => {
+    const of = (year: number, status: string) =>
+      letter(
+        table('Substance|Status|Updated', `Egg|Active|${year}`, `Latex|${status}|${year}`),
+        'Allergies',
+        year,
+      );
+    expect(red(of(2019, 'Active'), of(2020, 'Active'), of(2021, 'Inactive'))).toBe(
+      'Egg; Latex (Inactive); Latex',
+    );
+  });
+});
+
+describe('the entry that a quoted row proposes', () => {
+  it.each([
+    [
+      'allergy',
+      table('Substance|Reaction|Severity|Onset', 'Egg|Rash|Mild|10-May-1980'),
+      { name: 'Egg', detail: 'Rash', severity: 'mild', since: '1980-05-10', isOver: false },
+    ],
+    ['allergy', table('Substance|Status|Onset', 'Egg|Inactive|05/10/1980'), { since: '1980', isOver: true }],
+    [
+      'allergy',
+      table('Substance|Reaction|Entered by', 'Egg|Rash, resolved|Dr Imhof'),
+      { isOver: false, note: '' },
+    ],
+    ['allergy', table('Ei|Resolved'), { name: '', note: 'Ei, Resolved', isOver: true }],
+    ['allergy', table('Substance|Status', 'Egg|Refuted'), undefined],
+    ['allergy', '<content styleCode="xStrike">Egg</content>', undefined],
+    [
+      'drug',
+      table('Medication|Dose|Start|End', 'Iron|200 mg|06/22/2015|20150630'),
+      { detail: '200 mg', since: '2015-06-22', until: '2015-06-30', isOver: true },
+    ],
+    ['drug', table('Medication|Directions', 'Iron|daily until completed'), { isOver: false }],
+    ['drug', `Discontinued${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: true }],
+    ['drug', table('Medication|Status', 'Iron|On hold'), undefined],
+    ['condition', table('Problem|Dates', 'Gout|Mar 2001 - 2003'), { since: '2001-03', isOver: true }],
+  ] as const)('%s: %s', (kind, text, expected) => {
+    const entry = buildKeyInformation(contextOf(letter(text)))
+      .flatMap(({ quotes }) => quotes.flatMap((quote) => quotedList(quote) ?? []))
+      .flatMap((list) => quotedEntries(list, kind, '2024-01-01'))
+      .at(-1);
+    expect({ entry }).toMatchObject({ entry: expected });
+  });
+});
+
+it('points only to the letters that have results', () => {
+  const letters = [table('Ferritin|6'), table('Test|Result', 'No information|')].map((text) =>
+    letter(text, 'Results'),
+  );
+  expect(lettersWithResults(contextOf(...letters)).map(({ resource }) => resource)).toEqual([letters[0]]);
+});
