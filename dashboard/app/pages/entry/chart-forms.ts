@@ -11,6 +11,8 @@ export interface ChartFormProps {
   chart: ChartLocation;
   /** The hex id of the record that the form acts on; empty for a new entry. */
   record: string;
+  /** The id of the quoted row that a new entry starts from. */
+  row?: string | undefined;
   /** Replaces the form with its confirmation, and refreshes the chart. */
   onSaved: (confirmation: ComponentChildren) => void;
 }

@@ -20,6 +20,7 @@ import { localNow } from '../common/parse-input.ts';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { standsBeside } from './change-forms.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
+import { FromLetter } from './from-letter.tsx';
 import { SavedNotice } from './saved-notice.tsx';
 
 type Entry = OutputOf<'entry.readEntry'>;
@@ -38,7 +39,15 @@ const EMPTY = {
 } as const;
 
 const formOf = (kind: Entry['kind']) => (props: ChartFormProps) =>
-  props.record === '' ? <EntryForm {...props} initial={{ ...EMPTY, kind }} /> : <Correction {...props} />;
+  props.row ? (
+    <FromLetter {...props} kind={kind}>
+      {(entry) => <EntryForm {...props} record="" initial={entry} />}
+    </FromLetter>
+  ) : props.record === '' ? (
+    <EntryForm {...props} initial={{ ...EMPTY, kind }} />
+  ) : (
+    <Correction {...props} />
+  );
 
 export const AllergyForm = formOf('allergy');
 export const ConditionForm = formOf('condition');
@@ -89,7 +98,7 @@ function problemsOf({ kind, name, since, until = '', isOver, isNone }: Entry): F
 }
 
 function EntryForm({ initial, ...props }: ChartFormProps & { initial: Entry }) {
-  const name = `entry:${props.chart.chartRef.patient}:${props.record}:${initial.isNone ? 'none' : initial.kind}`;
+  const name = `entry:${props.chart.chartRef.patient}:${props.row || props.record}:${initial.isNone ? 'none' : initial.kind}`;
   const form = useDraft(name, { until: '', ...initial, confirmedWarning: '' });
   const Body = initial.kind === 'drug' ? CheckedFormBody : FormBody;
   return <Body {...props} form={form} />;

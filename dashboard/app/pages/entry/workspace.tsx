@@ -24,15 +24,17 @@ export interface OpenForm {
   key: string;
   form: ChartForm;
   record: string;
+  row: string;
   close: () => void;
 }
 
-/** Reads `?form=` and `&record=`. Call it in a component that stays mounted while forms open and close. */
+/** Reads `?form=`, `&record=` and `&row=`. Call it in a component that stays mounted while forms open and close. */
 export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
   const query = new URLSearchParams(currentQuery.value);
   const kind = query.get('form') ?? '';
   const record = query.get('record') ?? '';
-  const key = isChartFormKind(kind) ? `${kind} ${record}` : '';
+  const row = query.get('row') ?? '';
+  const key = isChartFormKind(kind) ? `${kind} ${record}${row}` : '';
   const visit = useRef({ key, isFromChart: false, opener: null as Element | null });
   const before = visit.current;
   if (before.key !== key) {
@@ -46,7 +48,7 @@ export function useOpenForm(chart: ChartLocation): OpenForm | undefined {
   // Closing pops the history entry that opened the form, so that Back then leaves the chart.
   const close = (): void =>
     visit.current.isFromChart ? history.back() : navigate(chartPath(chart), 'replace');
-  return { key, form: CHART_FORMS[kind], record, close };
+  return { key, form: CHART_FORMS[kind], record, row, close };
 }
 
 /** The same breakpoint as in `workspace.css`. */
@@ -116,7 +118,7 @@ export function Workspace(props: {
   );
 }
 
-function Content({ chart, open: { form, record, close } }: { chart: ChartLocation; open: OpenForm }) {
+function Content({ chart, open: { form, record, row, close } }: { chart: ChartLocation; open: OpenForm }) {
   const { Form, hasFailed, retry } = useFormComponent(form);
   const [saved, setSaved] = useState<{ confirmation: ComponentChildren }>();
   const onSaved = (confirmation: ComponentChildren): void => setSaved({ confirmation });
@@ -130,7 +132,7 @@ function Content({ chart, open: { form, record, close } }: { chart: ChartLocatio
         {saved.confirmation}
         <div class="actions">
           <Button onClick={close}>{t('entry.finish')}</Button>
-          {form.isRepeatable && record === '' ? (
+          {form.isRepeatable && record + row === '' ? (
             <Button kind="secondary" icon="add" onClick={addAnother}>
               {t('entry.another')}
             </Button>
@@ -138,7 +140,7 @@ function Content({ chart, open: { form, record, close } }: { chart: ChartLocatio
         </div>
       </FocusOnMount>
     );
-  if (Form !== undefined) return <Form chart={chart} record={record} onSaved={onSaved} />;
+  if (Form !== undefined) return <Form chart={chart} record={record} row={row} onSaved={onSaved} />;
   if (!hasFailed) return <Loading />;
   return <NotLoaded onRetry={retry} />;
 }

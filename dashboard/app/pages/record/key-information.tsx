@@ -1,6 +1,6 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
-import { attributionPhrase, withoutFirstPhrase } from '#client/clinical';
+import { attributionPhrase, authorNamePhrase, withoutFirstPhrase } from '#client/clinical';
 import { ChangeLinks, ConfirmMedication, CorrectionAnswers, type ActionScope } from './entry-actions.tsx';
 import { useCall } from '../../state/use-call.ts';
 import {
@@ -26,6 +26,7 @@ import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
 import { MedicineDose, MedicineName } from './medicine-line.tsx';
+import { Quote } from './quote.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
@@ -259,24 +260,35 @@ function lineKey(lines: KeyInformationSectionView['lines'], at: number): string 
 /** One entry, with its author and the actions available to the reader. */
 function Line(props: LineContext & { line: KeyInformationSectionView['lines'][number]; section: string }) {
   const { line, base, scope, names, withheld = [], section } = props;
-  const { kind, text, head, record, isItem, entryKind, isCorrection, merged = [record] } = line;
+  const { kind, text, head, record, isItem, entryKind, isCorrection, table, merged = [record] } = line;
+  const href = record === '' || base === undefined ? undefined : `${base}/records/${record}`;
   const isTaken = section === 'drugs' && !isCorrection;
   const keptOut = merged.filter((id) => withheld.includes(id)).length;
   const authors = line.authors?.map((one) => ({ ...one, name: names?.[one.writer] ?? '' })) ?? [];
   return (
     <>
-      {record === '' || base === undefined ? (
+      {table ? (
+        <Quote
+          quote={table}
+          href={href}
+          scope={table.records.some((id) => withheld.includes(id)) ? undefined : scope}
+        />
+      ) : href === undefined ? (
         <span class={isItem ? undefined : 'sentence'}>
           <LineText {...line} isTaken={isTaken} />
         </span>
       ) : (
-        <a href={`${base}/records/${record}`}>
+        <a href={href}>
           <LineText {...line} isTaken={isTaken} />
         </a>
       )}
       {authors.length === 0 ? null : (
         <div class="held-meta">
-          <span class="sentence">{formatPhrase(attributionPhrase({ kind, authors }))}</span>
+          <span class="sentence">
+            {table && authors[0]
+              ? t('record.quote.added', { who: formatPhrase(authorNamePhrase(authors[0])) })
+              : formatPhrase(attributionPhrase({ kind, authors }))}
+          </span>
           {keptOut === 0 ? null : (
             <Tag>{t(keptOut < merged.length ? 'sharing.withheld.partly' : 'sharing.withheld')}</Tag>
           )}

@@ -23,7 +23,7 @@ export function LastNote({
     <Panel title={t('record.note.last')} icon="note" actions={open}>
       <CallResult state={state}>
         {({ read, attachments, writerName, anchoredMs }) => {
-          const text = new TextDecoder().decode(attachments[0]?.bytes);
+          const text = attachments[0]?.text ?? '';
           return (
             <div>
               <p class="line-facts">

@@ -30,6 +30,7 @@ import { LabResults } from './measurements/lab-results.tsx';
 import { LatestCoverage } from './measurements/latest-coverage.tsx';
 import { LatestResults } from './measurements/latest-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
+import { ResultLetters } from './measurements/result-letters.tsx';
 import { RecordBanner } from './record-banner.tsx';
 import { RECORDS_PER_PAGE } from './record-rows.tsx';
 import type { ChartLocation } from './chart-location.ts';
@@ -73,10 +74,11 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   const state = useCall('record.getKeyInformation', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const calls = useOverviewCalls(chart, state, !isSummary);
   const isLong = useIsReadingLongLog(state);
+  const letters = state.kind === 'ready' ? state.value.resultLetters : undefined;
   const kind = (id: string) =>
     isSummary || categories?.includes(id) === false
       ? []
-      : [{ id, label: categoryName(id), content: () => <Category {...{ chart, id, ...calls }} /> }];
+      : [{ id, label: categoryName(id), content: () => <Category {...{ chart, id, letters, ...calls }} /> }];
   const timeline = (view: KeyInformationView) => () => <Timeline {...props} view={view} />;
   const banner = state.kind === 'ready' ? bannerOf(state.value, props.loadingBanner) : props.loadingBanner;
   const link = tabLink(new URLSearchParams(currentQuery.value));
@@ -174,10 +176,17 @@ const mayCheck = ({ reader }: ChartLocation, { banner }: KeyInformationView): bo
   banner.gap === null && reader !== 'colleague';
 
 /** A category's tab. The laboratory's begins with the same latest results as the overview. */
-function Category({ chart, id, latest }: { chart: ChartLocation; id: string; latest: Latest }) {
+function Category(props: {
+  chart: ChartLocation;
+  id: string;
+  latest: Latest;
+  letters: KeyInformationView['resultLetters'];
+}) {
+  const { chart, id, latest, letters } = props;
   return (
     <div class="stack">
       {id === 'laboratory' ? <LatestResults latest={latest} base={chart.base} /> : null}
+      {id === 'laboratory' ? <ResultLetters letters={letters} base={chart.base} /> : null}
       <FilteredRecords chart={chart} category={id} />
     </div>
   );
@@ -250,6 +259,7 @@ function Overview({ chart, keyInformation, latest, appointments, onCheck }: Over
                 {isShared && !view.periods?.results.shared?.length && results.length === 0 ? null : (
                   <LabResults view={view} base={base} />
                 )}
+                <ResultLetters letters={keyInformation.resultLetters} base={base} />
                 <LatestCoverage latest={latest} view={view} />
                 {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
                 {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}

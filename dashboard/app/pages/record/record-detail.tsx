@@ -48,6 +48,8 @@ import { chartLocation, type ChartLocation } from './chart-location.ts';
 import { backToResults } from './last-search.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { StoredFileDownload } from './stored-file.tsx';
+import { fileName } from './file-name.ts';
+import { LetterText } from './letter.tsx';
 import { TextLines } from './text-lines.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
@@ -109,6 +111,12 @@ function Opened({
         </Notice>
       )}
       {read === null ? null : <CorrectionNotice read={read} base={base} />}
+      <Letterhead record={record} />
+      {record.letter && (
+        <Panel>
+          <LetterText rows={record.letter.rows} />
+        </Panel>
+      )}
       {record.attachments.map((attachment, i) => (
         <Attachment key={`${record.id} ${i}`} attachment={attachment} pageTitle={titleOf(record)} />
       ))}
@@ -140,6 +148,29 @@ function Opened({
       </div>
       <Technical record={record} />
     </>
+  );
+}
+
+/** A letter's own author, date and patient, which need not be those of its import. */
+function Letterhead({ record: { read, letter, attachments } }: { record: RecordView }) {
+  const shown = letter ?? attachments.find((one) => one.letter)?.letter;
+  if (shown === undefined || read === null) return null;
+  const facts = [
+    [t('record.by'), shown.author || formatPhrase(read.by)],
+    [t('record.when'), formatPhrase(read.time)],
+    [t('record.letter.about'), shown.people?.join('; ')],
+  ];
+  return (
+    <p class="letterhead">
+      {facts.map(([label, value]) =>
+        value ? (
+          <span key={label}>
+            <span class="soft">{label}: </span>
+            <Literal>{value}</Literal>{' '}
+          </span>
+        ) : null,
+      )}
+    </p>
   );
 }
 
@@ -315,39 +346,36 @@ function Technical({ record }: { record: RecordView }) {
   // The size of the document, not of the resource that refers to it.
   const size = file?.bytes ?? (attachments.reduce((sum, one) => sum + one.bytes.length, 0) || bytes);
   return (
-    <>
-      {json === null && attachments.length === 0 ? <p>{t('record.unshown')}</p> : null}
-      <details class="panel">
-        <summary>{t('record.technical')}</summary>
-        <SummaryList
-          rows={[
-            {
-              label: t('record.month'),
-              value: period === 'all' ? t('clinical.period.all') : <Literal>{period}</Literal>,
-            },
-            { label: t('record.kind'), value: <Literal>{read?.type ?? mediaType}</Literal> },
-            {
-              label: t('record.size'),
-              value: t('record.bytes', { count: numberText(size) }),
-            },
-          ]}
-        />
-        {json === null ? null : (
-          <>
-            <p class="soft small">{t('record.source.note')}</p>
-            <pre class="source" dir="ltr" tabIndex={0} translate={false}>
-              {json}
-            </pre>
-          </>
-        )}
-      </details>
-    </>
+    <details class="panel">
+      <summary>{t('record.technical')}</summary>
+      <SummaryList
+        rows={[
+          {
+            label: t('record.month'),
+            value: period === 'all' ? t('clinical.period.all') : <Literal>{period}</Literal>,
+          },
+          { label: t('record.kind'), value: <Literal>{read?.type ?? mediaType}</Literal> },
+          {
+            label: t('record.size'),
+            value: t('record.bytes', { count: numberText(size) }),
+          },
+        ]}
+      />
+      {json === null ? null : (
+        <>
+          <p class="soft small">{t('record.source.note')}</p>
+          <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+            {json}
+          </pre>
+        </>
+      )}
+    </details>
   );
 }
 
 /**
- * Shows an attachment from memory (`blob:`), with a type from our allowlist: an image, text, or a PDF in an
- * unprivileged frame.
+ * Shows an attachment from memory (`blob:`), with a type from our allowlist: an image, or a PDF in an
+ * unprivileged frame. Letters and texts are shown as text, and any other file is only offered for download.
  */
 function Attachment({
   attachment,
@@ -356,7 +384,7 @@ function Attachment({
   attachment: RecordView['attachments'][number];
   pageTitle: string;
 }) {
-  const { mediaType, title, bytes } = attachment;
+  const { mediaType, sentType, title, bytes, text, letter } = attachment;
   const [url, setUrl] = useState<string>();
   // A record never changes. A new address after each reload would take the reader back to a PDF's first page.
   useEffect(() => {
@@ -365,22 +393,21 @@ function Attachment({
     return () => URL.revokeObjectURL(made);
   }, [bytes.length, mediaType]);
   const name = title === '' ? t('record.file') : title;
-  const suffix = mediaType.split('/')[1] ?? 'bin';
   return (
     <Panel {...(name !== pageTitle && { title: name })}>
-      {url === undefined ? null : mediaType.startsWith('image/') ? (
+      {letter ? (
+        <LetterText rows={letter.rows} />
+      ) : text !== undefined ? (
+        <TextLines text={text} />
+      ) : url === undefined ? null : mediaType.startsWith('image/') ? (
         <img class="document-picture" src={url} alt={name} />
-      ) : mediaType === 'text/plain' ? (
-        <TextLines text={new TextDecoder().decode(bytes)} />
-      ) : (
+      ) : mediaType === 'application/pdf' ? (
         <Pdf url={url} name={name} />
+      ) : (
+        <p class="soft">{t('record.unshown')}</p>
       )}
       <div class="actions">
-        <DownloadButton
-          file={() =>
-            Promise.resolve({ name: `${name}.${suffix === 'plain' ? 'txt' : suffix}`, mediaType, bytes })
-          }
-        >
+        <DownloadButton file={() => Promise.resolve({ name: fileName(name, sentType), mediaType, bytes })}>
           {t('record.save')}
         </DownloadButton>
       </div>

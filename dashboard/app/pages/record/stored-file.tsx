@@ -5,6 +5,7 @@ import type { FileView } from '../../worker/record/stored-file.ts';
 import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import { fileName, plainName } from './file-name.ts';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
@@ -59,23 +60,6 @@ async function pick(suggestedName: string): Promise<FileSystemFileHandle | undef
   return await showSaveFilePicker?.call(globalThis, { suggestedName });
 }
 
-const SUFFIXES: Readonly<Record<string, string>> = {
-  'application/dicom': 'dcm',
-  'application/pdf': 'pdf',
-  'application/zip': 'zip',
-  'image/jpeg': 'jpg',
-  'image/png': 'png',
-  'text/plain': 'txt',
-  'video/mp4': 'mp4',
-};
-
-/** Turns the title into a safe file name, so that its author cannot control where the file is saved. */
-function nameOf({ title, mediaType }: FileView): string {
-  const plain = title
-    .replaceAll(/[^\p{L}\p{N} ._-]/gu, '_')
-    .replace(/^[. ]+/u, '')
-    .slice(0, 100);
-  const suffix = SUFFIXES[mediaType] ?? 'bin';
-  if (plain === '') return `document.${suffix}`;
-  return /\.[a-z0-9]{1,8}$/i.test(plain) ? plain : `${plain}.${suffix}`;
-}
+/** An uploaded file keeps its own suffix. */
+const nameOf = ({ title, mediaType }: FileView): string =>
+  /\.[a-z0-9]{1,8}$/i.test(plainName(title)) ? plainName(title) : fileName(title, mediaType);

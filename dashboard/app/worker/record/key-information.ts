@@ -18,6 +18,7 @@ import {
   buildKeyInformation,
   buildPatientBanner,
   correctedMedicineLine,
+  lettersWithResults,
   linkPhrase,
   LIST_OF_SECTION,
   objectsOf,
@@ -36,6 +37,7 @@ import {
 import { entryRights, type EntryRights } from './authorship.ts';
 import { openEntryKind, type EntryKind } from './resource-view.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
+import { quoteViews, type QuoteView } from './quote-view.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 
 /**
@@ -78,6 +80,8 @@ export interface KeyInformationSectionView {
     head?: Phrase | undefined;
     /** Shown after `head`, instead of `text`. */
     medicine?: MedicineLine;
+    /** A quote's rows, shown instead of `text`. */
+    table?: QuoteView;
     record: string;
     /** The hex ids of all entries on the line, if there are several. */
     merged?: string[];
@@ -117,6 +121,8 @@ export interface KeyInformationView {
   rights?: EntryRights;
   /** The number of old documents that a colleague opens on request. */
   unopened?: number | undefined;
+  /** The letters whose results are not among the latest results, newest first. */
+  resultLetters?: SourceLink[] | undefined;
   /** Hex id of the newest note that a doctor wrote. */
   lastNote?: string | undefined;
   /**
@@ -200,6 +206,7 @@ export async function loadKeyInformation(
       unopened,
       hasErasures: chart.client.records.hasErasures(chart.patient),
       rights: entryRights(chart),
+      resultLetters: linksTo(lettersWithResults(displayContext), records),
       lastNote: note && toHex(note.hit.recordId),
       checkpoint: checkpoint && {
         author: toHex(checkpoint.author),
@@ -235,7 +242,14 @@ export function linksToOpen(
   context: RecordContext,
   records: readonly OpenedRecord[],
 ): SourceLink[] | undefined {
-  const links = (group ? sourcesToOpen(group, context) : []).flatMap((entry) => {
+  return linksTo(group ? sourcesToOpen(group, context) : [], records);
+}
+
+function linksTo(
+  entries: ReturnType<typeof sourcesToOpen>,
+  records: readonly OpenedRecord[],
+): SourceLink[] | undefined {
+  const links = entries.flatMap((entry) => {
     const source = records.find((one) => parseRecordResource(one) === entry.resource);
     return source ? { record: toHex(source.hit.recordId), title: linkPhrase(entry) } : [];
   });
@@ -315,7 +329,9 @@ export function buildKeyInformationView(
       ...(allergyLinks && { toOpen: allergyLinks }),
     },
     sections: keyInformation.map((group) => {
+      const tables = quoteViews(group, displayContext, ids);
       const lines = sectionLines(group).map(({ resource, ...line }) => {
+        const table = line.kind === 'quote' && tables.shift();
         const item = group.items.find((one) => one.resource === resource);
         const entryKind = item && openEntryKind(item.resource, item.display, displayContext);
         const correction = group.items
@@ -324,6 +340,7 @@ export function buildKeyInformationView(
         const medicine = correction ? correctedMedicineLine(correction) : item?.medicine;
         return {
           ...line,
+          ...(table && { table }),
           ...(medicine && { medicine }),
           ...(entryKind && group.section !== 'drugs-ended' && { entryKind }),
           ...(item &&

@@ -14,6 +14,10 @@ import {
   attachedText,
   attachmentsIn,
   clinicalMonthOf,
+  compositionLetter,
+  objectsOf,
+  type Letter,
+  type Resource,
   isGloballyUnique,
   isHl7Original,
   PERIOD_ALL,
@@ -37,16 +41,17 @@ import { entryRights, writerFacts, type EntryRights } from './authorship.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
-import { parseRecordJson, recordFacts, type RecordFacts } from './resource-view.ts';
+import {
+  isImportedCda,
+  parseRecordJson,
+  recordFacts,
+  resourceDisplayView,
+  type RecordFacts,
+} from './resource-view.ts';
 import { openReportParts, openUnreadColumns } from './report-parts.ts';
 import { proofAtHeight, withUnavailable, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
-import {
-  decodeAttachment,
-  isDisplayableType,
-  resourceSourceText,
-  type AttachmentView,
-} from './safe-content.ts';
+import { decodeAttachment, fileView, resourceSourceText, type AttachmentView } from './safe-content.ts';
 import { institutionDisplayName, lookUpPerson } from '../directory.ts';
 import { withholdingView, type WithholdingView } from './withheld.ts';
 import type { ChartAccess } from './chart-access.ts';
@@ -67,7 +72,8 @@ export interface RecordView extends RecordFacts {
   json: string | null;
   /** Its content if it is a patient summary; otherwise null. */
   summary: SummaryView | null;
-  /** The record's attachments that can be displayed. */
+  /** The text of a FHIR document. */
+  letter?: Letter;
   attachments: AttachmentView[];
   /** A file too large to be shown, which can be saved. */
   file: FileView | null;
@@ -126,8 +132,17 @@ export async function recordView(
   // The ledger shows that the entry was corrected, even if the correction cannot be opened.
   const correction = toHex(hit.upheld?.recordId ?? new Uint8Array());
   if (facts.read && tolerant.unavailable?.has(correction)) facts.read.correction = correction;
+  const parsed = parseRecordResource(opened);
+  const letter = parsed?.resourceType === 'Composition' ? compositionLetter(parsed) : undefined;
+  // The page shows these texts whole, so their excerpt would only repeat them.
+  if (facts.read && parsed && (letter || attachments.some((one) => one.letter ?? one.text)))
+    facts.read.value =
+      letter || isImportedCda(parsed)
+        ? ''
+        : resourceDisplayView(withoutInlineFiles(parsed), displayContext).value;
   return {
     ...facts,
+    ...(letter && { letter }),
     banner,
     withholding,
     isOwn,
@@ -172,18 +187,33 @@ async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): P
 async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<AttachmentView[]> {
   const { mediaType, resource } = opened;
   const json = parseRecordResource(opened);
-  if (json === undefined)
-    return isDisplayableType(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
-  if (json.resourceType === 'Binary') return binaryOf(json, '');
+  if (json === undefined) return [fileView(mediaType, resource, '')];
+  if (json.resourceType === 'Binary') return decodeAttachment(json, '');
   if (isHl7Original(json)) return originalView(json);
-  return (await Promise.all(attachmentsIn(json).map((file) => attached(chart, opened, file)))).flat();
+  const others = [
+    json['sourceAttachment'],
+    json['valueAttachment'],
+    ...objectsOf(json['payload']).map((one) => one['contentAttachment']),
+  ];
+  const files = await Promise.all(
+    [...attachmentsIn(json), ...others.flatMap(objectsOf)].map((file) => attached(chart, opened, file)),
+  );
+  // An import's stored text is only the fallback for its original.
+  const original = isImportedCda(json) && files.find((views) => views.some(({ letter }) => letter));
+  return original || files.flat();
 }
+
+const withoutInlineFiles = (resource: Resource): Resource => ({
+  ...resource,
+  content: objectsOf(resource['content']).filter((one) => at(one, 'attachment', 'data') === undefined),
+  presentedForm: objectsOf(resource['presentedForm']).filter(({ data }) => data === undefined),
+});
 
 /** An HL7 message as text, with a line for each segment. */
 function originalView(original: JsonObject): AttachmentView[] {
   const text = attachedText('text/plain', at(original, 'content', 'attachment', 'data'));
   const lines = text.replaceAll(/\r\n?/g, '\n').replaceAll(/([A-Za-z\d+/]{80})[A-Za-z\d+/]{120,}/g, '$1…');
-  return text === '' ? [] : [{ mediaType: 'text/plain', title: '', bytes: new TextEncoder().encode(lines) }];
+  return text === '' ? [] : [fileView('text/plain', new TextEncoder().encode(lines), '')];
 }
 
 /**
@@ -196,9 +226,7 @@ async function attached(
   file: JsonObject,
 ): Promise<AttachmentView[]> {
   const title = textOf(file['title'])?.trim() ?? '';
-  const inline = textOf(file['data']);
-  if (inline !== undefined)
-    return [decodeAttachment(textOf(file['contentType']), inline, title) ?? []].flat();
+  if (textOf(file['data']) !== undefined) return decodeAttachment(file, title);
   const url = textOf(file['url']);
   if (url === undefined || url.startsWith('urn:phr-mesh:')) return [];
   const { category, period } = opened.hit.compartment;
@@ -211,7 +239,7 @@ async function attached(
   const among = (records: readonly OpenedRecord[]): AttachmentView[] =>
     buildDisplayContext(records, undefined)
       .candidatesFor(reference, from)
-      .flatMap((binary) => binaryOf(binary, title));
+      .flatMap((binary) => decodeAttachment(binary, title));
   // A note and its text are written together, so there is no need to read the older log or the month's other
   // files.
   if (chart.share === undefined && isGloballyUnique(reference)) {
@@ -239,9 +267,6 @@ async function attached(
 
 const isNextTo = (hit: Hit, document: Hit): boolean =>
   equalBytes(hit.writer, document.writer) && hit.sequence === document.sequence + 1 && !isReplaced(hit);
-
-const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
-  [decodeAttachment(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
 
 /** The encrypted form of a record, which is all that the nodes can see. */
 export async function encryptedView(chart: ChartAccess, input: { record: string }): Promise<EncryptedView> {

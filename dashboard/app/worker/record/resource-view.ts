@@ -9,7 +9,10 @@ import {
 import {
   at,
   authorshipOf,
+  cdasOf,
   changeOf,
+  rowText,
+  xmlOriginalsOf,
   displayResource,
   isOpenMedication,
   medicineVersionOf,
@@ -115,6 +118,13 @@ function listedDate(resource: Resource, { time }: ResourceDisplay): string {
   return changeOf(resource)?.date ?? time?.start ?? time?.end ?? (asserted && (edited ?? asserted)) ?? '';
 }
 
+/** Whether our importer made this resource from a CDA file, so that its inline attachments only repeat the original. */
+export const isImportedCda = (resource: Resource): boolean =>
+  xmlOriginalsOf(resource).some((url) => /^Binary\/b-[\da-f]+-xml$/.test(url));
+
+/** More rows than the excerpt of a letter has room for. */
+const EXCERPT_ROWS_MAX = 20;
+
 /** `isAmended` means that a newer version has replaced it. */
 export function resourceDisplayView(
   resource: Resource,
@@ -134,8 +144,16 @@ export function resourceDisplayView(
   // A patient's "entered in error" correction of a clinician's entry is itself a valid statement, so it must
   // not be struck out.
   const isStruck = isVoid && corrects === undefined;
+  const [cda] = cdasOf(resource, displayContext);
+  const isLetter = isImportedCda(resource);
+  const excerpt = cda?.rows
+    .filter(({ isHeading }) => !isHeading)
+    .slice(0, EXCERPT_ROWS_MAX)
+    .map((row) => rowText(row, ', ') + (row.style === 'title' ? ':' : ';'));
   return {
-    ...(author && { author: { kind: author.kind, writer: author.writer, isImported: author.isImported } }),
+    ...(author && {
+      author: { kind: author.kind, writer: author.writer, isImported: author.isImported || isLetter },
+    }),
     ...(entryKind && { entryKind }),
     ...(medicine && { medicine }),
     ...(mayBeOtherPatient(resource) && { mayBeOtherPatient: true }),
@@ -143,13 +161,13 @@ export function resourceDisplayView(
     ...(correction && { correction }),
     type: display.type,
     head: headPhrase(isStruck ? { ...display, labels: [] } : display),
-    value: valuePhrase({ ...display, flags: [], parts: [] }),
+    value: isLetter && excerpt ? excerpt.join(' ') : valuePhrase({ ...display, flags: [], parts: [] }),
     parts: isVoid ? [] : display.parts,
     flags: isVoid ? [] : display.flags,
     ...(!isVoid && display.unchecked && { unchecked: display.unchecked }),
     time: timePhrase(display.time),
     written: listedDate(resource, display),
-    by: performerOf(resource, displayContext),
+    by: performerOf(resource, displayContext) || (cda?.author ?? ''),
     struck: isStruck ? why : null,
     isOff: display.standing === 'not-done',
   };

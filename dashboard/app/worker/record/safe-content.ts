@@ -1,12 +1,18 @@
 /** Decides which attachments and which parts of a resource's source are safe to display. */
 
-import type { JsonObject } from '#client/clinical';
+import { attachedLetter, fileText, readCda, textOf, type JsonObject, type Letter } from '#client/clinical';
 
-/** An attachment of a record, with a type from our allowlist. */
 export interface AttachmentView {
+  /** A type from our allowlist, or else one that browsers only download. */
   mediaType: string;
+  /** The type that its sender named. It only chooses the name of the download. */
+  sentType: string;
   title: string;
+  /** The file as it was sent. */
   bytes: Uint8Array;
+  /** The content of a text file. */
+  text?: string;
+  letter?: Letter;
 }
 
 /** Types that can be displayed without running anything, so no HTML, SVG or XML. */
@@ -21,8 +27,6 @@ const SHOWN_TYPES = new Set([
 /** Longer base64 values are omitted as unreadable. */
 const DATA_SHOWN_MAX = 200;
 
-export const isDisplayableType = (mediaType: string): boolean => SHOWN_TYPES.has(mediaType);
-
 /** A resource as indented text, without its untrusted narratives and long base64 values. */
 export function resourceSourceText(resource: JsonObject): string {
   const replace = (member: string, value: unknown): unknown => {
@@ -33,33 +37,32 @@ export function resourceSourceText(resource: JsonObject): string {
   return JSON.stringify(resource, replace, 2);
 }
 
-/**
- * Decodes a base64 attachment, converting text to UTF-8. Null if its type is not allowed or it is not base64.
- */
-export function decodeAttachment(
-  contentType: string | undefined,
-  base64: string,
-  title: string,
-): AttachmentView | null {
-  const [type = '', ...parameters] = (contentType ?? '').split(';').map((part) => part.trim().toLowerCase());
-  if (!isDisplayableType(type)) return null;
-  try {
-    const bytes = Uint8Array.from(atob(base64), (char) => char.codePointAt(0) ?? 0);
-    const charset = parameters
-      .find((one) => one.startsWith('charset='))
-      ?.slice(8)
-      .replaceAll('"', '');
-    return { mediaType: type, title, bytes: type === 'text/plain' ? inUtf8(bytes, charset) : bytes };
-  } catch {
-    return null;
-  }
+export function fileView(contentType: string, bytes: Uint8Array, title: string): AttachmentView {
+  const sentType = contentType.replace(/;.*/s, '').trim().toLowerCase();
+  return {
+    mediaType: SHOWN_TYPES.has(sentType) ? sentType : 'application/octet-stream',
+    sentType,
+    title,
+    bytes,
+    ...(/^text\/(?:plain|markdown|csv)$/.test(sentType) && { text: fileText(contentType, bytes) }),
+  };
 }
 
-function inUtf8(bytes: Uint8Array, charset = 'utf-8'): Uint8Array {
+/** Decodes an attachment or a Binary, after the file that it wraps if it is a CDA document. Empty if it is not base64. */
+export function decodeAttachment(file: JsonObject, title: string): AttachmentView[] {
+  const letter = attachedLetter(file);
+  const wrapped = letter && readCda(file)?.file;
+  return [
+    ...(wrapped ? decodeFile(wrapped, title) : []),
+    ...decodeFile(file, title).map((view) => ({ ...view, ...(letter && { letter }) })),
+  ];
+}
+
+function decodeFile({ contentType, data }: JsonObject, title: string): AttachmentView[] {
   try {
-    return new TextEncoder().encode(new TextDecoder(charset).decode(bytes));
+    const bytes = Uint8Array.from(atob(textOf(data) ?? ''), (char) => char.codePointAt(0) ?? 0);
+    return bytes.length === 0 ? [] : [fileView(textOf(contentType) ?? '', bytes, title)];
   } catch {
-    // The character set is not supported, so return the bytes unchanged.
-    return bytes;
+    return [];
   }
 }

@@ -154,20 +154,24 @@ describe('the displayed content of a record', () => {
   });
 
   it.each(['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml', '', 'application/javascript'])(
-    'includes no file of type %j',
-    (type) => expect(decodeAttachment(type, btoa('x'), '')).toBeNull(),
+    'offers a file of type %j only as a download',
+    (contentType) =>
+      expect(decodeAttachment({ contentType, data: btoa('x') }, '')).toMatchObject([
+        { mediaType: 'application/octet-stream', bytes: Uint8Array.of(120) },
+      ]),
   );
 
-  it("includes a file of an allowed media type, and strips the media type's parameters", () => {
-    expect(decodeAttachment('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
-      mediaType: 'text/plain',
-      title: 'Note',
-      bytes: new TextEncoder().encode('hello'),
-    });
-    // A "µ" in Latin-1, as an old laboratory system would send it, and an unknown character set.
-    const micro = decodeAttachment('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
-    expect(new TextDecoder().decode(micro?.bytes)).toBe('62,5 \u00b5g');
-    expect(decodeAttachment('image/png', '%%%', '')).toBeNull();
-    expect(decodeAttachment(undefined, '', '')).toBeNull();
+  it.each(['Text/Plain; charset=utf-7', 'text/plain; charset=ISO-8859-1', 'text/plain'])(
+    'reads an old laboratory’s "µ" as %j',
+    (contentType) => {
+      expect(decodeAttachment({ contentType, data: btoa('62,5 \u00b5g') }, 'Note')).toMatchObject([
+        { mediaType: 'text/plain', title: 'Note', text: '62,5 \u00b5g' },
+      ]);
+    },
+  );
+
+  it('includes no file that is empty or is not base64', () => {
+    expect(decodeAttachment({ contentType: 'image/png', data: '%%%' }, '')).toEqual([]);
+    expect(decodeAttachment({}, '')).toEqual([]);
   });
 });

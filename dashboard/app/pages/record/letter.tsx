@@ -1,0 +1,73 @@
+/** A letter's titles, paragraphs and tables. Only text reaches the page. */
+import './letter.css';
+import type { ComponentChildren } from 'preact';
+import { CELL, type NarrativeRow } from '#client/clinical';
+import { TextLines } from './text-lines.tsx';
+
+export function LetterText({ rows }: { rows: readonly NarrativeRow[] }) {
+  const continues = (row: NarrativeRow, above: NarrativeRow): boolean =>
+    row.style === 'preformatted' ? above.style === row.style : continuesTable(row, above);
+  return (
+    <div class="letter" dir="auto" translate={false}>
+      {blocksOf(rows, continues).map((block, i) => {
+        const [{ cells, style, isHeading }] = block;
+        if (cells.length > 1) return <LetterTable key={i} rows={block} />;
+        if (style === 'preformatted')
+          return <TextLines key={i} text={block.flatMap((row) => row.cells).join('\n')} />;
+        return style === 'title' ? (
+          <h2 key={i}>{cells}</h2>
+        ) : (
+          <p key={i}>{isHeading ? <b>{cells}</b> : cells}</p>
+        );
+      })}
+    </div>
+  );
+}
+
+export const continuesTable = (row: NarrativeRow, above: NarrativeRow): boolean =>
+  row.cells.length > 1 && above.cells.length > 1 && !row.isFirst;
+
+/** Groups consecutive rows. */
+export function blocksOf<Row>(
+  rows: readonly Row[],
+  continues: (row: Row, above: Row) => boolean,
+): [Row, ...Row[]][] {
+  const blocks: [Row, ...Row[]][] = [];
+  for (const [i, row] of rows.entries()) {
+    const above = rows[i - 1];
+    if (above !== undefined && continues(row, above)) blocks.at(-1)?.push(row);
+    else blocks.push([row]);
+  }
+  return blocks;
+}
+
+/** A table keeps its columns on a narrow screen, and scrolls. `action` adds a last cell to each row. */
+export function LetterTable<Row extends NarrativeRow>({
+  rows,
+  action,
+}: {
+  rows: readonly Row[];
+  action?: (row: Row) => ComponentChildren;
+}) {
+  return (
+    <div class="letter-table" tabIndex={0} dir="auto" translate={false}>
+      <table>
+        <tbody>
+          {rows.map((row, i) => (
+            <tr key={i}>
+              {blocksOf(row.cells, (cell) => cell === CELL.left).map(([cell, ...spanned], at) => {
+                const Cell = row.isHeading ? 'th' : 'td';
+                return (
+                  <Cell key={at} colSpan={spanned.length + 1}>
+                    {cell}
+                  </Cell>
+                );
+              })}
+              {action && <td class="no-print">{action(row)}</td>}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

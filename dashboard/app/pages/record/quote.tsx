@@ -1,0 +1,73 @@
+/** The rows that a list quotes from a letter. */
+import { Link, Literal } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import type { QuotedRowView, QuoteView } from '../../worker/record/quote-view.ts';
+import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
+import { formPath } from './chart-location.ts';
+import type { ActionScope } from './entry-actions.tsx';
+import { blocksOf, continuesTable, LetterTable } from './letter.tsx';
+
+interface QuoteProps {
+  quote: QuoteView;
+  /** The letter's page. */
+  href: string | undefined;
+  /** Absent if no row may be added to the list. */
+  scope: ActionScope | undefined;
+}
+
+export function Quote({ quote: { source, rows, isRepeat }, href, scope }: QuoteProps) {
+  const add = ({ proposal, name, cells }: QuotedRowView) =>
+    proposal &&
+    scope?.canCorrect &&
+    mayUseForm(CHART_FORMS[proposal.entry.kind], scope.chart, scope.writable) ? (
+      <span class="held-actions no-print">
+        <Link
+          to={`${formPath(scope.chart.base, proposal.entry.kind)}&row=${proposal.id}`}
+          label={`${t('record.quote.add')}: ${name || cells.join(', ')}`}
+        >
+          {t('record.quote.add')}
+        </Link>
+      </span>
+    ) : null;
+  const content = blocksOf(
+    rows,
+    (row, above) => row.name + above.name === '' && continuesTable(row, above),
+  ).map((block, i) => {
+    const [row] = block;
+    return row.name === '' && row.cells.length > 1 ? (
+      <LetterTable key={i} rows={block} {...(block.some(add) && { action: add })} />
+    ) : (
+      <div key={i} class="quote-row">
+        <QuotedRow row={row} /> {add(row)}
+      </div>
+    );
+  });
+  return (
+    <>
+      <p class="quote-source">
+        {href === undefined ? formatPhrase(source) : <a href={href}>{formatPhrase(source)}</a>}
+      </p>
+      {isRepeat ? (
+        <details class="quote-repeat">
+          <summary>{t('record.quote.repeat')}</summary>
+          {content}
+        </details>
+      ) : (
+        content
+      )}
+    </>
+  );
+}
+
+export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowView }) => (
+  <Literal>
+    {name === '' ? (
+      cells.join(', ')
+    ) : (
+      <>
+        <b>{name}</b> {details.join(' · ')}
+      </>
+    )}
+  </Literal>
+);

@@ -1,0 +1,92 @@
+/** The quotes of a section as rows, with the entries that "Add to the list" proposes. */
+import { localDateTime } from '#base';
+import { sha256, toHex, utf8 } from '#crypto';
+import {
+  cdasOf,
+  fieldText,
+  quotedEntries,
+  quotedList,
+  referencesIn,
+  rowsStandAlone,
+  withholdingOf,
+  xmlOriginalsOf,
+  type KeyInformationEntry,
+  type KeyInformationGroup,
+  type KeyInformationSectionId,
+  type NarrativeRow,
+  type Phrase,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+
+export interface QuotedRowView extends NarrativeRow {
+  /** '' if the row's columns are unknown, so that only its cells can be shown. */
+  name: string;
+  details: string[];
+  /** `id` stands for the row in the form's address, which must not hold its text. */
+  proposal?: { id: string; entry: KeyInformationEntry };
+}
+
+export interface QuoteView {
+  source: Phrase;
+  /** The letter's date, or ''. */
+  date: string;
+  rows: QuotedRowView[];
+  /** The hex ids of the letter and its parts. No row may be added while one of them is withheld. */
+  records: string[];
+  /** Whether newer letters have all its rows. */
+  isRepeat: boolean;
+}
+
+const ENTRY_KINDS: Partial<Record<KeyInformationSectionId, KeyInformationEntry['kind']>> = {
+  allergies: 'allergy',
+  'drugs-quoted': 'drug',
+  conditions: 'condition',
+};
+
+/** One view for each line of the kind `quote`, in their order; undefined for a quote that has no rows. */
+export function quoteViews(
+  { section, quotes }: KeyInformationGroup,
+  context: RecordContext,
+  ids: ReadonlyMap<Resource | undefined, string>,
+): (QuoteView | undefined)[] {
+  const kind = ENTRY_KINDS[section];
+  const today = localDateTime(new Date(context.nowMs).toISOString()).slice(0, 10);
+  const seen = new Set<string>();
+  return quotes
+    .filter((quote) => quote.kind !== 'count')
+    .map((quote) => {
+      const list = quotedList(quote);
+      if (list === undefined) return undefined;
+      const { resource, display } = quote;
+      const references = [...xmlOriginalsOf(resource), ...referencesIn(resource)];
+      const parts = [resource, ...references.flatMap((one) => context.candidatesFor(one, resource))];
+      const mayAdd =
+        quote.kind === 'text' &&
+        !list.mayBeOtherPatient &&
+        cdasOf(resource, context).every(({ people }) => people.length <= 1) &&
+        parts.every((one) => withholdingOf(one) === undefined);
+      const entries = kind && mayAdd ? quotedEntries(list, kind, today) : [];
+      const texts = rowsStandAlone(list, kind === 'drug' ? 'drugs' : section)
+        ? list.rows.map(({ text }) => text)
+        : [];
+      const isRepeat = texts.length > 0 && texts.every((text) => seen.has(text));
+      for (const text of texts) seen.add(text);
+      const quoteId = toHex(
+        sha256(utf8(JSON.stringify([ids.get(resource), section, list.title, quote.text]))),
+      ).slice(0, 16);
+      return {
+        source: list.source,
+        date: display.time?.start?.slice(0, 10) ?? '',
+        rows: list.rows.map(({ cells, isHeading, name, fields }, i) => ({
+          cells,
+          isHeading,
+          name,
+          details: fields.map(fieldText),
+          ...(entries[i] && { proposal: { id: `${quoteId}-${i}`, entry: entries[i] } }),
+        })),
+        records: parts.flatMap((one) => ids.get(one) ?? []),
+        isRepeat,
+      };
+    });
+}
