@@ -65,8 +65,8 @@ it.each(INSTALLED_RELEASES)(
     const { entries } = await own.search({ type: 'Observation' });
     const biopsy = entries.find(({ resource }) => at(resource, 'valueString') === 'Invasive carcinoma.')!;
     const fields = await alsoSentOn(alice, { patient: toHex(patient) }, biopsy.id);
-    // Release 0.5.0 converts the site, so it is in the entry itself.
-    const isConverted = release === '0.5.0';
+    // From release 0.5.0, the site is converted, so it is in the entry itself.
+    const isConverted = release >= '0.5.0';
     expect(fields.map(({ text }) => text)).toEqual(isConverted ? [] : ['Breast', 'Left']);
     expect(JSON.stringify(biopsy.resource).includes('Breast')).toBe(isConverted);
 

@@ -95,7 +95,7 @@ it.each(INSTALLED_RELEASES)(
           zone: 'UTC',
           ...(file === TABLES[1] && { people: ['Pound'], units: [{ unit: 'lb' }] }),
         });
-    expect(await count('Observation')).toBe(release === '0.5.0' ? 11 : 9);
+    expect(await count('Observation')).toBe(release >= '0.5.0' ? 11 : 9);
     const before = await open();
 
     const today = network.client(maria.keys, { localCodes: sampleCodes() });

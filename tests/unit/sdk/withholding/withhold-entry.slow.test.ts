@@ -80,7 +80,7 @@ describe('a withheld entry', () => {
     expect((await world.read(bob, { grant, categories: ['medication'] })).tokens).toEqual(['zqaspirin']);
     // Releases that do not know withholding are refused a search that matches a withheld record.
     expect(await bob.searchResources({ grant }).catch((error) => error)).toMatchObject(
-      release === '0.5.0' ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
+      release >= '0.5.0' ? { resources: [medicine('zqaspirin')] } : { code: 'refused' },
     );
     expect(await (await releasedClient(release, world, 'pat')).audit.export(patient)).toBeInstanceOf(
       Uint8Array,
