@@ -1,8 +1,9 @@
 /** `phr member new-key`: creates a member's next node key, and the request that the members vote on. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { fromBase64Url, fromHex, nobleBackend, toBase64Url, toHex } from '#crypto';
+import { equalBytes, fromBase64Url, fromHex, nobleBackend, toBase64Url, toHex } from '#crypto';
 import {
   chainIdOf,
   decodeGenesis,
@@ -37,9 +38,11 @@ export async function createNextKey({ options, io }: CommandArgs): Promise<ExitC
   if (existsSync(out)) throw new UsageError('--out names a file that exists: choose another name');
   // If a next key already exists, a vote on it may be in progress, so keep the key and write its request
   // again.
-  const isNew = !existsSync(keyFile);
+  const isNew =
+    !existsSync(keyFile) || isOutdated(readNodeKeyFile(keyFile).lineage, config, genesis, options);
   if (isNew) {
     const lineage = lineageOf(config, genesis, options);
+    if (existsSync(keyFile)) io.err(setAside(keyFile));
     createNodeKeyFile(keyFile, { root: new Uint8Array(randomBytes(32)), devnet: config.devnet, lineage });
   }
   const { root, lineage } = readNodeKeyFile(keyFile);
@@ -61,6 +64,36 @@ export async function createNextKey({ options, io }: CommandArgs): Promise<ExitC
     `key          ${keyFile} (${isNew ? 'new' : 'created earlier'}; back it up and keep it secret)\n` +
     `request      ${out} (public; for "phr member replace-key")\nfingerprint  ${fingerprint}\n`;
   return printResult({ options, io }, { keyFile, node: request.institution, fingerprint }, text);
+}
+
+/** Whether a next key was made for other facts than today's, such as for a lost key that has since been found. */
+function isOutdated(
+  next: KeyLineage | undefined,
+  config: Config,
+  genesis: Genesis,
+  options: Options,
+): boolean {
+  if (next === undefined) return true;
+  if (!existsSync(config.nodeKeyFile)) {
+    // A next key that was made before the loss holds the old key, so that nothing is lost.
+    const named = options.id('institution') ?? next.institution;
+    return next.formerRoots.length === 0 && !equalBytes(named, next.institution);
+  }
+  const present = lineageOf(config, genesis, options);
+  if (!equalBytes(present.institution, next.institution))
+    throw new UsageError(
+      `${config.nodeKeyFile} and its .next file belong to different members: move the wrong one away`,
+    );
+  return !isDeepStrictEqual(present.formerRoots.map(toHex), next.formerRoots.map(toHex));
+}
+
+/** Keeps an outdated next key, because the members may have voted for it. @returns the warning */
+function setAside(keyFile: string): string {
+  let number = 1;
+  while (existsSync(`${keyFile}.${number}`)) number += 1;
+  const kept = `${keyFile}.${number}`;
+  renameSync(keyFile, kept);
+  return `Warning: the next key that was created earlier no longer fits this node, and is now ${kept}. Propose the new request, and do not finish a vote on the earlier one. If that vote is already finished, the node needs ${kept} as its key.\n`;
 }
 
 function lineageOf(config: Config, genesis: Genesis, options: Options): KeyLineage {
