@@ -100,6 +100,21 @@ const METRICS: readonly MetricDefinition[] = [
     'people whose address rejected an urgent mail in the last day',
     (s) => s.urgentMail?.bounced,
   ],
+  [
+    'phr_mail_working',
+    '0 while the mail server cannot be used',
+    (s) => s.mailServer && flag(!s.mailServer.fault),
+  ],
+  [
+    'phr_openid_working',
+    '0 while staff sign-in is failing',
+    (s) => s.staffSignIn && flag(!s.staffSignIn.fault),
+  ],
+  [
+    'phr_openid_unchecked',
+    'signed-in staff whom the provider has not confirmed for five minutes',
+    (s) => s.staffSignIn?.unchecked,
+  ],
   ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
   ['phr_damaged_files_unrepaired', 'damaged files that the node has not replaced', (s) => s.disk?.unrepaired],
   [

@@ -245,7 +245,8 @@ class RequestRouter {
       ...own,
       ...(own.pilot && { pilot: { ...own.pilot, passphrases: this.#wraps.countHardenedByAtMost(1) } }),
       ...(failingRoutes.length > 0 && { failingRoutes }),
-      ...(this.notifier && { urgentMail: this.notifier.urgentMail }),
+      ...(this.notifier && { urgentMail: this.notifier.urgentMail, mailServer: this.notifier.mailServer }),
+      ...(this.#provider && { staffSignIn: this.#provider.monitor.status }),
     };
     return failingRoutes.length > 0 ? { ...status, isReady: isReady(status) } : status;
   }

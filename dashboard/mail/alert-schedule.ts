@@ -100,23 +100,28 @@ export class AlertSchedule {
    * The e-mails to doctors that have not been reported to the ledger yet, and for which it would still accept
    * a report.
    */
-  unreported(): { patient: Uint8Array; doctors: Uint8Array[] }[] {
+  unreported(): { patient: Uint8Array; doctors: Uint8Array[]; sentMs: number }[] {
     const select = this.#database.prepare(
-      'SELECT person FROM alert_mails WHERE patient = ? AND unreported = 1 AND height >= ?',
+      'SELECT person, sent FROM alert_mails WHERE patient = ? AND unreported = 1 AND height >= ?',
     );
     return this.#patients().flatMap((patient) => {
       const alert = this.#services.openAlert(patient);
       if (alert === undefined) return [];
-      const doctors = select
-        .all(patient, alert.firstHeight)
+      const rows = select.all(patient, alert.firstHeight);
+      const sentMs = Math.max(...rows.map((row) => Number(row['sent'])));
+      const doctors = rows
         .map((row) => blob(row['person']))
         .filter((id) => alert.doctors.some((doctor) => equalBytes(doctor, id)));
-      return doctors.length === 0 ? [] : [{ patient, doctors }];
+      return doctors.length === 0 ? [] : [{ patient, doctors, sentMs }];
     });
   }
 
-  reported(patient: Uint8Array): void {
-    this.#database.prepare('UPDATE alert_mails SET unreported = 0 WHERE patient = ?').run(patient);
+  /** @param sentMs when the report's newest e-mail was sent; a later one needs a report of its own */
+  reported({ patient, doctors }: { patient: Uint8Array; doctors: Uint8Array[] }, sentMs: number): void {
+    const update = this.#database.prepare(
+      'UPDATE alert_mails SET unreported = 0 WHERE patient = ? AND person = ? AND sent <= ?',
+    );
+    for (const doctor of doctors) update.run(patient, doctor, sentMs);
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
+import { DAY_MS, HOUR_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { NodeStatus } from '#node/api';
 import {
@@ -12,24 +12,29 @@ import {
 import { describeFailure } from '../api/errors.ts';
 import { AddressVerification } from './address-verification.ts';
 import { AlertSchedule, type AlertMail } from './alert-schedule.ts';
+import { MailRelay } from './mail-relay.ts';
+import { RetrySchedule, type MailSlot } from './retry-schedule.ts';
 import { renderMail, type MailContent } from './templates.ts';
-import { SubscriberStore, type PendingNotifications, type Subscriber } from './subscriber-store.ts';
+import {
+  isUrgentTopic,
+  SubscriberStore,
+  type PendingNotifications,
+  type Subscriber,
+} from './subscriber-store.ts';
 import { SlowDeliveries } from './slow-deliveries.ts';
-import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
+import { MailError, type MailOptions } from './smtp-client.ts';
 
 /**
  * After a notification, further news is collected for this long and sent in one mail. Urgent mail is never
  * delayed.
  */
 export const MAIL_DIGEST_DELAY_MS = 3 * HOUR_MS;
-/** Delay before a person's mail is sent again; it doubles with each failure. */
-const RETRY_MS = 60_000;
-const RETRY_MS_MAX = 10 * MINUTE_MS;
 const POLL_INTERVAL_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
 /** When blocks affect no subscriber, the position is saved only once every this many blocks. */
 const NOTED_EACH = 1_000;
-const SEND_CONCURRENCY = 50;
+/** The queue is read again after this many mails, because a reminder or a retry may have become due. */
+const BATCH_MAILS_MAX = 10;
 /** The timeout for sending a verification code, because the user is waiting on the page. */
 const CODE_SEND_MS_MAX = 45_000;
 const BOUNCE_REPORTED_MS = DAY_MS;
@@ -45,6 +50,16 @@ interface MailNotifierInit {
   readonly onAddressChange: (person: Uint8Array) => void;
   /** The URL of the sign-in page. */
   readonly url: string;
+}
+
+/** In the order of sending. An alert is about an urgent value, and a notice about another urgent event. */
+const MAIL_KINDS = ['alert', 'notice', 'digest'] as const;
+
+interface WaitingMail extends MailSlot {
+  readonly kind: (typeof MAIL_KINDS)[number];
+  readonly content: MailContent;
+  /** Takes the mail off the queue. */
+  settle(isDelivered: boolean): void;
 }
 
 /** Counts since start-up, and the number of people currently waiting for a mail. */
@@ -66,26 +81,26 @@ export class MailNotifier {
   readonly #deliveries: SlowDeliveries;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
-  /**
-   * Retry state for failed e-mails, keyed by the person's hex id. After a restart they are all due
-   * immediately.
-   */
-  readonly #retries = new Map<string, { readonly failures: number; readonly dueMs: number }>();
+  readonly #relay: MailRelay;
+  readonly #retries: RetrySchedule;
   #height: number;
   #newest: number;
   #noted: number;
   #cancelReading: (() => void) | undefined;
   #cancelSending: (() => void) | undefined;
   #sending: Promise<void> | undefined;
+  #reporting: Promise<void> | undefined;
   #isAsked = false;
   /**
    * Whether the last round ended in a mail server failure. If so, the next round waits for
-   * `POLL_INTERVAL_MS`.
+   * `POLL_INTERVAL_MS`, or for urgent mail.
    */
   #isPaused = false;
   #sent = 0;
   #failed = 0;
   #undelivered = 0;
+  /** The hex ids of people whose notice has been refused for so long that it counts as bounced. */
+  #longRefused: string[] = [];
   /** When an urgent e-mail last bounced, keyed by the person's hex id. */
   readonly #bouncedAtMs = new Map<string, number>();
 
@@ -105,6 +120,14 @@ export class MailNotifier {
     this.#book = new SubscriberStore(init);
     this.#alerts = new AlertSchedule(file, services);
     this.#check = new AddressVerification(clock);
+    this.#retries = new RetrySchedule(clock);
+    this.#relay = new MailRelay({
+      ...init,
+      onRecovery: () => {
+        this.#retries.endPauses();
+        this.#sendAfter(0);
+      },
+    });
     this.#deliveries = new SlowDeliveries(clock, (failure) => {
       if (this.#stopping.signal.aborted) return;
       if (failure !== undefined && !(failure instanceof MailError))
@@ -129,10 +152,12 @@ export class MailNotifier {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#relay.stop();
     this.#unsubscribe();
     this.#cancelReading?.();
     this.#cancelSending?.();
     await this.#sending;
+    await this.#reporting;
     await this.#deliveries.drained();
     this.#book.close();
     this.#alerts.close();
@@ -142,13 +167,18 @@ export class MailNotifier {
     return { sent: this.#sent, failed: this.#failed, waiting: this.#book.waiting };
   }
 
+  get mailServer(): NonNullable<NodeStatus['mailServer']> {
+    const error = this.#relay.fault ?? this.#retries.senderRefusal;
+    return error === undefined ? {} : { fault: error.summary };
+  }
+
   /** How many people have not received an urgent mail. */
   get urgentMail(): NonNullable<NodeStatus['urgentMail']> {
     const sinceMs = this.#init.clock.now() - BOUNCE_REPORTED_MS;
     for (const [person, atMs] of this.#bouncedAtMs) if (atMs < sinceMs) this.#bouncedAtMs.delete(person);
     return {
       undelivered: Math.max(this.#undelivered, this.#deliveries.overdue),
-      bounced: this.#bouncedAtMs.size,
+      bounced: new Set([...this.#bouncedAtMs.keys(), ...this.#longRefused]).size,
     };
   }
 
@@ -178,7 +208,7 @@ export class MailNotifier {
 
   forget(person: Uint8Array): void {
     this.#check.drop(person);
-    this.#retries.delete(toHex(person));
+    this.#retries.forget(person);
     this.#book.forget(person);
   }
 
@@ -186,7 +216,7 @@ export class MailNotifier {
     // Skip the blocks from before the first subscriber.
     if (this.#book.isEmpty) this.#height = this.#newest;
     this.#book.put(account.id, wish, account.role === 'administrator');
-    this.#retries.delete(toHex(account.id));
+    this.#retries.forget(account.id);
     this.#bouncedAtMs.delete(toHex(account.id));
     this.#note([]);
   }
@@ -221,7 +251,8 @@ export class MailNotifier {
       kind === 'gone' || kind === 'urgent-value' ? [] : [{ topic: kind, people, isForOffice }],
     );
     if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
-    if (told.length + urgent.length > 0 && !this.#isPaused) this.#sendAfter(0);
+    const isUrgent = urgent.length > 0 || told.some(({ topic }) => isUrgentTopic(topic));
+    if (isUrgent || (told.length > 0 && !this.#isPaused)) this.#sendAfter(0);
   }
 
   /** Handles a new consult note. The note is already on disk, whether or not the e-mail is sent. */
@@ -243,12 +274,11 @@ export class MailNotifier {
   #sendAfter(ms: number): void {
     this.#cancelSending?.();
     this.#cancelSending = this.#init.clock.setTimeout(() => {
-      // Anything that arrives while mails are being sent is handled when they are done.
+      // Anything that arrives while mails are being sent interrupts their batch.
       this.#isAsked = this.#sending !== undefined;
       this.#sending ??= this.#tellAll().finally(() => {
         this.#sending = undefined;
-        if (!this.#stopping.signal.aborted)
-          this.#sendAfter(this.#isAsked && !this.#isPaused ? 0 : POLL_INTERVAL_MS);
+        if (!this.#stopping.signal.aborted) this.#sendAfter(this.#isAsked ? 0 : POLL_INTERVAL_MS);
       });
     }, ms);
   }
@@ -256,118 +286,125 @@ export class MailNotifier {
   async #tellAll(): Promise<void> {
     this.#isPaused = false;
     try {
-      await this.#sendAlerts();
-      for (let due = this.#due(); due.length > 0; due = this.#due()) {
-        for (const one of due) await this.#deliveries.run(one.person, one.urgent > 0, () => this.#tell(one));
-        await this.#sendAlerts();
-      }
+      for (let batch = this.#nextBatch(); batch.length > 0; batch = this.#nextBatch())
+        await this.#sendBatch(batch);
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
       this.#isPaused = true;
       if (!(error instanceof MailError)) this.#init.logger.error(describeFailure(error), 'mailing-failed');
     }
     try {
-      this.#undelivered = this.#isPaused || this.#retries.size > 0 ? this.#countUndelivered() : 0;
+      this.#countUndelivered();
+      this.#startReporting();
     } catch (error) {
       this.#init.logger.error(describeFailure(error), 'mailing-failed');
     }
   }
 
   /** Counts the people whose urgent e-mail has failed or is blocked by a mail server failure. */
-  #countUndelivered(): number {
-    const { services, clock } = this.#init;
-    const alerts = this.#alerts
-      .due(clock.now(), this.#book)
-      .filter(({ person }) => services.account(person)?.state === 'active' && this.#book.find(person));
-    const notices = this.#book.untold(0).filter(({ urgent }) => urgent > 0);
-    const people = new Set([...alerts, ...notices].map(({ person }) => toHex(person)));
-    return [...people].filter((person) => this.#isPaused || this.#retries.has(person)).length;
+  #countUndelivered(): void {
+    const waiting = this.#waiting();
+    this.#retries.keepOnly(waiting);
+    const failed = waiting.filter(
+      (mail) => mail.isUrgent && (this.#isPaused || this.#retries.failures(mail) > 0),
+    );
+    // Unlike an alert, a notice never ends, so one deleted mailbox would keep the alarm on for good.
+    const { bounced = [], undelivered = [] } = Object.groupBy(failed, (mail) =>
+      mail.kind === 'notice' && this.#retries.isLongRefused(mail) ? 'bounced' : 'undelivered',
+    );
+    this.#longRefused = bounced.map(({ person }) => toHex(person));
+    this.#undelivered = new Set(undelivered.map(({ person }) => toHex(person))).size;
   }
 
-  /** Sends alerts ahead of all other mail. Topic preferences are ignored, except for nurses. */
-  async #sendAlerts(): Promise<void> {
-    const { services, clock, logger } = this.#init;
-    try {
-      const due = this.#alerts.due(clock.now(), this.#book);
-      for (const mail of due.filter(({ person }) => !this.#deliveries.has(person)))
-        await this.#deliveries.run(mail.person, true, () => this.#sendAlert(mail));
-    } finally {
-      for (const report of this.#alerts.unreported()) {
-        try {
-          await services.reportAlertMail(report, { signal: this.#stopping.signal });
-          this.#alerts.reported(report.patient);
-        } catch (error) {
-          // The next round tries again.
-          logger.warn(
-            error instanceof ServiceError ? { code: error.code } : describeFailure(error),
-            'mailing-failed',
-          );
-          break;
-        }
-      }
-    }
-  }
-
-  /** @throws MailError when the mail server itself failed */
-  async #sendAlert(mail: AlertMail): Promise<void> {
-    const { person, content } = mail;
-    const { clock } = this.#init;
-    const subscriber = this.#accountOf(person)?.state === 'active' ? this.#book.find(person) : undefined;
-    if (subscriber === undefined || (this.#retries.get(toHex(person))?.dueMs ?? 0) > clock.now()) return;
-    try {
-      await this.#send(subscriber, content);
-      this.#retries.delete(toHex(person));
-      this.#alerts.sent(mail, clock.now(), true);
-    } catch (error) {
-      if (error instanceof MailError && error.isBadAddress) {
-        this.#bouncedAtMs.set(toHex(person), clock.now());
-        return this.#alerts.sent(mail, clock.now(), false);
-      }
-      this.#retryLater(person);
-      if (!(error instanceof MailError && error.isRefusal)) throw error;
-    }
-  }
-
-  /** The next e-mails to send, fewest failures first, so that no address can block the queue. */
-  #due(): PendingNotifications[] {
+  #waiting(): WaitingMail[] {
     const nowMs = this.#init.clock.now();
-    return this.#book
-      .untold(nowMs - MAIL_DIGEST_DELAY_MS)
-      .map((untold) => ({ untold, failures: 0, dueMs: nowMs, ...this.#retries.get(toHex(untold.person)) }))
-      .filter(({ untold, dueMs }) => dueMs <= nowMs && !this.#deliveries.has(untold.person))
-      .toSorted((a, b) => a.failures - b.failures)
-      .slice(0, SEND_CONCURRENCY)
-      .map(({ untold }) => untold);
+    const alerts = this.#alerts
+      .due(nowMs, this.#book)
+      .filter(({ person }) => this.#accountOf(person)?.state === 'active' && this.#book.find(person));
+    return [
+      ...alerts.map((alert) => this.#alertMail(alert)),
+      ...this.#book.untold(nowMs - MAIL_DIGEST_DELAY_MS).map((untold) => this.#notificationMail(untold)),
+    ];
+  }
+
+  #alertMail(alert: AlertMail): WaitingMail {
+    const { person, content } = alert;
+    const settle = (isDelivered: boolean): void =>
+      this.#alerts.sent(alert, this.#init.clock.now(), isDelivered);
+    return { kind: 'alert', person, isUrgent: true, content, settle };
+  }
+
+  #notificationMail(untold: PendingNotifications): WaitingMail {
+    const { person, urgent, news } = untold;
+    const settle = (): void => this.#book.told(untold, this.#init.clock.now());
+    return urgent > 0
+      ? { kind: 'notice', person, isUrgent: true, content: { kind: 'urgent' }, settle }
+      : { kind: 'digest', person, isUrgent: false, content: { kind: 'news', count: news }, settle };
+  }
+
+  /** The next mails of the most urgent kind, fewest failures first, so that no address can block the queue. */
+  #nextBatch(): WaitingMail[] {
+    const due = this.#waiting().filter((mail) => this.#canSend(mail));
+    const first = MAIL_KINDS.find((kind) => due.some((mail) => mail.kind === kind));
+    return due
+      .filter(({ kind }) => kind === first)
+      .toSorted((a, b) => this.#retries.failures(a) - this.#retries.failures(b))
+      .slice(0, BATCH_MAILS_MAX);
+  }
+
+  #canSend(mail: WaitingMail): boolean {
+    return this.#retries.isDue(mail) && this.#deliveries.canStart(mail);
+  }
+
+  async #sendBatch(batch: readonly WaitingMail[]): Promise<void> {
+    this.#isAsked = false;
+    for (const mail of batch) {
+      if (this.#isAsked || !this.#canSend(mail)) break;
+      await this.#deliveries.run(mail, () => this.#deliver(mail));
+    }
+    this.#startReporting();
   }
 
   /** @throws MailError when the mail server itself failed */
-  async #tell(untold: PendingNotifications): Promise<void> {
-    const { person, urgent, news } = untold;
-    const account = this.#accountOf(person);
-    const subscriber = this.#book.find(person);
-    if (subscriber === undefined) return;
-    // The node is still restoring its ledger.
-    if (account === undefined) return this.#retryLater(person);
+  async #deliver(mail: WaitingMail): Promise<void> {
+    const { person, isUrgent, content } = mail;
+    const [account, subscriber] = [this.#accountOf(person), this.#book.find(person)];
+    // The node is still restoring its ledger, or the person has just left.
+    if (account === undefined || subscriber === undefined) return this.#retries.postpone(mail);
     try {
       // Suspended users get urgent e-mails too, because they may need to object to an action.
-      if (urgent > 0) await this.#send(subscriber, { kind: 'urgent' });
-      else if (account.state === 'active') await this.#send(subscriber, { kind: 'news', count: news });
+      if (isUrgent || account.state === 'active') await this.#send(subscriber, content);
+      mail.settle(true);
     } catch (error) {
       if (!(error instanceof MailError && error.isBadAddress)) {
-        this.#retryLater(person);
+        this.#retries.postpone(mail, error);
         if (error instanceof MailError && error.isRefusal) return;
         throw error;
       }
-      if (urgent > 0) this.#bouncedAtMs.set(toHex(person), this.#init.clock.now());
+      if (isUrgent) this.#bouncedAtMs.set(toHex(person), this.#init.clock.now());
+      mail.settle(false);
     }
-    this.#retries.delete(toHex(person));
-    this.#book.told(untold, this.#init.clock.now());
+    this.#retries.forget(person);
   }
 
-  #retryLater(person: Uint8Array): void {
-    const failures = this.#retries.get(toHex(person))?.failures ?? 0;
-    const dueMs = this.#init.clock.now() + Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX);
-    this.#retries.set(toHex(person), { failures: failures + 1, dueMs });
+  /** Records the sent alerts on the ledger. Mail does not wait for that, because the network may be down. */
+  #startReporting(): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#reporting ??= this.#reportAlerts()
+      .catch((error: unknown) => {
+        // The next round tries again.
+        const facts = error instanceof ServiceError ? { code: error.code } : describeFailure(error);
+        this.#init.logger.warn(facts, 'mailing-failed');
+      })
+      .finally(() => (this.#reporting = undefined));
+  }
+
+  async #reportAlerts(): Promise<void> {
+    for (let all = this.#alerts.unreported(); all.length > 0; all = this.#alerts.unreported())
+      for (const { sentMs, ...report } of all) {
+        await this.#init.services.reportAlertMail(report, { signal: this.#stopping.signal });
+        this.#alerts.reported(report, sentMs);
+      }
   }
 
   /**
@@ -391,10 +428,15 @@ export class MailNotifier {
     message: MailContent,
     ...limits: AbortSignal[]
   ): Promise<void> {
-    const { options, services, logger, url } = this.#init;
+    const { services, logger, url } = this.#init;
     const email = renderMail(message, language, { institution: services.status().name, url });
     try {
-      await sendMail(options, { ...email, to: address }, AbortSignal.any([this.#stopping.signal, ...limits]));
+      const isUrgent = message.kind !== 'news' && message.kind !== 'code';
+      await this.#relay.send(
+        { ...email, to: address },
+        isUrgent,
+        AbortSignal.any([this.#stopping.signal, ...limits]),
+      );
       this.#sent += 1;
     } catch (error) {
       this.#failed += 1;

@@ -3,12 +3,14 @@
  * background, so that it does not delay other people's alerts.
  */
 import { setTimeout } from 'node:timers/promises';
-import { toHex } from '#crypto';
 import type { Clock } from '#node/services';
+import { slotKey, type MailSlot } from './retry-schedule.ts';
 
 const WAIT_MS = 2_000;
 /** The maximum number of open connections to the mail server. Further deliveries wait for a free one. */
 const DELIVERIES_MAX = 16;
+/** Microsoft 365 allows three connections, so routine mail leaves one for an alert. */
+const ROUTINE_DELIVERIES_MAX = 2;
 /** An urgent mail that has been under way for this long is reported as undelivered. */
 const OVERDUE_MS = 60_000;
 
@@ -22,7 +24,7 @@ interface Delivery {
 export class SlowDeliveries {
   readonly #clock: Clock;
   readonly #onEnd: (failure: unknown) => void;
-  /** Running deliveries, keyed by the recipient's hex id. */
+  /** Running deliveries, keyed by `slotKey`. */
   readonly #running = new Map<string, Delivery>();
 
   /** @param onEnd called when a delivery ends in the background */
@@ -38,20 +40,26 @@ export class SlowDeliveries {
       .length;
   }
 
-  has(person: Uint8Array): boolean {
-    return this.#running.has(toHex(person));
+  canStart(slot: MailSlot): boolean {
+    return (
+      !this.#running.has(slotKey(slot)) && (slot.isUrgent || this.#running.size < ROUTINE_DELIVERIES_MAX)
+    );
   }
 
   /** Resolves when `deliver` has ended or moved to the background. It rejects only for a failure before that. */
-  async run(person: Uint8Array, isUrgent: boolean, deliver: () => Promise<void>): Promise<void> {
+  async run(slot: MailSlot, deliver: () => Promise<void>): Promise<void> {
     const [sinceMs, work, waiting] = [this.#clock.now(), deliver(), new AbortController()];
     const patience = setTimeout(WAIT_MS, 'slow', { signal: waiting.signal }).catch(() => undefined);
     if ((await Promise.race([work, patience]).finally(() => waiting.abort())) !== 'slow') return;
     const end = (failure?: unknown): void => {
-      this.#running.delete(toHex(person));
+      this.#running.delete(slotKey(slot));
       this.#onEnd(failure);
     };
-    this.#running.set(toHex(person), { isUrgent, sinceMs, ended: work.then(() => end(), end) });
+    this.#running.set(slotKey(slot), {
+      isUrgent: slot.isUrgent,
+      sinceMs,
+      ended: work.then(() => end(), end),
+    });
     if (this.#running.size >= DELIVERIES_MAX) await Promise.race(this.#ends());
   }
 

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import os from 'node:os';
 import type { Transporter } from 'nodemailer';
 import { MINUTE_MS } from '#base';
 
@@ -37,6 +38,9 @@ const SEND_MS_MAX = 12 * MINUTE_MS;
  * operator can fix.
  */
 const BAD_ADDRESS = /^5\d\d[ -]5\.1\.(?:[1-46]|10)\b/;
+/** Replies that refuse this node as a sender, although many servers give them only after RCPT TO or DATA. */
+const BAD_SENDER =
+  /^530|^5\d\d[ -]5\.(?:1\.[78]|2\.252|7\.(?:57|60|64))\b|^5.*\brelay(?:ing| access)? (?:denied|not permitted)/i;
 
 /**
  * A failure to send, with the error code of the library or system and the server's reply code. It never
@@ -49,6 +53,11 @@ export class MailError extends Error {
   readonly isRefusal: boolean;
   /** The recipient's address does not exist, so sending again is pointless. */
   readonly isBadAddress: boolean;
+  /** The server lets this node connect, but not send. `verifyMailServer` cannot detect that. */
+  readonly isSenderRefused: boolean;
+  readonly isPasswordRefused: boolean;
+  /** The server asked for a later attempt. */
+  readonly isDeferred: boolean;
 
   constructor(cause: unknown) {
     const { code, response, responseCode, command } = cause as {
@@ -61,9 +70,19 @@ export class MailError extends Error {
     this.facts = {
       code: typeof code === 'string' && /^[A-Z0-9_]{1,40}$/.test(code) ? code : 'unknown',
       ...(typeof responseCode === 'number' ? { answer: responseCode } : {}),
+      // The library overwrites the code of a TLS error.
+      ...(code === 'ESOCKET' && /certificate/i.test(String(cause)) ? { reason: 'certificate' } : {}),
     };
     this.isRefusal = command === 'RCPT TO' || command === 'DATA';
     this.isBadAddress = command === 'RCPT TO' && BAD_ADDRESS.test(String(response));
+    this.isSenderRefused = command === 'MAIL FROM' || (this.isRefusal && BAD_SENDER.test(String(response)));
+    this.isDeferred = Number(responseCode) < 500;
+    this.isPasswordRefused = code === 'EAUTH' && !this.isDeferred;
+  }
+
+  /** The facts in one line, such as `EAUTH 535`. */
+  get summary(): string {
+    return Object.values(this.facts).join(' ');
   }
 }
 
@@ -99,12 +118,23 @@ export async function sendMail(
   }
 }
 
+export const readMailPassword = async ({ passwordFile }: MailOptions): Promise<string> =>
+  passwordFile === undefined ? '' : (await readFile(passwordFile, 'utf8')).trim();
+
+/** The name for EHLO. Without a full host name the library says `[127.0.0.1]`, which some relays refuse. */
+function greetingName({ from }: MailOptions): string {
+  const name = os.hostname();
+  const isFull = /\.[a-z]/i.test(name) && !/^localhost\.|\.local(?:domain)?$/i.test(name);
+  return isFull ? name : from.slice(from.lastIndexOf('@') + 1);
+}
+
 async function transportFor(options: MailOptions, silenceMs: number): Promise<Transporter> {
-  const { host, port, security, user, passwordFile } = options;
+  const { host, port, security, user } = options;
   // Only nodes that send mail load the library.
   const { createTransport } = await import('nodemailer');
-  const pass = passwordFile === undefined ? '' : (await readFile(passwordFile, 'utf8')).trim();
+  const pass = await readMailPassword(options);
   return createTransport({
+    name: greetingName(options),
     host,
     port,
     secure: security === 'tls',

@@ -141,7 +141,7 @@ export class SubscriberStore {
   ): void {
     inTransaction(this.#database, () => {
       for (const { topic, people, isForOffice } of found) {
-        const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
+        const column = isUrgentTopic(topic) ? 'urgent' : 'news';
         // Not objecting counts as consent, so an alert goes to every address regardless of topic preferences.
         const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
         const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
@@ -190,3 +190,6 @@ export class SubscriberStore {
     this.#database.close();
   }
 }
+
+export const isUrgentTopic = (topic: MailTopic | 'alert'): boolean =>
+  topic === 'emergency' || topic === 'alert';

@@ -38,7 +38,7 @@ export async function admit(
   if (verdict === 'refused') throw new HttpError('provider-refused');
   if (provider.userOf(browser.openIdCookie())?.login === login) return { login };
   if (verdict === 'unreachable' && provider.isRecent(login)) return { login };
-  const isDown = verdict === undefined ? provider.monitor.isDown : verdict === 'unreachable';
+  const isDown = verdict === undefined ? provider.health.isDown : verdict === 'unreachable';
   throw new HttpError(isDown ? 'provider-unavailable' : 'provider-required');
 }
 
@@ -47,13 +47,14 @@ async function admitUnlinked(
   account: LedgerAccount,
   browser: Browser,
 ): Promise<Admission> {
-  const { options, monitor } = provider;
+  const { options, monitor, health } = provider;
   const user = provider.userOf(browser.openIdCookie());
   if (user !== undefined && (await monitor.check(user.login)) !== 'refused') return { login: user.login };
   if (!options.required || browser.client !== 'page' || account.state !== 'active') return {};
   // Administrators unlink an account to work around a provider outage, so admit an unlinked user while the
   // provider is down.
-  if (!(await monitor.isReachable())) return {};
+  await health.refresh();
+  if (health.isDown) return {};
   throw new HttpError('provider-required');
 }
 

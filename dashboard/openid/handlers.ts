@@ -19,7 +19,7 @@ export function openIdHandlers({ provider, services, sessions }: AdmissionDeps &
       const login = actor.kind === 'account' ? actor.account.login : undefined;
       const mayLink = login === null && sessions.use(token)?.admission.login === user?.login;
       return replyJson({
-        provider: { name, outageHours, isDown: provider.monitor.isDown },
+        provider: { name, outageHours, isDown: provider.health.isDown },
         user: user?.name,
         loginToLink: mayLink ? user?.login : undefined,
         isLinked: typeof login === 'string',

@@ -1,9 +1,12 @@
 import { MINUTE_MS } from '#base';
-import { OpenIdError, type ProviderSession, type RelyingParty } from '#node/api/openid.ts';
+import type { NodeStatus } from '#node/api';
+import type { OpenIdError, ProviderSession, RelyingParty } from '#node/api/openid.ts';
 import type { Clock, Logger } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { Sessions } from '../security/sessions.ts';
 import type { LoginStore, LoginTimes } from './login-store.ts';
+import type { ProviderHealth } from './provider-health.ts';
+import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
 
 /** The interval between checks of a login that has an open session. */
 export const RECHECK_MS = 60_000;
@@ -12,30 +15,38 @@ export const RECHECK_MS = 60_000;
  * outage would let a disabled user back in.
  */
 export const IDLE_RECHECK_MS = 15 * MINUTE_MS;
-/** How long a response from the provider is cached, so that the requests of one sign-in share it. */
-export const ANSWER_REUSE_MS = 5_000;
 const CHECKS_CONCURRENT_MAX = 8;
 /**
  * The time budget for idle logins in each sweep, so that thousands of them cannot delay the checks of open
  * sessions.
  */
 const IDLE_SWEEP_MS_MAX = 15_000;
+/** Once throttled, sweeps use only this share of what the provider allowed, which leaves the rest for sign-ins. */
+const THROTTLED_SHARE = 0.7;
+const THROTTLED_MS = 10 * MINUTE_MS;
+/** An open session is reported when the provider has not confirmed its user for this long. */
+const UNCHECKED_MS = 5 * MINUTE_MS;
 
 type Verdict = 'confirmed' | OpenIdError['code'];
 
-/** A check that is under way has `atMs: Infinity`. */
-interface Check {
-  readonly verdict: Promise<Verdict>;
-  atMs: number;
-}
-
 interface Login extends LoginTimes {
   session?: ProviderSession;
-  check?: Check;
+  check?: Check<Verdict>;
+  /** Why the latest check failed. */
+  failure?: OpenIdError | undefined;
+  confirmedAtMs?: number;
+  /** When this login last had its turn. A throttled check does not count. */
+  askedAtMs?: number;
+}
+
+interface Sweep {
+  answered: number;
+  isThrottled: boolean;
 }
 
 interface LoginMonitorInit {
   readonly party: RelyingParty;
+  readonly health: ProviderHealth;
   readonly store: LoginStore;
   readonly sessions: Pick<Sessions, 'logins' | 'endUnless'>;
   /** How long after its sign-in a login without a session is still checked. */
@@ -50,17 +61,26 @@ interface LoginMonitorInit {
  * the next sign-in.
  */
 export class LoginMonitor {
-  /** Whether the provider failed the latest probe. */
-  isDown = false;
   readonly #init: LoginMonitorInit;
   readonly #logins: Map<string, Login>;
-  #probe: Check | undefined;
+  #throttle = { checksMax: Infinity, untilMs: 0 };
   #cancel: (() => void) | undefined;
   #isStopped = false;
 
   constructor(init: LoginMonitorInit) {
     this.#init = init;
     this.#logins = new Map(init.store.list());
+  }
+
+  get status(): NonNullable<NodeStatus['staffSignIn']> {
+    const { health, sessions, clock } = this.#init;
+    const open = [...sessions.logins()].flatMap((id) => this.#logins.get(id) ?? []);
+    const fault =
+      health.fault ?? (open.every(({ failure }) => failure) ? open[0]?.failure?.reason : undefined);
+    const late = open.filter(
+      (login) => clock.now() - (login.confirmedAtMs ?? login.signedInAtMs) > UNCHECKED_MS,
+    );
+    return { ...(fault !== undefined && { fault }), unchecked: late.length };
   }
 
   start(): void {
@@ -76,11 +96,12 @@ export class LoginMonitor {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancel?.();
-    await Promise.allSettled([...this.#logins.values()].flatMap(({ check }) => check?.verdict ?? []));
+    await Promise.allSettled([...this.#logins.values()].flatMap(({ check }) => check?.answer ?? []));
     this.#init.store.close();
   }
 
   signedIn(id: string, session: ProviderSession): void {
+    this.#init.health.accepted();
     const refusedAtMs = this.#logins.get(id)?.refusedAtMs ?? 0;
     const login = { signedInAtMs: this.#init.clock.now(), refusedAtMs, session };
     this.#logins.set(id, login);
@@ -98,47 +119,34 @@ export class LoginMonitor {
   }
 
   /** The provider's current verdict; undefined for a login that has not signed in recently. */
-  async check(id: string, reuseMs = ANSWER_REUSE_MS): Promise<Verdict | undefined> {
+  async check(id: string): Promise<Verdict | undefined> {
     const login = this.#logins.get(id);
     if (login === undefined || this.#isStopped) return undefined;
     if (isRefused(login)) return 'refused';
-    login.check = this.#reuse(login.check, reuseMs, () => this.#recheck(id, login));
-    return await login.check.verdict;
-  }
-
-  async isReachable(): Promise<boolean> {
-    const { party, logger } = this.#init;
-    this.#probe = this.#reuse(this.#probe, ANSWER_REUSE_MS, async () => {
-      const failure = await failureOf(party.probe());
-      if (failure !== undefined && !this.isDown)
-        logger.warn({ reason: failure.reason }, 'openid-provider-down');
-      if (failure === undefined && this.isDown) logger.info({}, 'openid-provider-up');
-      this.isDown = failure !== undefined;
-      return this.isDown ? 'unreachable' : 'confirmed';
-    });
-    return (await this.#probe.verdict) === 'confirmed';
-  }
-
-  #reuse(last: Check | undefined, reuseMs: number, ask: () => Promise<Verdict>): Check {
-    const { clock } = this.#init;
-    if (last !== undefined && clock.now() - last.atMs < reuseMs) return last;
-    const check: Check = { atMs: Infinity, verdict: ask().finally(() => (check.atMs = clock.now())) };
-    return check;
+    login.check = reuseCheck(this.#init.clock, login.check, ANSWER_REUSE_MS, () => this.#recheck(id, login));
+    return await login.check.answer;
   }
 
   async #recheck(id: string, login: Login): Promise<Verdict> {
-    const { party, store, sessions, clock, logger } = this.#init;
+    const { party, health, store, sessions, clock, logger } = this.#init;
     const session = (login.session ??= party.resume(store.readSession(id)));
     const { refreshToken } = session;
     const failure = await failureOf(session.recheck());
     // A newer sign-in may have revoked the token that was being checked.
     if (this.#logins.get(id) !== login) return (await this.check(id)) ?? 'refused';
-    if (failure?.code === 'refused') {
+    // Only a login's first refusal counts, so that one odd token cannot keep up an outage that others disprove.
+    if (failure?.isClientRefused && !login.failure?.isClientRefused) health.refused(failure);
+    login.failure = failure;
+    if (!failure?.isThrottled) login.askedAtMs = clock.now();
+    if (failure === undefined) {
+      login.confirmedAtMs = clock.now();
+      health.accepted();
+    } else if (failure.code === 'refused') {
       login.refusedAtMs = Math.max(clock.now(), login.signedInAtMs);
       session.refreshToken = undefined;
       sessions.endUnless((_account, _binding, admission) => admission.login !== id);
       logger.warn({ reason: failure.reason }, 'openid-login-refused');
-    } else if (failure !== undefined && !this.isDown) {
+    } else if (!health.isDown) {
       logger.warn({ reason: failure.reason }, 'openid-check-failed');
     }
     if (session.refreshToken !== refreshToken) this.#write(() => store.put(id, login, session));
@@ -146,21 +154,51 @@ export class LoginMonitor {
   }
 
   async #sweep(): Promise<void> {
-    const { sessions, retentionMs, clock } = this.#init;
-    await this.isReachable();
+    const { health, sessions, retentionMs, clock } = this.#init;
+    await health.refresh();
     const active = sessions.logins();
     for (const [id, login] of this.#logins) {
       if (active.has(id) || isRefused(login) || clock.now() - login.signedInAtMs < retentionMs) continue;
       this.#logins.delete(id);
       this.#write((store) => store.remove(id));
     }
-    await this.#checkAll(active.values(), ANSWER_REUSE_MS, Infinity);
-    await this.#checkAll(this.#logins.keys(), IDLE_RECHECK_MS, clock.now() + IDLE_SWEEP_MS_MAX);
+    const checksMax = clock.now() < this.#throttle.untilMs ? this.#throttle.checksMax : Infinity;
+    const sweep = { answered: 0, isThrottled: false };
+    await this.#checkAll(this.#due(active, ANSWER_REUSE_MS, checksMax), Infinity, sweep);
+    const idle = [...this.#logins.keys()].filter((id) => !active.has(id));
+    const idleMax = Math.max(checksMax - sweep.answered, Math.ceil(checksMax / 10));
+    await this.#checkAll(this.#due(idle, IDLE_RECHECK_MS, idleMax), clock.now() + IDLE_SWEEP_MS_MAX, sweep);
+    if (sweep.isThrottled && sweep.answered > 0 && checksMax === Infinity)
+      this.#throttle = {
+        checksMax: Math.ceil(sweep.answered * THROTTLED_SHARE),
+        untilMs: clock.now() + THROTTLED_MS,
+      };
   }
 
-  async #checkAll(queue: IterableIterator<string>, reuseMs: number, untilMs: number): Promise<void> {
+  /** The logins that have waited longest for a check, so that each gets its turn when sweeps are cut short. */
+  #due(ids: Iterable<string>, intervalMs: number, countMax: number): IterableIterator<string> {
+    const beforeMs = this.#init.clock.now() - intervalMs;
+    return [...ids]
+      .flatMap((id) => {
+        const login = this.#logins.get(id);
+        return login === undefined || isRefused(login) ? [] : { id, atMs: login.askedAtMs ?? 0 };
+      })
+      .filter(({ atMs }) => atMs <= beforeMs)
+      .toSorted((a, b) => a.atMs - b.atMs)
+      .slice(0, countMax)
+      .map(({ id }) => id)
+      .values();
+  }
+
+  async #checkAll(queue: IterableIterator<string>, untilMs: number, sweep: Sweep): Promise<void> {
+    // Each worker ends at its own first 429, so that a limit on a single user does not end the sweep.
     const work = async (): Promise<void> => {
-      for (const id of queue) if (this.#init.clock.now() < untilMs) await this.check(id, reuseMs);
+      for (const id of queue) {
+        if (this.#init.clock.now() >= untilMs) return;
+        await this.check(id);
+        if (this.#logins.get(id)?.failure?.isThrottled) return void (sweep.isThrottled = true);
+        sweep.answered += 1;
+      }
     };
     await Promise.all(Array.from({ length: CHECKS_CONCURRENT_MAX }, work));
   }
@@ -179,13 +217,3 @@ export class LoginMonitor {
 }
 
 const isRefused = ({ refusedAtMs, signedInAtMs }: LoginTimes): boolean => refusedAtMs >= signedInAtMs;
-
-async function failureOf(request: Promise<void>): Promise<OpenIdError | undefined> {
-  try {
-    await request;
-    return undefined;
-  } catch (error) {
-    if (error instanceof OpenIdError) return error;
-    throw error;
-  }
-}

@@ -13,12 +13,14 @@ import { SESSION_ABSOLUTE_MS, type Sessions } from '../security/sessions.ts';
 import { OpenIdCookies } from './cookie.ts';
 import { LoginMonitor } from './login-monitor.ts';
 import { LoginStore } from './login-store.ts';
+import { ProviderHealth } from './provider-health.ts';
 
 const NAME_LENGTH_MAX = 120;
 
 /** The institution's OpenID provider, at which browsers sign in. Its tokens never leave the node. */
 export class OpenIdProvider {
   readonly options: OpenIdOptions;
+  readonly health: ProviderHealth;
   readonly monitor: LoginMonitor;
   readonly #node: DashboardOptions;
   readonly #party: RelyingParty;
@@ -32,7 +34,9 @@ export class OpenIdProvider {
     this.#node = node;
     this.#party = new RelyingParty(options);
     this.#cookies = new OpenIdCookies(backend, clock);
+    this.health = new ProviderHealth({ party: this.#party, clock, logger });
     this.monitor = new LoginMonitor({
+      health: this.health,
       party: this.#party,
       store: new LoginStore(file, services.selfSealer),
       retentionMs: Math.max(SESSION_ABSOLUTE_MS, options.outageHours * HOUR_MS),
@@ -44,7 +48,7 @@ export class OpenIdProvider {
 
   /** @param host one of this node's allowed host names */
   async begin(host: string): Promise<{ url: string; cookie: string }> {
-    if (!(await this.monitor.isReachable())) throw new HttpError('provider-unavailable');
+    if (!(await this.health.isReachable())) throw new HttpError('provider-unavailable');
     const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
     // Force a new login, because on a shared computer the provider's own session may be the previous user's.
     const { url, pending } = await this.#party
@@ -58,9 +62,11 @@ export class OpenIdProvider {
     const begun = this.#cookies.read(cookie);
     if (begun?.kind !== 'pending' || begun.pending.state !== query.get('state'))
       throw new HttpError('provider-sign-in-failed', { reason: 'not_started_here' });
-    const session = await this.#party
-      .finish(begun.pending, query)
-      .catch((error: unknown) => this.#fail(error));
+    const session = await this.#party.finish(begun.pending, query).catch(async (error: unknown) => {
+      // The browser chose the code, so the node confirms the refusal with a request of its own.
+      if (error instanceof OpenIdError && error.isClientRefused) await this.health.probeClient(0);
+      return this.#fail(error);
+    });
     // Without a refresh token, the node would never learn that the user was disabled.
     if (session.refreshToken === undefined) this.#fail(new OpenIdError('refused', 'no_refresh_token'));
     const login = this.#loginOf(session.subject);

@@ -75,8 +75,29 @@ groups:
         expr: phr_urgent_mails_bounced > 0
         labels: { severity: ticket }
         annotations:
-          summary: The mail server rejected the address of an urgent e-mail, which is not sent again.
+          summary: The mail server rejected the address of an urgent e-mail, or has refused it for a day.
           action: Find the address in the mail server's log, and ask that person to correct it.
+      - alert: PhrMailFails
+        expr: phr_mail_working == 0
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: The mail server cannot be used, so the next urgent alert may not be e-mailed.
+          action: Run phr doctor with --mail-to and your address. A new password in mail.passwordFile applies within a minute.
+      - alert: PhrStaffSignInFails
+        expr: phr_openid_working == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: The OpenID provider is failing or rejects this node. Disabling a user there does not lock them out.
+          action: Run phr status, which names the cause. Replace an expired client secret, and restart the node.
+      - alert: PhrStaffUnchecked
+        expr: phr_openid_unchecked > 0 and phr_openid_working == 1
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: The OpenID provider confirms signed-in staff too slowly, so a disabled user is locked out late.
+          action: Look for openid-check-failed in the log. Allow one token request a minute for each signed-in user.
       - alert: PhrClockJumped
         expr: phr_clock_paused == 1
         for: 1m

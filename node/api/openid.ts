@@ -15,6 +15,8 @@ const CLOCK_LAG_MS_MAX = 30_000;
  */
 const MICROSOFT_RECHECK_MS_MIN = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
+/** A refresh token that no provider has issued. */
+const PROBE_TOKEN = 'phr-probe';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
 /**
@@ -70,10 +72,22 @@ export class OpenIdError extends CodedError<'refused' | 'unreachable'> {
   override readonly name = 'OpenIdError';
   /** The protocol's or the library's error code. It is safe to log, unlike the library's error, which can hold tokens. */
   readonly reason: string;
+  /** The HTTP status of the provider's own answer. An error in a callback, which a browser can forge, has none. */
+  readonly status: number | undefined;
 
-  constructor(code: OpenIdError['code'], reason: string) {
+  constructor(code: OpenIdError['code'], reason: string, status?: number) {
     super(code, { message: `OpenID provider: ${code} (${reason})` });
     this.reason = reason;
+    this.status = status;
+  }
+
+  /** Whether the provider rejected this client, as for an expired secret. */
+  get isClientRefused(): boolean {
+    return this.status !== undefined && !this.isThrottled && CLIENT_REFUSALS.includes(this.reason);
+  }
+
+  get isThrottled(): boolean {
+    return this.status === 429;
   }
 }
 
@@ -136,7 +150,7 @@ export class RelyingParty {
         expectedNonce: pending.nonce,
         pkceCodeVerifier: pending.codeVerifier,
       })
-      .catch(throwOpenIdError);
+      .catch(throwTokenError);
     if (pending.authenticatedSinceMs !== undefined)
       requireAuthenticatedSince(pending.authenticatedSinceMs, tokens.claims());
     const subject = tokens.claims()?.sub ?? '';
@@ -154,6 +168,14 @@ export class RelyingParty {
   /** Checks that the provider answers now, bypassing the cached discovery document. */
   async probe(): Promise<void> {
     await new RelyingParty(this.#init).#discover();
+  }
+
+  /**
+   * Tests the client's credentials with a made-up refresh token. Passing is no proof, because a provider may
+   * reject the token before it looks at the secret.
+   */
+  async probeClient(): Promise<void> {
+    await probeClient(await this.#discover());
   }
 
   /**
@@ -241,11 +263,26 @@ export class ProviderSession {
     const configuration = await this.#discover();
     const isTooSoon = Math.abs(Date.now() - this.#confirmedMs) < MICROSOFT_RECHECK_MS_MIN;
     if (isTooSoon && isMicrosoft(configuration.serverMetadata())) return;
-    const tokens = await oidc.refreshTokenGrant(configuration, this.refreshToken).catch(throwOpenIdError);
+    const tokens = await oidc
+      .refreshTokenGrant(configuration, this.refreshToken)
+      .catch(async (error: unknown) => {
+        if (toOpenIdError(error).code !== 'refused' || !toTokenError(error).isClientRefused)
+          return throwTokenError(error);
+        // `access_denied` with 401 can mean the user or the client. The answer to another token tells which.
+        await probeClient(configuration);
+        return throwOpenIdError(error);
+      });
     this.refreshToken = tokens.refresh_token ?? this.refreshToken;
     this.claims = await readClaims(configuration, tokens, this.subject, this.#neededClaim, false);
     this.#confirmedMs = Date.now();
   }
+}
+
+async function probeClient(configuration: oidc.Configuration): Promise<void> {
+  await oidc.refreshTokenGrant(configuration, PROBE_TOKEN).catch((cause: unknown) => {
+    const error = toTokenError(cause);
+    if (error.code !== 'refused' && error.reason !== 'invalid_request') throw error;
+  });
 }
 
 /** Detects Entra ID and AD FS by fields that only their discovery documents have. */
@@ -310,24 +347,49 @@ async function readClaims(
   return { ...userInfo, ...signed };
 }
 
-function isUnauthorized(error: unknown): boolean {
-  const response = error instanceof oidc.WWWAuthenticateChallengeError ? error : (error as Error).cause;
-  const isAnswer = response instanceof Response || response instanceof oidc.WWWAuthenticateChallengeError;
-  return isAnswer && [401, 403].includes(response.status);
+const isUnauthorized = (error: unknown): boolean => [401, 403].includes(statusOf(error) ?? 0);
+
+function statusOf(error: unknown): number | undefined {
+  if (error instanceof oidc.WWWAuthenticateChallengeError || error instanceof oidc.ResponseBodyError)
+    return error.status;
+  return error instanceof Error && error.cause instanceof Response ? error.cause.status : undefined;
 }
 
 const safeReason = (error: string): string => (/^[a-z_]{1,64}$/.test(error) ? error : 'unknown');
 
 const REFUSALS = ['invalid_grant', 'access_denied', 'login_required', 'interaction_required'];
+const CLIENT_REFUSALS = ['invalid_client', 'unauthorized_client'];
 
 function throwOpenIdError(error: unknown): never {
-  if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
-    const isThrottled = error.error_description?.startsWith('AADSTS50196:') === true;
-    const reason = isThrottled ? 'too_many_requests' : safeReason(error.error);
-    throw new OpenIdError(REFUSALS.includes(reason) ? 'refused' : 'unreachable', reason);
-  }
-  throw new OpenIdError(
-    'unreachable',
-    error instanceof Error && 'code' in error ? String(error.code) : 'no_answer',
-  );
+  throw toOpenIdError(error);
 }
+
+function throwTokenError(error: unknown): never {
+  throw toTokenError(error);
+}
+
+/** At the token endpoint, 401 rejects the client (RFC 6749, 5.2), unless the answer blames the token. */
+function toTokenError(cause: unknown): OpenIdError {
+  const error = toOpenIdError(cause);
+  const isAboutClient = error.status === 401 && !/grant|token/.test(error.reason);
+  return isAboutClient ? new OpenIdError('unreachable', 'invalid_client', error.status) : error;
+}
+
+function toOpenIdError(error: unknown): OpenIdError {
+  const status = statusOf(error);
+  const unreachable = (reason: string): OpenIdError => new OpenIdError('unreachable', reason, status);
+  if (status === 429) return unreachable('too_many_requests');
+  if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
+    if (error.error_description?.startsWith('AADSTS50196:')) return unreachable('too_many_requests');
+    const reason = safeReason(error.error);
+    return REFUSALS.includes(reason) ? new OpenIdError('refused', reason, status) : unreachable(reason);
+  }
+  if (error instanceof oidc.WWWAuthenticateChallengeError)
+    return unreachable(safeReason(error.cause[0]?.parameters.error ?? 'invalid_client'));
+  if (status !== undefined && status >= 400) return unreachable(`http_${status}`);
+  // `fetch` gives the system's code, such as that of an untrusted certificate, in its cause.
+  return unreachable(codeOf(error) ?? codeOf((error as Error).cause) ?? 'no_answer');
+}
+
+const codeOf = (error: unknown): string | undefined =>
+  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;

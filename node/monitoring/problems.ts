@@ -23,6 +23,7 @@ export interface Problem {
     | 'holders'
     | 'requests'
     | 'mail'
+    | 'openid'
     | 'pages'
     | 'disk'
     | 'damage'
@@ -52,6 +53,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     holdersProblem,
     requestsProblem,
     mailProblem,
+    signInProblem,
     pagesProblem,
     backupProblem,
   ]) {
@@ -185,14 +187,32 @@ function requestsProblem({ failingRoutes = [] }: NodeStatus): Problem | undefine
   return { part: 'requests', state: 'failed', text };
 }
 
-function mailProblem({ urgentMail }: NodeStatus): Problem | undefined {
+function mailProblem({ urgentMail, mailServer }: NodeStatus): Problem | undefined {
   if (urgentMail?.undelivered) {
     const text = `Urgent e-mail is not being delivered (people waiting: ${urgentMail.undelivered}). Tell clinicians to watch their alerts on the pages, and check the mail server; the log gives its answer under "mail-not-sent". The node keeps trying.`;
     return { part: 'mail', state: 'failed', text };
   }
+  if (mailServer?.fault !== undefined) {
+    const text = `The mail server cannot be used (${mailServer.fault}), so urgent alerts may not be e-mailed. Run "phr doctor --mail-to <address>" for the remedy. The node keeps trying.`;
+    return { part: 'mail', state: 'failed', text };
+  }
   if (!urgentMail?.bounced) return undefined;
-  const text = `The mail server rejected the address of an urgent e-mail in the last day (people: ${urgentMail.bounced}). The log identifies those people. Ask them to correct their address.`;
+  const text = `The mail server rejected the address of an urgent e-mail in the last day (people: ${urgentMail.bounced}). Find the addresses in the mail server's log, and ask those people to correct them.`;
   return { part: 'mail', state: 'warning', text };
+}
+
+function signInProblem({ staffSignIn }: NodeStatus): Problem | undefined {
+  const meanwhile = 'To lock somebody out meanwhile, suspend their account.';
+  if (staffSignIn?.fault !== undefined) {
+    const remedy = staffSignIn.fault.endsWith('_client')
+      ? 'Check the client at the provider. If its secret has expired, replace it and restart the node.'
+      : 'Check the provider, and run "phr doctor".';
+    const text = `Staff sign-in is failing (${staffSignIn.fault}), and the node cannot learn who has been disabled. ${remedy} ${meanwhile}`;
+    return { part: 'openid', state: 'failed', text };
+  }
+  if (!staffSignIn?.unchecked) return undefined;
+  const text = `The sign-in provider has not confirmed some signed-in staff for five minutes (people: ${staffSignIn.unchecked}). Check its rate limit; the log gives its answers under "openid-check-failed". ${meanwhile}`;
+  return { part: 'openid', state: 'warning', text };
 }
 
 function pagesProblem({ pages }: NodeStatus): Problem | undefined {

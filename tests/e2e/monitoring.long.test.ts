@@ -177,11 +177,14 @@ describe.skipIf(lacks('prometheus') || lacks('openssl'))(
       const used = new Set(queries.match(/phr_\w+/g));
       const unsampled = async () =>
         [...used.difference(new Set(await api('label/__name__/values')))].toSorted();
-      // These have samples only with a bucket, a message or a mail server, but their targets declare them.
+      // These have samples only with a bucket, a message, mail or OpenID, but their targets declare them.
       const optional = [
         'phr_bucket_working',
         'phr_hl7_held',
         'phr_hl7_last_message_time_seconds',
+        'phr_mail_working',
+        'phr_openid_unchecked',
+        'phr_openid_working',
         'phr_urgent_mails_bounced',
         'phr_urgent_mails_undelivered',
       ];

@@ -29,14 +29,13 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
     return [okDiagnostic('mail', `${server} accepted a test message; check that it arrives`)];
   } catch (error) {
     if (!(error instanceof MailError)) throw error;
-    const { code, answer } = error.facts;
     return [
       {
         part: 'mail',
         state: 'failed',
-        text: `${server} cannot be used (${[code, answer].filter(Boolean).join(' ')})`,
+        text: `${server} cannot be used (${error.summary})`,
         safe: 'Urgent values still appear on the worklists, and their mail is sent when the server works.',
-        mend: remedyFor(String(code)),
+        mend: remedyFor(String(error.facts['reason'] ?? error.facts['code'])),
       },
     ];
   }
@@ -44,6 +43,8 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
 
 function remedyFor(code: string): string {
   if (['ENOENT', 'EACCES'].includes(code)) return "Let the node's user read mail.passwordFile.";
+  if (code === 'certificate')
+    return "Check that the server's certificate is valid for mail.host, and that this machine trusts its authority.";
   if (code === 'EAUTH')
     return 'Check mail.user and the password. If the server does not accept passwords, as with Microsoft 365, use a relay (INSTALL.md, "E-mail").';
   return ['EENVELOPE', 'EMESSAGE'].includes(code)

@@ -34,7 +34,6 @@ export async function diagnoseOpenId({ openid, api, name }: Config, rules?: numb
   return diagnostics;
 }
 
-/** Tests the credentials with a made-up refresh token: only an authenticated client is told `invalid_grant`. */
 async function diagnoseProvider(
   party: RelyingParty,
   issuer: string,
@@ -50,7 +49,7 @@ async function diagnoseProvider(
       text: `${issuer} does not accept this client`,
       mend: 'Check openid.clientId and the secret, and allow the client to use refresh tokens.',
     };
-    await party.resume({ subject: '', refreshToken: 'phr-doctor' }).recheck();
+    await party.probeClient();
   } catch (error) {
     if (!(error instanceof OpenIdError)) throw error;
     if (error.code === 'unreachable')

@@ -16,6 +16,7 @@ const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
   'holders',
   'requests',
   'mail',
+  'openid',
 ]);
 
 /** Findings that need a running node: the network, the other members' clocks, releases and rules. */

@@ -143,6 +143,13 @@ export const statusSchema = z.object({
    * email bounced in the last day.
    */
   urgentMail: z.optional(z.object({ undelivered: integer, bounced: integer })),
+  /** Present if the node sends email. `fault` has the error codes while the server cannot be used. */
+  mailServer: z.optional(z.object({ fault: z.optional(z.string()) })),
+  /**
+   * Present if the node has an OpenID provider. `fault` is the error code while it cannot be used. `unchecked`
+   * counts the signed-in users whom it has not confirmed for five minutes.
+   */
+  staffSignIn: z.optional(z.object({ fault: z.optional(z.string()), unchecked: integer })),
   /**
    * Versions of the ledger rules: in force for the next block, the newest supported here, and a scheduled
    * change.

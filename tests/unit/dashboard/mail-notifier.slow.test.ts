@@ -1,7 +1,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { HOUR_MS, MINUTE_MS } from '#base';
 import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
 import type { NotificationTarget } from '#node/services';
 import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
@@ -308,6 +309,90 @@ describe('a refused mail', () => {
   });
 });
 
+describe('the mail server', () => {
+  const fault = () => served.dashboard.status().mailServer?.fault;
+  const failures = () => served.dashboard.mailFigures()?.failed;
+
+  it.each([
+    ['phr1', 'north.example'],
+    ['localhost.localdomain', 'north.example'],
+    ['phr1.north.example', 'phr1.north.example'],
+  ])('is greeted by the host %s as %s', async (host, name) => {
+    const spy = vi.spyOn(os, 'hostname').mockReturnValue(host);
+    onTestFinished(() => spy.mockRestore());
+    await subscribe(maria, ADDRESS);
+    expect(smtp.greeting).toBe(name);
+  });
+
+  it('is reported when it refuses the password, which is then tried seldom until it changes', async () => {
+    await subscribe(maria, ADDRESS);
+    smtp.mood = 'refuses-password';
+    served.clock.advance(HOUR_MS);
+    await soon(fault).toBe('EAUTH 535');
+    smtp.logins.length = 0;
+    commit(news);
+    await soon(failures).toBe(1);
+    expect(smtp.logins).toHaveLength(0);
+    commit(emergency);
+    await soon(urgentMail).toEqual({ undelivered: 1, bounced: 0 });
+    served.clock.advance(MINUTE_MS);
+    await soon(failures).toBe(3);
+    expect(smtp.logins).toHaveLength(1);
+    smtp.mood = 'takes';
+    writeFileSync(join(folder, 'password'), 'a new secret');
+    await after(5_000, recipients).toEqual([`<${ADDRESS}>`]);
+    expect(fault()).toBeUndefined();
+  });
+
+  it.each([
+    ['554 5.7.1 Relay access denied', 'EENVELOPE 554'],
+    ['550 5.4.1 Recipient address rejected: Access denied', undefined],
+  ])('that answers a digest with "%s" has the fault %s', async (reply, expected) => {
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set(ADDRESS, reply);
+    commit(news);
+    await soon(failures).toBe(1);
+    expect(fault()).toBe(expected);
+  });
+
+  it.each(['is-busy', 'hangs-up'] as const)(
+    'gets urgent mail at once after a digest failed: %s',
+    async (mood) => {
+      await subscribe(maria, ADDRESS);
+      smtp.mood = mood;
+      commit(news);
+      await soon(fault).toBeDefined();
+      smtp.mood = 'takes';
+      commit(emergency);
+      await soon(recipients).toEqual([`<${ADDRESS}>`]);
+      await soon(fault).toBeUndefined();
+    },
+  );
+
+  it("gets urgent mail ahead of waiting digests, and while the same person's digest is under way", async () => {
+    const [people, confirmation] = [[maria, alice, office], Promise.withResolvers<void>()];
+    for (const [i, person] of people.entries()) await subscribe(person, `${i}@mail.example`);
+    for (const i of people.keys()) smtp.delays.set(`<${i}@mail.example>`, confirmation.promise);
+    commit({ kind: 'news', people: people.map(({ id }) => id) });
+    await soon(() => smtp.inbox.length).toBe(1);
+    commit({ kind: 'emergency', people: [people[Number(recipients()[0]![1])]!.id] });
+    await soon(() => smtp.inbox[1]?.text).toContain('Something urgent');
+    confirmation.resolve();
+  });
+
+  it('causes only a warning once it has refused a notice for a day, and is still asked', async () => {
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set(ADDRESS, '550 5.4.1 Recipient address rejected: Access denied');
+    commit(emergency);
+    await soon(urgentMail).toEqual({ undelivered: 1, bounced: 0 });
+    served.clock.advance(24 * HOUR_MS);
+    await soon(urgentMail).toEqual({ undelivered: 0, bounced: 1 });
+    smtp.refusals.clear();
+    await later(urgentMail).toEqual({ undelivered: 0, bounced: 0 });
+    expect(recipients()).toEqual([`<${ADDRESS}>`]);
+  });
+});
+
 describe('deleting email addresses', () => {
   const isKept = (): boolean => stored().includes(Buffer.from(maria.id).toString('latin1'));
 
@@ -434,6 +519,17 @@ describe('an urgent value', () => {
     expect(recipients()).not.toContain(OFFICE);
     raise();
     await soon(() => toDoctor() === 3).toBe(true);
+  });
+
+  it('delays no mail while the ledger does not take its report', async () => {
+    await subscribe(maria, ADDRESS);
+    const block = Promise.withResolvers<void>();
+    const report = vi.spyOn(services, 'reportAlertMail').mockReturnValue(block.promise);
+    onTestFinished(() => report.mockRestore());
+    raise();
+    await soon(() => report.mock.calls.length).toBe(1);
+    await settle();
+    block.resolve();
   });
 
   it('reports a value as emailed only once the mail server has accepted the message', async () => {

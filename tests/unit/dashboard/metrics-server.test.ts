@@ -19,6 +19,8 @@ beforeEach(async () => {
     othersAheadMs: 0,
     disk: { space: 'ok', damaged: 0, unrepaired: 0 },
     urgentMail: { undelivered: 0, bounced: 0 },
+    mailServer: {},
+    staffSignIn: { unchecked: 0 },
     bucket: { packs: 1, bytes: 9, waiting: 0, orphans: 0 },
     backup: { atMs: 5000, missing: 0, isContinuous: true, isLate: false },
   });
@@ -78,6 +80,14 @@ describe('health', () => {
     ['its clock has jumped', { clockJump: { byMs: 60_000, nowMs: 0 } }, 503, 'clock'],
     ['its proxy is down', { pages: { fault: 'ECONNREFUSED' } }, 200, 'pages'],
     ['urgent mail is undelivered', { urgentMail: { undelivered: 1, bounced: 0 } }, 200, 'mail'],
+    ['its mail password is refused', { mailServer: { fault: 'EAUTH 535' } }, 200, 'mail'],
+    [
+      'its client secret has expired',
+      { staffSignIn: { fault: 'invalid_client', unchecked: 0 } },
+      200,
+      'openid',
+    ],
+    ['the checks of staff are late', { staffSignIn: { unchecked: 2 } }, 200, 'openid'],
   ])("reflects the node's actual state when %s", async (_, fields, code, part) => {
     services.current = services.statusWith(4, fields);
     const ready = await fetch(`${base}/readyz`);

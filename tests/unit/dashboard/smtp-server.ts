@@ -1,7 +1,7 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 /** How the server handles the next messages. */
-export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up';
+export type SmtpBehavior = 'takes' | 'is-busy' | 'hangs-up' | 'refuses-password';
 
 export interface Mail {
   readonly from: string;
@@ -21,6 +21,8 @@ export class SmtpServer {
   readonly refusals = new Map<string, string>();
   /** The server confirms a message to one of these addresses only when its promise resolves. */
   readonly delays = new Map<string, Promise<void>>();
+  /** The name in the latest EHLO. */
+  greeting = '';
   mood: SmtpBehavior = 'takes';
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((socket) => this.#serve(socket));
@@ -66,10 +68,11 @@ export class SmtpServer {
       /^(EHLO|AUTH PLAIN|MAIL FROM|RCPT TO|DATA|QUIT)[: ]*(.*)$/i.exec(line) ?? [];
     switch (verb.toUpperCase()) {
       case 'EHLO':
+        this.greeting = rest;
         return say('250-mail.test\r\n250 AUTH PLAIN');
       case 'AUTH PLAIN':
         this.logins.push(Buffer.from(rest, 'base64').toString().replaceAll('\0', ' ').trim());
-        return say('235 welcome');
+        return say(this.mood === 'refuses-password' ? '535 5.7.8 no' : '235 welcome');
       case 'MAIL FROM':
         mail.from = rest;
         return say(this.mood === 'is-busy' ? '451 not now' : '250 ok');

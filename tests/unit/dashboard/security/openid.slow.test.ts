@@ -5,7 +5,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } 
 import { WRAP_KINDS, type OpenIdStatus } from '#node/api';
 import { parseConfig } from '#node/config';
 import { diagnoseOpenId } from '../../../../cli/commands/doctor/openid.ts';
-import { ANSWER_REUSE_MS, IDLE_RECHECK_MS, RECHECK_MS } from '../../../../dashboard/openid/login-monitor.ts';
+import { IDLE_RECHECK_MS, RECHECK_MS } from '../../../../dashboard/openid/login-monitor.ts';
+import { ANSWER_REUSE_MS } from '../../../../dashboard/openid/shared-check.ts';
 import type { OpenIdOptions } from '../../../../dashboard/options.ts';
 import { LocalOpenIdProvider } from '../../../../scripts/devnet/openid-provider.ts';
 import { CookieJar, signInAtProvider, SILENT_EDITS, skipCredentials } from '../../../support/openid.ts';
@@ -93,7 +94,10 @@ const logged = (event: string) =>
 
 beforeAll(async () => {
   const users = ['alice', 'bob'].map((username) => ({ username, password: 'password', name: 'Dr Berg' }));
-  provider = await LocalOpenIdProvider.start({ users });
+  provider = await LocalOpenIdProvider.start({
+    users,
+    clients: [{ ...CLIENT, redirectUris: ['http://127.0.0.1/'] }],
+  });
 });
 afterAll(() => provider.stop());
 beforeEach(async () => {
@@ -262,6 +266,80 @@ describe('a provider outage', () => {
     vi.restoreAllMocks();
     node.clock.advance(RECHECK_MS);
     await eventually(browser.session).toBe('unauthorized');
+  });
+});
+
+describe('a provider that still serves its discovery document', () => {
+  const fault = () => node.dashboard.status().staffSignIn?.fault;
+  const later = <T>(read: () => T) =>
+    eventually(() => {
+      node.clock.advance(RECHECK_MS);
+      return read();
+    });
+  const json = (error: string, status: number) => () => Response.json({ error }, { status });
+
+  /** Replaces the answers of the token endpoint, unless `answer` gives none. */
+  function answerTokens(answer: (isProbe: boolean) => Response | undefined): void {
+    const real = fetch;
+    vi.spyOn(globalThis, 'fetch').mockImplementation(async (url, init) => {
+      const form =
+        init?.body instanceof URLSearchParams && init.body.has('grant_type') ? init.body : undefined;
+      return (form && answer(form.get('refresh_token') === 'phr-probe')) ?? (await real(url, init));
+    });
+  }
+
+  it.each([
+    ['invalid_client', 'ok', json('invalid_client', 400)],
+    ['unauthorized_client', 'ok', json('unauthorized_client', 400)],
+    ['invalid_client', 'ok', json('access_denied', 401)],
+    ['invalid_client', 'ok', () => new Response('Unauthorized', { status: 401 })],
+    [
+      'invalid_client',
+      'ok',
+      () => new Response('', { status: 401, headers: { 'www-authenticate': 'Basic realm="a"' } }),
+    ],
+    ['too_many_requests', 'provider-required', json('invalid_client', 429)],
+    ['http_500', 'provider-required', () => new Response('', { status: 500 })],
+  ])(
+    '%#: reports %s although nobody is signed in, and unlinked staff get "%s"',
+    async (code, outcome, answer) => {
+      await start({ required: true });
+      answerTokens(answer);
+      await later(fault).toBe(code);
+      expect(await new Browser().signIn()).toBe(outcome);
+      expect((await new Browser().status()).provider?.isDown).toBe(outcome === 'ok');
+      vi.restoreAllMocks();
+      await later(fault).toBeUndefined();
+      expect(await new Browser().signIn()).toBe('provider-required');
+    },
+  );
+
+  it('has an outage if it refuses the client only for real tokens', async () => {
+    await linked();
+    answerTokens((isProbe) => (isProbe ? undefined : json('invalid_client', 401)()));
+    await later(async () => (await new Browser().status()).provider?.isDown).toBe(true);
+    vi.restoreAllMocks();
+    await later(fault).toBeUndefined();
+  });
+
+  it.each([
+    ['the client', true, 'ok'],
+    ['the user', false, 'provider-refused'],
+  ])('is understood when access_denied means %s', async (_, isForAll, outcome) => {
+    const browser = await linked();
+    answerTokens((isProbe) => (isProbe && !isForAll ? undefined : json('access_denied', 401)()));
+    node.clock.advance(ANSWER_REUSE_MS);
+    expect(await browser.signIn()).toBe(outcome);
+  });
+
+  it('has no outage because of an error in a callback, or a throttled discovery', async () => {
+    await start({ required: true });
+    const browser = new Browser();
+    const query = (await browser.visitProvider('alice')).query.replace(/code=[^&]+/, 'error=invalid_client');
+    expect(await browser.post('/openid/callback', { query })).toBe('provider-unavailable');
+    expect([await browser.signIn(), fault()]).toEqual(['provider-required', undefined]);
+    cutProvider(async () => new Response('', { status: 429 }));
+    expect(await browser.signIn()).toBe('provider-required');
   });
 });
 

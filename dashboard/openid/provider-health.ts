@@ -1,0 +1,96 @@
+/**
+ * Decides whether the provider has an outage: it does not answer, or it rejects this client. An outage waives
+ * `required`, so nothing that a browser can cause counts as one: neither a callback nor throttling.
+ */
+import { MINUTE_MS } from '#base';
+import type { OpenIdError, RelyingParty } from '#node/api/openid.ts';
+import type { Clock, Logger } from '#node/services';
+import { ANSWER_REUSE_MS, failureOf, reuseCheck, type Check } from './shared-check.ts';
+
+/** The interval between tests of the client's credentials while no user's token proves them. */
+const CLIENT_PROBE_MS = 5 * MINUTE_MS;
+
+interface ProviderHealthInit {
+  readonly party: RelyingParty;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class ProviderHealth {
+  readonly #init: ProviderHealthInit;
+  #discovery: Check<void> | undefined;
+  #discoveryFailure: OpenIdError | undefined;
+  #probe: Check<void> | undefined;
+  #probeFailure: OpenIdError | undefined;
+  /** A refusal of the client that the check of a user has met, and that the probe has not seen. */
+  #refusal: OpenIdError | undefined;
+  #acceptedAtMs = -Infinity;
+  #wasDown = false;
+
+  constructor(init: ProviderHealthInit) {
+    this.#init = init;
+  }
+
+  get isDown(): boolean {
+    return this.#outage !== undefined;
+  }
+
+  /** The code of an outage, or of any other failure of the node's probes. */
+  get fault(): string | undefined {
+    return (this.#outage ?? this.#discoveryFailure ?? this.#probeFailure)?.reason;
+  }
+
+  get #outage(): OpenIdError | undefined {
+    if (this.#discoveryFailure?.isThrottled === false) return this.#discoveryFailure;
+    return this.#probeFailure?.isClientRefused ? this.#probeFailure : this.#refusal;
+  }
+
+  /** Notes that the provider has issued a token. */
+  accepted(): void {
+    this.#acceptedAtMs = this.#init.clock.now();
+    this.#refusal = this.#probeFailure = undefined;
+    this.#logChange();
+  }
+
+  refused(refusal: OpenIdError): void {
+    if (!this.#probeFailure?.isClientRefused) this.#refusal = refusal;
+    this.#logChange();
+  }
+
+  /** Brings `isDown` and `fault` up to date. */
+  async refresh(): Promise<void> {
+    if (!(await this.isReachable())) return;
+    if (this.fault !== undefined) await this.probeClient();
+    else if (this.#init.clock.now() - this.#acceptedAtMs >= CLIENT_PROBE_MS)
+      await this.probeClient(CLIENT_PROBE_MS);
+  }
+
+  async isReachable(): Promise<boolean> {
+    const { party, clock } = this.#init;
+    this.#discovery = reuseCheck(clock, this.#discovery, ANSWER_REUSE_MS, async () => {
+      this.#discoveryFailure = await failureOf(party.probe());
+      this.#logChange();
+    });
+    await this.#discovery.answer;
+    return this.#discoveryFailure?.isThrottled !== false;
+  }
+
+  async probeClient(reuseMs = ANSWER_REUSE_MS): Promise<void> {
+    const { party, clock } = this.#init;
+    this.#probe = reuseCheck(clock, this.#probe, reuseMs, async () => {
+      this.#probeFailure = await failureOf(party.probeClient());
+      // A probe that sees the refusal will also see it end. Otherwise, only an issued token ends it.
+      if (this.#probeFailure?.isClientRefused) this.#refusal = undefined;
+      this.#logChange();
+    });
+    await this.#probe.answer;
+  }
+
+  #logChange(): void {
+    const [{ logger }, outage] = [this.#init, this.#outage];
+    if (outage !== undefined && !this.#wasDown)
+      logger.warn({ reason: outage.reason }, 'openid-provider-down');
+    if (outage === undefined && this.#wasDown) logger.info({}, 'openid-provider-up');
+    this.#wasDown = outage !== undefined;
+  }
+}
