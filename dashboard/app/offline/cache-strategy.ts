@@ -20,6 +20,9 @@ const AGAIN_MS = 1_000;
 /** Limits retries, because browsers terminate a service worker that has not responded within five minutes. */
 const TRIES = 240;
 
+/** Whether a proxy has answered for a node that is down. */
+const isOutage = ({ status }: Response): boolean => status >= 502 && status <= 504;
+
 /** The app shell, which is served for every route. */
 const PAGE = '/';
 /** Matches file names with a content hash. Such a file never changes, so a cached copy is always valid. */
@@ -52,12 +55,14 @@ async function fetchWithRetry<R extends FetchRequest>(
   { ask, pause }: NetworkFetcher<R>,
 ): Promise<Response> {
   for (let left = TRIES; ; left -= 1) {
+    const isLast = (): boolean => left === 0 || request.signal?.aborted === true;
     try {
-      return await ask(request);
+      const response = await ask(request);
+      if (!isOutage(response) || isLast()) return response;
     } catch (error) {
-      if (left === 0 || request.signal?.aborted === true) throw error;
-      await pause(AGAIN_MS);
+      if (isLast()) throw error;
     }
+    await pause(AGAIN_MS);
   }
 }
 
@@ -83,7 +88,8 @@ async function servePage<R extends FetchRequest>(
   { ask }: NetworkFetcher<R>,
 ): Promise<Response> {
   try {
-    return await ask(request);
+    const response = await ask(request);
+    return isOutage(response) ? ((await shellCache.match(PAGE)) ?? response) : response;
   } catch (error) {
     const page = await shellCache.match(PAGE);
     if (page === undefined) throw error;

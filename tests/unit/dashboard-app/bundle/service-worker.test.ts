@@ -68,6 +68,16 @@ describe('the service worker', () => {
     await expect(respondToFetch(asked(ASSET), ORIGIN, new Cache(), away)).rejects.toThrow('no network');
   });
 
+  it.each([502, 503, 504])("treats a proxy's %i as a node that is down", async (status) => {
+    const [cache, visit, outage] = [new Cache(), asked('/', { mode: 'navigate' }), answered('proxy', status)];
+    expect(await respondToFetch(visit, ORIGIN, cache, giving(outage))).toBe(outage);
+    cache.held.set('/', answered('kept'));
+    expect(await (await respondToFetch(visit, ORIGIN, cache, giving(outage)))?.text()).toBe('kept');
+    const answers = [outage, outage, answered('code')];
+    const ask = async () => answers.shift()!;
+    expect(await (await respondToFetch(asked(ASSET), ORIGIN, cache, { ask, pause }))?.text()).toBe('code');
+  });
+
   it('caches no error response and nothing from another origin', async () => {
     const cache = new Cache();
     for (const response of [answered('no', 404), answered('no', 500), answered('', 200, 'opaqueredirect')]) {
