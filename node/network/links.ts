@@ -43,7 +43,9 @@ export class Links {
 
   muxer(init: YamuxMuxerInit): () => StreamMuxerFactory {
     return () => {
-      const factory = yamux(init)();
+      // The pacer's ping would join a keep-alive that is under way, and measure too short a round trip.
+      // `Reconnector` detects dead connections.
+      const factory = yamux({ ...init, enableKeepAlive: false })();
       const create = factory.createStreamMuxer.bind(factory);
       factory.createStreamMuxer = (encrypted) => {
         const muxer = create(encrypted);
