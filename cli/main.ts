@@ -6,6 +6,7 @@ import { dataLayout } from '#node/config';
 import { HEAP_FLAGS, needsHeapFlags } from './heap-flags.ts';
 import { exemptLoopbackFromProxy } from './loopback-proxy.ts';
 import { loadNativeBackend } from './native-backend.ts';
+import { trustSystemAuthorities, trustSystemAuthoritiesForFetch } from './system-authorities.ts';
 
 /**
  * The minimum SQLite version. Earlier versions can corrupt a database that one thread writes while another
@@ -28,6 +29,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
   ]);
   // Only the node's user may read its files, which hold wrapped keys, pseudonyms and the ledger.
   process.umask(0o077);
+  if (config.mail !== undefined || config.api.publicOrigin !== undefined) trustSystemAuthorities();
   const openid = config.openid && {
     ...config.openid,
     clientSecret: readClientSecret(config.openid.clientSecretFile),
@@ -143,6 +145,7 @@ async function main(): Promise<void> {
   exitIfSqliteIsUnsafe();
   if (needsHeapFlags(process.argv.slice(2))) restartWithHeapLimits();
   exemptLoopbackFromProxy();
+  trustSystemAuthoritiesForFetch();
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // Flush the output first: a pipe takes 64 KiB at a time, and the rest would be lost at exit.
   await Promise.all(

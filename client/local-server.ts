@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { Server as TlsServer } from 'node:https';
-import type { SecureContextOptions } from 'node:tls';
-import { MINUTE_MS } from '#base';
+import { followRenewals, type ServerCertificate } from './server-certificate.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -13,8 +12,7 @@ interface LocalServerInit {
   readonly port: number;
   readonly connectionsMax: number;
   readonly requestTimeoutMs: number;
-  /** Reads the certificate and its key. It is called again every minute, so that a renewal needs no restart. */
-  readonly tls?: (() => SecureContextOptions) | undefined;
+  readonly tls?: ServerCertificate | undefined;
 }
 
 /** An HTTP server for this machine. Remote clients need `tls`, or a TLS proxy. */
@@ -52,18 +50,10 @@ export abstract class LocalServer {
   }
 }
 
-function createTlsServer(read: () => SecureContextOptions): TlsServer {
-  const server = new TlsServer({ ...read(), handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
-  const renewal = setInterval(() => {
-    try {
-      server.setSecureContext(read());
-    } catch {
-      // The files do not match in the middle of a renewal, so the current certificate stays.
-    }
-  }, MINUTE_MS).unref();
-  return server
-    .on('tlsClientError', (_, socket) => void socket.destroy())
-    .on('close', () => clearInterval(renewal));
+function createTlsServer(certificate: ServerCertificate): TlsServer {
+  const server = new TlsServer({ ...certificate.options, handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
+  followRenewals(server, certificate);
+  return server.on('tlsClientError', (_, socket) => void socket.destroy());
 }
 
 /** Reads a request's body; returns undefined as soon as it exceeds the limit. */

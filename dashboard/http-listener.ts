@@ -1,7 +1,8 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import { TLS_1_2_CIPHERS, type Clock } from '#node/services';
+import type { SecureContextOptions } from 'node:tls';
+import type { Clock } from '#node/services';
 import type { DashboardLimits } from './options.ts';
 
 const HEADER_BYTES_MAX = 16 * 1024;
@@ -12,7 +13,6 @@ const HEADERS_MAX = 64;
  */
 const KEEP_ALIVE_MS = 20_000;
 const STOP_GRACE_MS = 1_000;
-const TLS_1_3_CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
 
 /**
  * Creates a server that limits connections and headers, and rejects malformed requests.
@@ -32,16 +32,9 @@ export function createHttpsServer(
   handle: RequestListener,
   limits: DashboardLimits,
   headers: Readonly<Record<string, string>>,
-  { cert, key }: { cert: string; key: string },
+  tls: SecureContextOptions,
 ): TlsServer {
-  const init = {
-    ...boundsOf(limits),
-    handshakeTimeout: limits.headersTimeoutMs,
-    cert,
-    key,
-    minVersion: 'TLSv1.2',
-    ciphers: `${TLS_1_3_CIPHERS}:${TLS_1_2_CIPHERS}`,
-  } as const;
+  const init = { ...boundsOf(limits), ...tls, handshakeTimeout: limits.headersTimeoutMs };
   const server = bounded(createTlsServer(init, handle), limits, headers);
   // A client that does not speak TLS could not read a response.
   return server.on('tlsClientError', (_, socket) => void socket.destroy());

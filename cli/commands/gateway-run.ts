@@ -2,7 +2,6 @@
 import { MINUTE_MS } from '#base';
 import type { EnrolmentEvent, InstitutionGatewayInit } from '#client/gateway';
 import { isLoopback, isSecureOrigin } from '#client/sdk';
-import { readCertificate, TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
 import { connectPerson, parseNodeOrigin } from '../connect.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
@@ -10,7 +9,9 @@ import { readFirstLine } from '../files/small-file.ts';
 import { localCodesOption } from '../local-codes.ts';
 import { loadNativeBackend } from '../native-backend.ts';
 import { obtainPassphrase } from '../passphrase.ts';
+import { trustSystemAuthorities } from '../system-authorities.ts';
 import { whenAborted } from '../wait.ts';
+import { openCertificate } from '../servers/certificate.ts';
 import { requireServerUser } from '../servers/layout.ts';
 import { backupMonitor, gatewayMonitor, readMetricsAddress } from '../servers/monitoring.ts';
 import { serverOfflineStore } from '../servers/offline-store.ts';
@@ -39,6 +40,7 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   if (other !== undefined) throw new UsageError(`--${other} is an option of "phr gateway serve"`);
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const common = { ...commonOptions(args), ...brokerOptions(args) };
+  if (common.mqttUrl !== undefined) trustSystemAuthorities();
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
   const { enrolments, leftOut } = await openEnrolments({ ...place, backend });
@@ -114,7 +116,7 @@ function commonOptions(args: CommandArgs) {
   };
 }
 
-export function listenerOptions({ options }: CommandArgs): Pick<
+export function listenerOptions({ options, io }: CommandArgs): Pick<
   InstitutionGatewayInit,
   'publicUrl' | 'host' | 'tls'
 > & {
@@ -136,18 +138,10 @@ export function listenerOptions({ options }: CommandArgs): Pick<
   if (certificate === undefined || key === undefined)
     throw new UsageError('give both --tls-cert and --tls-key');
   if (url.protocol !== 'https:') throw new UsageError('with --tls-cert, --public-url takes https://');
-  let served = readCertificate({ certificate, key });
-  if (!served.covers(url.hostname))
+  const tls = openCertificate({ certificate, key }, io);
+  if (!tls.current.covers(url.hostname))
     throw new UsageError('--tls-cert is not a certificate for the host in --public-url');
-  return {
-    publicUrl: url.origin,
-    host,
-    tls: () => {
-      served = readCertificate({ certificate, key });
-      return { ...served, ciphers: TLS_1_2_CIPHERS };
-    },
-    certificateExpiresAtMs: () => served.expiresAtMs,
-  };
+  return { publicUrl: url.origin, host, tls, certificateExpiresAtMs: () => tls.current.expiresAtMs };
 }
 
 function brokerOptions({ options }: CommandArgs): { mqttUrl?: string; mqttPassword?: string } {

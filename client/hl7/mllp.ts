@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type BlockList, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
-import { createServer as createTlsServer, type TlsOptions, type TLSSocket } from 'node:tls';
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
+import { followRenewals, type ServerCertificate } from '../server-certificate.ts';
 import { trustAnchors } from './trust-anchors.ts';
 
 const [START, END, CR] = [0x0b, 0x1c, 0x0d];
@@ -56,16 +57,19 @@ export class FrameReader {
 export const DROP_REASONS = ['not-allowed', 'too-many', 'not-mllp', 'timed-out', 'tls'] as const;
 export type DropReason = (typeof DROP_REASONS)[number];
 
+interface MllpTls {
+  readonly certificate: ServerCertificate;
+  /** With `ca`, a sender needs a client certificate from that authority. */
+  readonly ca?: string | undefined;
+}
+
 export interface MllpServerInit {
   readonly host: string;
   /** 0 selects any free port. */
   readonly port: number;
   /** The addresses that may connect; by default all that can reach the host. */
   readonly senders?: BlockList | undefined;
-  /** With `ca`, a sender needs a client certificate from that authority. */
-  readonly tls?:
-    | (Pick<TlsOptions, 'cert' | 'key' | 'ciphers'> & { readonly ca?: string | undefined })
-    | undefined;
+  readonly tls?: MllpTls | undefined;
   /** @returns the acknowledgement, if the sender wants one */
   receive(message: Uint8Array): Uint8Array | undefined;
   onDropped(address: string | undefined, reason: DropReason): void;
@@ -79,7 +83,7 @@ export class MllpServer {
   constructor(init: MllpServerInit) {
     this.#init = init;
     const serve = (socket: Socket): void => void this.#serve(socket);
-    this.#server = init.tls ? secureServer(init, serve) : createServer(SOCKET_OPTIONS, serve);
+    this.#server = init.tls ? secureServer(init.tls, init, serve) : createServer(SOCKET_OPTIONS, serve);
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.on('drop', (peer) => init.onDropped(peer?.remoteAddress, 'too-many'));
     this.#server.on('connection', (socket) => {
@@ -139,10 +143,16 @@ export class MllpServer {
   }
 }
 
-function secureServer({ tls, onDropped }: MllpServerInit, serve: (socket: Socket) => void): Server {
-  const ca = tls?.ca === undefined ? undefined : trustAnchors(tls.ca);
+function secureServer(tls: MllpTls, { onDropped }: MllpServerInit, serve: (socket: Socket) => void): Server {
+  const ca = tls.ca === undefined ? undefined : trustAnchors(tls.ca);
   const requestCert = ca !== undefined;
-  const options = { ...SOCKET_OPTIONS, ...tls, ca, requestCert, handshakeTimeout: HANDSHAKE_MS_MAX };
+  const options = {
+    ...SOCKET_OPTIONS,
+    ...tls.certificate.options,
+    ca,
+    requestCert,
+    handshakeTimeout: HANDSHAKE_MS_MAX,
+  };
   const refuse = (socket: TLSSocket): void => {
     onDropped(socket.remoteAddress, 'tls');
     socket.destroy();
@@ -150,6 +160,7 @@ function secureServer({ tls, onDropped }: MllpServerInit, serve: (socket: Socket
   // Node's own rejection loses the sender's address. A resumed TLS 1.3 session is `authorized` even without a certificate.
   const admit = (socket: TLSSocket): void =>
     !requestCert || (socket.authorized && socket.getPeerX509Certificate()) ? serve(socket) : refuse(socket);
-  const server = createTlsServer({ ...options, minVersion: 'TLSv1.2', rejectUnauthorized: false }, admit);
+  const server = createTlsServer({ ...options, rejectUnauthorized: false }, admit);
+  followRenewals(server, tls.certificate, ca);
   return server.on('tlsClientError', (_, socket) => refuse(socket));
 }

@@ -13,7 +13,7 @@ interface MonitorInit {
   readonly inbox: Inbox;
   readonly arrivals: ArrivalLists;
   readonly alarm: Pick<UrgentAlarm, 'isFailing'>;
-  readonly certificateExpiresAtMs?: number | undefined;
+  readonly certificateExpiresAtMs?: (() => number) | undefined;
 }
 
 export class Hl7Monitor implements Monitored {
@@ -110,7 +110,7 @@ export class Hl7Monitor implements Monitored {
       metrics.push([
         'phr_hl7_certificate_end_seconds',
         "when the listener's certificate expires, Unix time",
-        () => certificateExpiresAtMs / 1000,
+        () => certificateExpiresAtMs() / 1000,
       ]);
     return metrics;
   }

@@ -350,7 +350,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: The HL7 listener's certificate expires in less than two weeks.
-          action: Renew the files of --hl7-tls-cert and --hl7-tls-key, and restart the FHIR server.
+          action: Renew the files of --hl7-tls-cert and --hl7-tls-key. The listener takes them within a minute.
   # For "phr gateway serve --metrics-port", scraped as the job "phr-gateway".
   - name: phr-gateway
     rules:

@@ -1,6 +1,6 @@
 const CERTIFICATE = [
   'has a certificate that programs do not trust',
-  'Serve the full certificate chain. For a private authority, set NODE_EXTRA_CA_CERTS.',
+  'Serve the full certificate chain. Add a private authority to this machine’s trust store, and restart the node.',
 ] as const;
 const OVERLOADED = [
   'drops or fails requests',

@@ -16,15 +16,12 @@ export {
 export { ArrivalRelay } from './arrival-relay.ts';
 export { ConsultRelay } from './consult-relay.ts';
 export { GatewayRelay } from './gateway-relay.ts';
+export { ServedCertificate } from './served-certificate.ts';
 export {
   CERTIFICATE_ERROR_CODES,
   CertificateError,
-  certificateValidity,
-  readCertificate,
-  TLS_1_2_CIPHERS,
   type CertificateErrorCode,
   type CertificateFiles,
-  type CertificateValidity,
 } from './tls-certificate.ts';
 export type { NotificationTarget } from './notification-targets.ts';
 export type { OpenAlert } from './open-alerts.ts';

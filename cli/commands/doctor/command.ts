@@ -13,6 +13,7 @@ import { diagnoseStorage } from './storage.ts';
 import type { Diagnostic } from './diagnostic.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
+import { trustSystemAuthorities } from '../../system-authorities.ts';
 import { diagnoseApi, diagnoseDashboard, diagnosePorts, diagnoseTrustedNetworks } from './endpoints.ts';
 
 /** The parts without which a node cannot start. */
@@ -35,6 +36,7 @@ Exit codes: 0 all is well or there are only warnings, 1 the node cannot start, 3
   },
   async run({ options, io }) {
     const configFile = options.requiredPath('config');
+    trustSystemAuthorities();
     const diagnostics = await diagnoseNode(configFile, await loadNativeBackend(), options.text('mail-to'));
     if (options.flag('json')) io.out(jsonLine(diagnostics));
     else

@@ -5,12 +5,13 @@ import { CryptoError } from '#crypto';
 import { resolveTimeZoneInput, type LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
 import type { FhirRepository, FhirRouter, Monitored, StaffPage } from '#client/fhir';
-import type { Inbox, MllpServerInit, Wards } from '#client/hl7';
+import type { Inbox, Wards } from '#client/hl7';
 import { isSecureOrigin, type PhrClient } from '#client/sdk';
-import { readCertificate, TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
+import type { ServedCertificate } from '#node/services/served-certificate.ts';
 import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } from '../../command.ts';
 import { readSmallFile } from '../../files/small-file.ts';
 import { localCodesOption } from '../../local-codes.ts';
+import { openCertificate } from '../../servers/certificate.ts';
 
 const group = 'HL7 v2 (see docs/HL7.md):';
 const PARK_DAYS_DEFAULT = 14;
@@ -72,7 +73,7 @@ interface Hl7Options {
   readonly host: string;
   readonly port: number;
   readonly senders: BlockList | undefined;
-  readonly tls: (NonNullable<MllpServerInit['tls']> & { readonly expiresAtMs: number }) | undefined;
+  readonly tls: { readonly certificate: ServedCertificate; readonly ca: string | undefined } | undefined;
   readonly wards: Wards | undefined;
   readonly parkDays: number;
   readonly directory: string;
@@ -143,7 +144,7 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
   };
 }
 
-function readTls({ options }: CommandArgs): Hl7Options['tls'] {
+function readTls({ options, io }: CommandArgs): Hl7Options['tls'] {
   const [certificate, key, authority] = ['cert', 'key', 'ca'].map((name) => options.path(`hl7-tls-${name}`));
   if ((certificate ?? key ?? authority) === undefined) return undefined;
   if (certificate === undefined || key === undefined)
@@ -152,8 +153,7 @@ function readTls({ options }: CommandArgs): Hl7Options['tls'] {
   // Without a usable certificate, TLS would fall back to the public certificate authorities.
   if (ca !== undefined && !isCertificate(ca))
     throw new UsageError('--hl7-tls-ca takes a file of PEM certificates');
-  const { expiresAtMs, cert, key: secret } = readCertificate({ certificate, key });
-  return { cert, key: secret, ca, ciphers: TLS_1_2_CIPHERS, expiresAtMs };
+  return { certificate: openCertificate({ certificate, key }, io), ca };
 }
 
 function isCertificate(pem: string): boolean {
@@ -233,12 +233,13 @@ export async function openHl7Listener(
   };
   const feed = new Hl7Feed(init);
   const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
+  const certificate = address.tls?.certificate;
   const monitor = new Hl7Monitor({
     feed,
     inbox,
     arrivals,
     alarm,
-    certificateExpiresAtMs: address.tls?.expiresAtMs,
+    certificateExpiresAtMs: certificate && (() => certificate.current.expiresAtMs),
   });
   const server = new MllpServer({
     ...address,

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { SecureContextOptions } from 'node:tls';
 import { LocalServer, readBody } from '../../local-server.ts';
+import type { ServerCertificate } from '../../server-certificate.ts';
 import { GatewayError, type GatewayErrorCode } from '../gateway-error.ts';
 import { AppRoutes, decodeAppUpload, isAppUpload } from './app-routes.ts';
 import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
@@ -29,7 +29,7 @@ const STATUS: Partial<Record<GatewayErrorCode, number>> = {
 /** A listener for phones. It serves only the apps' routes, under any host name. */
 export interface PublicListener {
   readonly host?: string | undefined;
-  readonly tls?: (() => SecureContextOptions) | undefined;
+  readonly tls?: ServerCertificate | undefined;
 }
 
 export interface HttpIntakeInit {

@@ -425,7 +425,7 @@ it.skipIf(spawnSync('openssl', ['version']).status !== 0)('serves an address ove
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem -days 1 -subj /CN=apps.localhost';
   execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'ignore' });
   const [cert, key] = ['cert.pem', 'key.pem'].map((name) => readFileSync(join(directory, name)));
-  await restart({ tls: () => ({ cert, key }) });
+  await restart({ tls: { options: { cert, key }, watch: () => () => undefined } });
   const { address, pulse } = await connect(await newPatient());
   const options = {
     host: '127.0.0.1',

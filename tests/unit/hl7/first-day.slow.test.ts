@@ -343,7 +343,7 @@ it('reports a silent sender across a restart, reports refusals and the backlog, 
     inbox: init.inbox,
     arrivals: lists,
     alarm: { isFailing: false },
-    certificateExpiresAtMs: 1000,
+    certificateExpiresAtMs: () => 1000,
   });
   const metrics = new MetricsServer({ host: undefined, port: 0, client: server.client, parts: [monitor] });
   const base = `http://127.0.0.1:${await metrics.start()}`;

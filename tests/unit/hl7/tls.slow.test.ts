@@ -1,12 +1,14 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { connect } from 'node:tls';
+import { connect, getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ServedCertificate } from '#node/services';
 import { MllpServer } from '../../../client/hl7/mllp.ts';
 import { hasUnusedAuthority } from '../../../client/hl7/trust-anchors.ts';
+import { ManualClock, recordingLogger } from '../dashboard/harness.ts';
 
 /** Each certificate's issuer. The other hospital's authority has the same name as that of the senders. */
 const ISSUERS = {
@@ -14,6 +16,7 @@ const ISSUERS = {
   senders: 'root',
   laptops: 'root',
   localhost: 'root',
+  'other-localhost': 'root',
   lab: 'senders',
   laptop: 'laptops',
   'other-senders': '',
@@ -38,7 +41,13 @@ describe.skipIf(spawnSync('openssl', ['version']).status !== 0)('a listener', ()
       const line = `req -x509 ${key} -subj /CN=${name.replace('other-', '')} -out ${name}${issuer && ` -CA ${issuer} -CAkey ${issuer}.key`}`;
       execFileSync('openssl', line.split(' '), { cwd, stdio: 'ignore' });
     }
-    return () => rmSync(cwd, { recursive: true });
+    // The machine trusts every authority, which must admit no sender.
+    const usual = getCACertificates();
+    setDefaultCACertificates([pem('root'), pem('other-senders')]);
+    return () => {
+      setDefaultCACertificates(usual);
+      rmSync(cwd, { recursive: true });
+    };
   });
 
   it('warns only about a file with an authority that admits nobody', () => {
@@ -51,12 +60,24 @@ describe.skipIf(spawnSync('openssl', ['version']).status !== 0)('a listener', ()
     ['senders root', CHAINS.slice(0, 2)],
     ['root senders laptops', CHAINS.slice(0, 3)],
     ['root', CHAINS.slice(1, 3)],
-  ])('that trusts "%s" admits %j, and logs the address of the others', async (trusted, expected) => {
+  ])('that trusts "%s" admits %j, also after a renewal, and logs the others', async (trusted, expected) => {
     const refused = new Set<unknown>();
+    const [clock, files] = [
+      new ManualClock(),
+      { certificate: join(cwd, 'served'), key: join(cwd, 'served.key') },
+    ];
+    const install = (name: string): void => {
+      for (const ending of ['', '.key']) copyFileSync(join(cwd, name + ending), files.certificate + ending);
+      clock.advance(60_000);
+    };
+    install('localhost');
     const server = new MllpServer({
       host: '127.0.0.1',
       port: 0,
-      tls: { ...identity('localhost'), ca: pem(trusted) },
+      tls: {
+        certificate: new ServedCertificate(files, { clock, logger: recordingLogger() }),
+        ca: pem(trusted),
+      },
       receive: (bytes) => bytes,
       onDropped: (address) => void refused.add(address),
     });
@@ -67,19 +88,35 @@ describe.skipIf(spawnSync('openssl', ['version']).status !== 0)('a listener', ()
       servername: 'localhost',
       ca: pem('root'),
     };
-    const admitted: string[] = [];
-    for (const chain of CHAINS) {
-      let session: Buffer | undefined;
-      // The second connection resumes the session of the first, if it got one.
-      for (let i = 0; i < 2; i += 1) {
-        const socket = connect({ ...address, ...identity(chain), session }).on(
-          'session',
-          (one) => (session = one),
-        );
-        if (await text(socket.end('\vMSH|\u001C\r')).catch(() => '')) admitted.push(chain);
+    for (const name of ['localhost', 'other-localhost']) {
+      install(name);
+      const served = new Set<unknown>();
+      const admitted: string[] = [];
+      for (const chain of CHAINS) {
+        let session: Buffer | undefined;
+        // The second connection resumes the session of the first, if it got one.
+        for (let i = 0; i < 2; i += 1) {
+          const socket = connect({ ...address, ...identity(chain), session }).on(
+            'session',
+            (one) => (session = one),
+          );
+          socket.on(
+            'secureConnect',
+            () => i === 0 && served.add(socket.getPeerX509Certificate()?.toString()),
+          );
+          if (await text(socket.end('\vMSH|\u001C\r')).catch(() => '')) admitted.push(chain);
+        }
       }
+      expect(admitted).toEqual(expected.flatMap((chain) => [chain, chain]));
+      expect([...served]).toEqual([pem(name)]);
+      const weak = connect({
+        ...address,
+        ...identity('lab senders'),
+        maxVersion: 'TLSv1.2',
+        ciphers: 'ECDHE-ECDSA-AES128-SHA',
+      });
+      await expect(text(weak)).rejects.toThrow(/handshake failure/);
     }
-    expect(admitted).toEqual(expected.flatMap((chain) => [chain, chain]));
     expect([...refused]).toEqual(['127.0.0.1']);
   });
 });
