@@ -93,16 +93,26 @@ export const retryTimeoutOption = (options: Options): number =>
 /** Stores that replace the one in `--offline-dir`. */
 export type OfflineStores = Pick<ConnectionInit, 'offlineStore' | 'reportStore'>;
 
+/** Runs a step that needs the node, and may repeat it. */
+export type Retry = <T>(step: () => Promise<T>) => Promise<T>;
+
 /**
  * Connects the user's client to the user's home node. Keys stay in this process. The node must be in the
  * genesis, or be a proven current member.
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
-export async function connectPerson(context: CommandContext, stores?: OfflineStores): Promise<PhrClient> {
-  const client = await openPersonClient(context, stores);
-  await warnOfRestart(client, context.io);
-  if (context.options.text('offline-dir') !== undefined) await sendOfflineWork(client, context);
-  return client;
+export async function connectPerson(
+  context: CommandContext,
+  stores?: OfflineStores,
+  retry: Retry = (step) => step(),
+): Promise<PhrClient> {
+  const signIn = await prepareSignIn(context, stores);
+  return await retry(async () => {
+    const client = await signIn();
+    await warnOfRestart(client, context.io);
+    if (context.options.text('offline-dir') !== undefined) await sendOfflineWork(client, context);
+    return client;
+  });
 }
 
 /**
@@ -126,10 +136,16 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
 }
 
 /** Like `connectPerson`, but does not send queued offline work. */
-export async function openPersonClient(
+export async function openPersonClient(context: CommandContext, stores?: OfflineStores): Promise<PhrClient> {
+  const signIn = await prepareSignIn(context, stores);
+  return await signIn();
+}
+
+/** Reads the options and the credential once. The returned function contacts the node, and can be repeated. */
+async function prepareSignIn(
   { options, io }: CommandContext,
   stores: OfflineStores = {},
-): Promise<PhrClient> {
+): Promise<() => Promise<PhrClient>> {
   const node = parseNodeOrigin(options.requiredText('node'));
   // Validate the option before reading a key or contacting a node.
   retryTimeoutOption(options);
@@ -141,45 +157,47 @@ export async function openPersonClient(
   const unlock = await readCredential({ options, io });
   const backend = await loadNativeBackend();
   const opened = await unlock(backend);
-  await fetchNodeIdAt(node, io.signal);
   const members = options.text('members');
   const directory = options.path('offline-dir');
   const offlineStore = directory === undefined ? undefined : directoryStore(directory);
-  try {
-    const open = (credential: UnlockedCredential): Promise<PhrClient> =>
-      connect(
-        {
-          node,
-          genesis,
-          backend,
-          members,
-          journalStore: journalStoreOf(io),
-          offlineStore,
-          ...stores,
-          ...codes,
-          ...credential,
-        },
-        { signal: io.signal },
-      );
-    const client = await open(opened);
-    // A keystore holds only the root. After a key change the id cannot be derived from it, so look the id up
-    // at the node.
-    const isRenamed = options.text('keystore') !== undefined && (await isUnknown(client, io.signal));
-    if (!isRenamed) return client;
-    return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
-  } catch (error) {
-    if (error instanceof ClientError && error.code === 'not-found')
-      throw new UsageError('--node is not a member of this network');
-    if ('unlock' in opened && error instanceof CryptoError && error.code === 'open-failed')
-      throw new CryptoError(
-        'open-failed',
-        'the account name and passphrase, or the recovery code, are incorrect for this node',
-        {
-          cause: error,
-        },
-      );
-    throw error;
-  }
+  const open = (credential: UnlockedCredential): Promise<PhrClient> =>
+    connect(
+      {
+        node,
+        genesis,
+        backend,
+        members,
+        journalStore: journalStoreOf(io),
+        offlineStore,
+        ...stores,
+        ...codes,
+        ...credential,
+      },
+      { signal: io.signal },
+    );
+  return async () => {
+    await fetchNodeIdAt(node, io.signal);
+    try {
+      const client = await open(opened);
+      // A keystore holds only the root. After a key change the id cannot be derived from it, so look the id up
+      // at the node.
+      const isRenamed = options.text('keystore') !== undefined && (await isUnknown(client, io.signal));
+      if (!isRenamed) return client;
+      return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'not-found')
+        throw new UsageError('--node is not a member of this network');
+      if ('unlock' in opened && error instanceof CryptoError && error.code === 'open-failed')
+        throw new CryptoError(
+          'open-failed',
+          'the account name and passphrase, or the recovery code, are incorrect for this node. A passphrase works only at your own institution; at another member, use --recovery-code-file',
+          {
+            cause: error,
+          },
+        );
+      throw error;
+    }
+  };
 }
 
 /** Connects to the same node with a different credential from the one on the command line. */

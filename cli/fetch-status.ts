@@ -36,6 +36,8 @@ export async function fetchNodeStatus(
     // Fall back to `/status`, because release 0.1.0 has no details route.
     const response = detailed.status === 404 ? await ask('/status') : detailed;
     const text = await response.text();
+    // A proxy answers so for a node that is down.
+    if (response.status >= 502 && response.status <= 504) return { ok: false, reason: 'not-reachable' };
     if (!response.ok || text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };
     const status = tryParseAnswer(statusSchema, JSON.parse(text));
     return status ? { ok: true, status } : { ok: false, reason: 'not-a-node' };

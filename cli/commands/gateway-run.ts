@@ -3,7 +3,7 @@ import { MINUTE_MS } from '#base';
 import type { EnrolmentEvent, InstitutionGatewayInit } from '#client/gateway';
 import { isLoopback, isSecureOrigin } from '#client/sdk';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../command.ts';
-import { connectPerson, parseNodeOrigin } from '../connect.ts';
+import { connectPerson, parseNodeOrigin, type Retry } from '../connect.ts';
 import { readGenesisFile } from '../membership/genesis-file.ts';
 import { readFirstLine } from '../files/small-file.ts';
 import { localCodesOption } from '../local-codes.ts';
@@ -62,7 +62,7 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   }
 }
 
-export async function serveApps(args: CommandArgs): Promise<ExitCode> {
+export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
   const { options, io } = args;
   const { InstitutionGateway } = await loadGateway();
   const { certificateExpiresAtMs, ...listener } = listenerOptions(args);
@@ -77,8 +77,8 @@ export async function serveApps(args: CommandArgs): Promise<ExitCode> {
   };
   const server = { kind: 'gateway', options } as const;
   using backup = await ServerBackup.open(server, io);
-  const client = await connectPerson(args, { offlineStore: serverOfflineStore(server, io) });
-  const institution = await InstitutionGateway.open({ ...init, client });
+  const client = await connectPerson(args, { offlineStore: serverOfflineStore(server, io) }, whenNodeAnswers);
+  const institution = await whenNodeAnswers(() => InstitutionGateway.open({ ...init, client }));
   const parts = [gatewayMonitor(institution, certificateExpiresAtMs), backupMonitor('gateway', backup)];
   const metrics =
     metricsAddress &&

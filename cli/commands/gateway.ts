@@ -19,6 +19,7 @@ import { PATIENT_OPTION } from '../filter-options.ts';
 import { OPTIONS_FILE_OPTION } from '../options-file.ts';
 import { requireServerUser } from '../servers/layout.ts';
 import { METRICS_OPTIONS } from '../servers/monitoring.ts';
+import { asServer } from '../servers/node-wait.ts';
 import { SERVER_BACKUP_OPTION } from '../servers/server-backup.ts';
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
@@ -208,7 +209,7 @@ apps by itself, and needs a directory of its own. Without --tls-cert it listens 
     ...WRITING_OPTIONS,
     ...PERSON_OPTIONS,
   },
-  run: serveApps,
+  run: asServer('gateway', serveApps),
 };
 
 export const gatewayCommand: Command = {

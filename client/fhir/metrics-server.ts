@@ -32,7 +32,8 @@ interface MetricsServerInit {
   readonly kind?: 'fhir' | 'gateway';
   readonly host: string | undefined;
   readonly port: number;
-  readonly client: PhrClient;
+  /** Absent while the server waits for its node, and so has not started. */
+  readonly client?: PhrClient;
   readonly parts: readonly Monitored[];
 }
 
@@ -56,6 +57,13 @@ export class MetricsServer extends LocalServer {
       help: '1 while /readyz answers 200',
       registers: [register],
     });
+    registerMetrics(register, [
+      [
+        `phr_${init.kind ?? 'fhir'}_waiting`,
+        '1 while the server waits for its node in order to start',
+        () => Number(init.client === undefined),
+      ],
+    ]);
     for (const part of init.parts) registerMetrics(register, part.metrics());
   }
 
@@ -84,8 +92,11 @@ export class MetricsServer extends LocalServer {
   }
 
   async #nodeProblem(): Promise<string | undefined> {
+    const { client } = this.#init;
+    if (client === undefined)
+      return 'The server is waiting for its node, and receives nothing until it can sign in there. Run "phr status" at the node.';
     try {
-      const { isActive } = await readAccountHead(this.#init.client, {
+      const { isActive } = await readAccountHead(client, {
         signal: AbortSignal.timeout(NODE_ANSWER_MS_MAX),
       });
       return isActive ? undefined : "The server's account is not active. Ask an administrator.";

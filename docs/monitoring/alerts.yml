@@ -260,8 +260,15 @@ groups:
         annotations:
           summary: The FHIR server does not answer. No HL7 message is received, and it cannot call the pager.
           action: Read its last log lines and start it again. Have the laboratory phone urgent results until then.
+      - alert: PhrFhirWaiting
+        expr: phr_fhir_waiting == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The FHIR server is waiting for its node. No HL7 message is received, and it cannot call the pager.
+          action: Bring the node back, and the server starts by itself. Have the laboratory phone urgent results until then.
       - alert: PhrFhirNotReady
-        expr: phr_fhir_ready == 0
+        expr: phr_fhir_ready == 0 unless phr_fhir_waiting == 1
         for: 5m
         labels: { severity: page }
         annotations:
@@ -361,8 +368,15 @@ groups:
         annotations:
           summary: The gateway does not answer. No reading arrives from an app, so none can raise an alert.
           action: Read its last log lines and start it again.
+      - alert: PhrGatewayWaiting
+        expr: phr_gateway_waiting == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The gateway is waiting for its node. No reading arrives from an app, so none can raise an alert.
+          action: Bring the node back, and the gateway starts by itself.
       - alert: PhrGatewayNotReady
-        expr: phr_gateway_ready == 0
+        expr: phr_gateway_ready == 0 unless phr_gateway_waiting == 1
         for: 5m
         labels: { severity: page }
         annotations:

@@ -10,7 +10,7 @@ export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
     'Leave the journal where it is.',
   journal:
     'the journal is gone, so this node does not know what it has signed. No record is lost. The node stops signing until the others ' +
-    'have moved past its earlier votes, and then resumes by itself. Never restore an old journal.',
+    'have moved past its earlier votes. If they cannot go on without it, as in a pilot of two, run "phr recover". Never restore an old journal.',
   accounts:
     'the accounts are gone, so passphrases and passkeys do not work. Records and recovery codes are safe. The ' +
     'other members keep encrypted copies, which the node restores when it runs. Restore any that are still missing from a backup.',

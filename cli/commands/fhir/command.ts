@@ -10,7 +10,7 @@ import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCo
 import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
 import { openRegistrar, REGISTRAR_OPTIONS } from './registrar.ts';
-import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
+import { connectPerson, PERSON_OPTIONS, type Retry } from '../../connect.ts';
 import { LOCAL_CODES_OPTION, UNMAPPED_OPTION } from '../../local-codes.ts';
 import { lazyOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
@@ -22,6 +22,7 @@ import { openTeamAccount } from './team-account.ts';
 import { whenAborted } from '../../wait.ts';
 import { OPTIONS_FILE_OPTION } from '../../options-file.ts';
 import { backupMonitor, METRICS_OPTIONS, readMetricsAddress } from '../../servers/monitoring.ts';
+import { asServer } from '../../servers/node-wait.ts';
 import { serverOfflineStore } from '../../servers/offline-store.ts';
 import { SERVER_BACKUP_OPTION, ServerBackup } from '../../servers/server-backup.ts';
 
@@ -66,10 +67,10 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     ...UNMAPPED_OPTION,
     ...PERSON_OPTIONS,
   },
-  run: serve,
+  run: asServer('fhir', serve),
 };
 
-async function serve(args: CommandArgs): Promise<ExitCode> {
+async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
   const { options, io } = args;
   const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
   const url = options.text('url');
@@ -99,13 +100,17 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     const queue = options.path('audit-queue');
     const offlineStore = serverOfflineStore({ kind: 'fhir', options }, io);
     const reportStore = queue === undefined ? undefined : directoryStore(queue);
-    const client = await connectPerson(args, { offlineStore, reportStore });
+    const client = await connectPerson(args, { offlineStore, reportStore }, whenNodeAnswers);
     void logRestarts([client], args.io);
     const shared = await openSharedStore(client, args);
     const account =
       index === undefined
-        ? new PersonAccount(client, onFailure, await openRegistrar(client, args, { offlineStore }))
-        : await openTeamAccount(client, index, io, onFailure);
+        ? new PersonAccount(
+            client,
+            onFailure,
+            await whenNodeAnswers(() => openRegistrar(client, args, { offlineStore })),
+          )
+        : await whenNodeAnswers(() => openTeamAccount(client, index, io, onFailure));
     return { account, shared, numberSystems };
   };
   const served =
