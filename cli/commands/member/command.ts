@@ -10,7 +10,13 @@ import {
   type RuleChange,
   type RulesProposal,
 } from '#consensus/ledger';
-import type { ConsortiumView, NodeStatus, PhrClient, RosterEntry } from '#client/sdk';
+import {
+  ClientError,
+  type ConsortiumView,
+  type NodeStatus,
+  type PhrClient,
+  type RosterEntry,
+} from '#client/sdk';
 import {
   admissionFromApplication,
   applicationSchema,
@@ -37,6 +43,7 @@ import {
 } from '../../membership/institution-entry.ts';
 import { readNodeKeyFile } from '#node/node-key.ts';
 import { asPerson, connectPerson, GENESIS_OPTION, PERSON_OPTIONS } from '../../connect.ts';
+import { countLeftBehind, describeLeftBehind, type LeftBehind } from './left-behind.ts';
 import { checkFingerprint, findMember, findOpenProposal } from './lookup.ts';
 import { createNextKey } from './new-key.ts';
 import {
@@ -123,11 +130,31 @@ async function admit({ options, io }: CommandArgs): Promise<ExitCode> {
 
 async function remove(client: PhrClient, { options, io }: CommandArgs): Promise<ExitCode> {
   const member = await findMember(client, 'institution', { options, io });
+  const leftBehind = await reportLeftBehind(client, member.id, { options, io });
   await checkRemovalImpact(client, member.id, { options, io });
   const fromHeight = await heightOf(client, { options, io });
   const body = { institution: member.id, fromHeight };
   const { hash } = await client.consortium.remove(body, { signal: io.signal });
-  return await printProposal(client, { options, io }, hash, fromHeight);
+  return await printProposal(client, { options, io }, hash, fromHeight, leftBehind);
+}
+
+/** Only warns, even if the count fails: the members must be able to remove one that does not cooperate. */
+async function reportLeftBehind(
+  client: PhrClient,
+  member: Uint8Array,
+  { io }: CommandContext,
+): Promise<LeftBehind | undefined> {
+  try {
+    const count = await countLeftBehind(client, member, { signal: io.signal });
+    io.err(describeLeftBehind(count));
+    return count;
+  } catch (error) {
+    if (!(error instanceof ClientError) || io.signal.aborted) throw error;
+    io.err(
+      `Warning: the patients who would be left behind could not be counted (${error.api?.code ?? error.code}).\n`,
+    );
+    return undefined;
+  }
 }
 
 /**
@@ -162,7 +189,10 @@ async function vote(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   if (before === undefined && args.options.text('fingerprint') !== undefined)
     throw new UsageError('--proposal is not open: see "phr member list"');
   checkFingerprint('proposal', before?.fingerprint ?? null, args);
-  if (before?.kind === 'remove') await checkRemovalImpact(client, before.institution, args);
+  if (before?.kind === 'remove') {
+    await reportLeftBehind(client, before.institution, args);
+    await checkRemovalImpact(client, before.institution, args);
+  }
   if (before?.kind === 'rules') await showOlderClients(client, before.version, args);
   const { proposal, rulesProposal } = await client.consortium.vote(id, { signal: args.io.signal });
   const after = await findOpenProposal(client, id, args);
@@ -210,13 +240,14 @@ async function printProposal(
   args: CommandContext,
   hash: Uint8Array,
   fromHeight: number,
+  leftBehind?: LeftBehind,
 ): Promise<ExitCode> {
   const open = await findOpenProposal(client, hash, args);
   const proposal = toHex(hash);
   const text = open
     ? `proposed: ${proposalTitle(open)} from height ${fromHeight}\n${proposalDetails(open)}`
     : `proposal  ${proposal}\n`;
-  return printResult(args, { ...(open && openProposalJson(open)), proposal, fromHeight }, text);
+  return printResult(args, { ...(open && openProposalJson(open)), proposal, fromHeight, leftBehind }, text);
 }
 
 const administratorsOf = (member: InstitutionEntry, roster: readonly RosterEntry[]): Uint8Array[] =>

@@ -66,6 +66,7 @@ function ProposalPanel({ proposal, onAsk }: { proposal: Proposal; onAsk: (questi
       {update?.isAboutUs === true && !hasVoted && <Notice tone="wait" {...titleAndText('proposals.ours')} />}
       {update?.isDisputed === true && <Notice tone="halt" {...titleAndText('proposals.disputed')} />}
       {atRisk > 0 && <Notice tone="halt" text={t('proposals.at-risk', { number: atRisk })} />}
+      {kind === 'remove' && <Notice tone="wait" text={t('proposals.left-behind')} />}
       <SummaryList rows={factsOf(proposal)} />
       {rules && <OlderClients members={rules.olderClients} />}
       {rules && <p>{t('proposals.clients.update')}</p>}
