@@ -36,6 +36,7 @@ it('counts the patients whom a removal would leave behind, and still proposes it
   await admitNextNode({ network });
   await new FakeResharing(network).settle();
   await createNetworkKey(network);
+  await own.account.addRecoveryCode();
   vi.setSystemTime(network.timeMs);
   const [{ url, server }, cwd] = [await serveNode(network), scratchDirectory()];
   onTestFinished(() => {

@@ -70,30 +70,30 @@ it('serves the public name over TLS, and leaves the other listeners unchanged', 
   await expect(fetch(`http://127.0.0.1:${portOf(node)}/`)).rejects.toThrow('fetch failed');
 });
 
-it.each(['sound', 'expired'])(
-  'supports only TLS 1.2 and 1.3, with forward secrecy, if it began %s',
-  async (first) => {
-    const node = await serve(first);
-    for (const ending of ['pem', 'key']) put(`sound.${ending}`, `tls.${ending}`);
-    node.clock.advance(LOOK_MS);
-    const port = portOf(node);
-    const agreedOn = (offer: object): Promise<string> =>
-      new Promise((done) => {
-        const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false, ...offer }, () => {
-          done(`${socket.getProtocol()} ${socket.getCipher().name}`);
-          socket.destroy();
-        });
-        socket.once('error', (error: NodeJS.ErrnoException) => done(error.code ?? ''));
+it('supports only TLS 1.2 and 1.3, with forward secrecy', async () => {
+  const node = await serve('expired');
+  const port = portOf(node);
+  const agreedOn = (offer: object): Promise<string> =>
+    new Promise((done) => {
+      const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false, ...offer }, () => {
+        done(`${socket.getProtocol()} ${socket.getCipher().name}`);
+        socket.destroy();
       });
-    const old = { minVersion: 'TLSv1.1', maxVersion: 'TLSv1.1', ciphers: 'ALL:@SECLEVEL=0' };
-    expect(await agreedOn({})).toMatch(/^TLSv1\.3 /);
-    expect(await agreedOn({ maxVersion: 'TLSv1.2' })).toMatch(/^TLSv1\.2 ECDHE-\S+-(?:GCM|POLY1305)/);
-    expect(await agreedOn({ maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES128-SHA' })).toMatch(
-      /HANDSHAKE_FAILURE/,
-    );
-    expect(await agreedOn(old)).toMatch(/PROTOCOL_VERSION/);
-  },
-);
+      socket.once('error', (error: NodeJS.ErrnoException) => done(error.code ?? ''));
+    });
+  const old = { minVersion: 'TLSv1.1', maxVersion: 'TLSv1.1', ciphers: 'ALL:@SECLEVEL=0' };
+  expect(await agreedOn({})).toMatch(/^TLSv1\.3 /);
+  expect(await agreedOn({ maxVersion: 'TLSv1.2' })).toMatch(/^TLSv1\.2 ECDHE-\S+-(?:GCM|POLY1305)/);
+  const weak = { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES128-SHA' };
+  expect(await agreedOn(weak)).toMatch(/HANDSHAKE_FAILURE/);
+  expect(await agreedOn(old)).toMatch(/PROTOCOL_VERSION/);
+
+  for (const ending of ['pem', 'key']) put(`sound.${ending}`, `tls.${ending}`);
+  node.clock.advance(LOOK_MS);
+  expect(await lastDayAt(port)).toContain('9999');
+  for (const ciphers of [weak.ciphers, 'ECDHE-ECDSA-AES128-SHA256'])
+    expect(await agreedOn({ ...weak, ciphers })).toMatch(/HANDSHAKE_FAILURE/);
+});
 
 it('picks up a renewed certificate without a restart, and keeps the old one while the files do not match', async () => {
   const node = await serve('expired');
