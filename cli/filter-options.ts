@@ -1,4 +1,4 @@
-import { isLabel, type ChartGap } from '#client/sdk';
+import { isLabel, YEARS_AHEAD, type ChartGap } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { UsageError } from './command.ts';
 import type { Options } from './options.ts';
@@ -29,15 +29,23 @@ export function readSelection(options: Options, nowMs: number) {
  * The months from `--from` to `--to`, plus undated records, as search options. If neither is given the result
  * is empty, which selects all months.
  *
+ * @param openEnd where `--from` alone ends: as far ahead as any search looks, or at this month
  * @throws UsageError
  */
-export function monthRangeOption(options: Options, nowMs: number): { months?: string[] } {
+export function monthRangeOption(
+  options: Options,
+  nowMs: number,
+  openEnd: 'future' | 'now' = 'future',
+): { months?: string[] } {
   const [first, last] = [options.text('from'), options.text('to')];
   if (first === undefined && last === undefined) return {};
-  const to = last ?? new Date(nowMs).toISOString().slice(0, 7);
+  const now = new Date(nowMs).toISOString().slice(0, 7);
+  const isOpen = last === undefined && openEnd === 'future';
+  const to = last ?? (isOpen && first !== undefined && first > now ? first : now);
   const from = first ?? `${Number(to.slice(0, 4)) - YEARS_BACK}${to.slice(4)}`;
   try {
-    return { months: [...monthsBetween(from, to), PERIOD_ALL] };
+    const ahead = isOpen ? monthsBetween(to, `${Number(to.slice(0, 4)) + YEARS_AHEAD}-12`).slice(1) : [];
+    return { months: [...monthsBetween(from, to), ...ahead, PERIOD_ALL] };
   } catch {
     throw new UsageError('--from and --to take months as YYYY-MM, in order and at most 100 years apart');
   }

@@ -201,7 +201,7 @@ function shareArgument(args: CommandArgs): Uint8Array | ShareInit {
   return {
     delegate: options.requiredId('delegate'),
     categories: options.requiredText('categories').split(','),
-    ...monthRangeOption(options, Date.now()),
+    ...monthRangeOption(options, Date.now(), 'now'),
     ...(options.flag('research') && { purpose: 'HRESCH' }),
     includeCurrent: true,
     expiresAtMs: Date.now() + 30 * DAY_MS,

@@ -19,7 +19,7 @@ import type { SearchSeed } from '../../keys/keyring/seeds.ts';
 
 const FIRST_YEAR = 1900;
 /** Appointments and plans are filed under future months. */
-const YEARS_AHEAD = 10;
+export const YEARS_AHEAD = 10;
 /**
  * The maximum number of tag positions probed for one writer, category and month when the start of the lane is
  * not fetched.
