@@ -148,6 +148,9 @@ describe('adding records', () => {
       '2026-10-09T08:00:00Z,seventy',
     ].join('\n');
     await open('/patient/records?form=import', uiText('entry.import.title'));
+    // A file that is replaced while it is being checked leaves no preview behind.
+    const buffer = Buffer.from(`time,weight (kg)\n${'2026-10-01T08:00:00Z,71\n'.repeat(5_000)}`);
+    await page.locator('#import').setInputFiles({ name: 'scales.csv', mimeType: 'text/csv', buffer });
     await page
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });

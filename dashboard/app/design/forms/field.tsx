@@ -168,6 +168,8 @@ export function FileField(
     accept?: string;
     isMultiple?: boolean;
     isFolder?: boolean;
+    /** Set while the chosen file is being submitted, so that the result is not shown under another file. */
+    isDisabled?: boolean;
     onChoose: (files: File[]) => void;
   },
 ) {
@@ -178,6 +180,7 @@ export function FileField(
         type="file"
         class="input is-file"
         accept={props.accept}
+        disabled={props.isDisabled}
         multiple={props.isMultiple === true}
         {...(props.isFolder === true && { webkitdirectory: true })}
         onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}

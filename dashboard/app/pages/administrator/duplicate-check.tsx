@@ -11,6 +11,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useIsUnchanged } from '../../state/use-check.ts';
 import type { CallError } from '../../worker/rpc/call-error.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -53,10 +54,13 @@ export function useDuplicateCheck({ id, profile }: Detail): DuplicateCheckState 
     setValues(next);
     setAnswer(undefined);
   };
+  const isUnchanged = useIsUnchanged([id, values]);
   const ask = async (): Promise<Found | undefined> => {
+    if (action.isRunning) return undefined;
     const missing = missingIdentityErrors(values, t('administrator.move.missing'));
     setProblems(missing);
     const next = missing.length === 0 ? await action.run({ id, ...values }) : undefined;
+    if (!isUnchanged()) return undefined;
     setAnswer(next ?? 'failed');
     return next;
   };

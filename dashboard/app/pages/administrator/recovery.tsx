@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import {
   Button,
   CommitNotice,
@@ -13,13 +13,13 @@ import {
   SummaryList,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useCheck } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { EndorseRecovery } from './endorse-recovery.tsx';
 import { OpenRecoveries } from './open-recoveries.tsx';
 import { ActorName } from './actor-name.tsx';
-import type { OutputOf } from '../../worker/calls.ts';
 import { useLimit } from '../common/show-more.tsx';
 
 const FILE_BYTES_MAX = 64 * 1024;
@@ -55,20 +55,21 @@ export function Page() {
 }
 
 function Start({ onStarted }: { onStarted: () => void }) {
-  const [text, setText] = useState('');
+  const [request, setRequest] = useState<{ text: string }>();
   const [isTooLarge, setTooLarge] = useState(false);
   const [height, setHeight] = useState<number>();
-  const read = useAction('administrator.readRecoveryFile');
+  const read = useCheck('administrator.readRecoveryFile', request);
   const act = useAction('administrator.actOnRecovery');
-  const [file, setFile] = useState<OutputOf<'administrator.readRecoveryFile'>>();
+  const file = read.answer;
+  const latest = useRef<File>(undefined);
   const choose = async ([chosen]: File[]): Promise<void> => {
-    setFile(undefined);
+    latest.current = chosen;
+    setRequest(undefined);
     setHeight(undefined);
     setTooLarge(chosen !== undefined && chosen.size > FILE_BYTES_MAX);
     if (chosen === undefined || chosen.size > FILE_BYTES_MAX) return;
-    const content = await chosen.text();
-    setText(content);
-    setFile(await read.run({ text: content }));
+    const text = await chosen.text();
+    if (latest.current === chosen) setRequest({ text });
   };
   return (
     <Panel title={t('administrator.recovery.start')}>
@@ -78,10 +79,11 @@ function Start({ onStarted }: { onStarted: () => void }) {
         hint={t('administrator.recovery.file.hint')}
         accept=".json,application/json"
         problems={fieldErrorIf(isTooLarge, 'recovery-file', t('administrator.recovery.file.large'))}
+        isDisabled={act.isRunning}
         onChoose={(files) => void choose(files)}
       />
       <ErrorMessage error={read.error} />
-      {file === undefined ? null : (
+      {request === undefined || file === undefined ? null : (
         <>
           <SummaryList
             rows={[
@@ -100,7 +102,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
             <Button
               isBusy={act.isRunning}
               onClick={() =>
-                void act.run({ act: 'start', text }).then((done) => {
+                void act.run({ act: 'start', ...request }).then((done) => {
                   if (done === undefined) return;
                   setHeight(done.height);
                   onStarted();

@@ -2,6 +2,7 @@ import './common.css';
 import { useRef, useState } from 'preact/hooks';
 import { Button, EmptyState, Literal, Notice, Panel, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useIsUnchanged } from '../../state/use-check.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
@@ -27,6 +28,7 @@ export function PatientSearch({
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.findPatient'>>();
   const findPatient = useAction('doctor.findPatient');
+  const isUnchanged = useIsUnchanged(values);
   // The enclosing form may change while the search runs, so always call the latest `onFound`.
   const newest = useRef(onFound);
   newest.current = onFound;
@@ -53,6 +55,7 @@ export function PatientSearch({
     setAnswer(undefined);
     if (missing.length > 0) return;
     const next = await findPatient.run({ ...values, isEmergency });
+    if (!isUnchanged()) return;
     setAnswer(next);
     // Select a single match automatically, to save a click.
     const [only, ...others] = next?.found ?? [];

@@ -1,4 +1,4 @@
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import {
   bindFields,
   Button,
@@ -15,6 +15,7 @@ import {
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useIsUnchanged } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.ts';
 import type { TeamRow } from '../../worker/team/teams.ts';
@@ -56,9 +57,7 @@ export function EnrolForm({
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [warning, setWarning] = useState<DuplicateFindings>();
   const check = useAction('desk.findDuplicates');
-  const values = JSON.stringify([profile, teamId, stay, emergency]);
-  const latest = useRef(values);
-  latest.current = values;
+  const isUnchanged = useIsUnchanged([profile, teamId, stay, emergency]);
   const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
   const bind = bindFields(profile, change);
   const submit = async (accepted?: DuplicateFindings): Promise<void> => {
@@ -73,7 +72,7 @@ export function EnrolForm({
     if (!team || stay === undefined || emergency === undefined || errors.length > 0) return;
     const found = accepted ?? (await check.run(profile));
     // Stop if the user edited the form during the check, so that the edit is not lost.
-    if (found === undefined || latest.current !== values) return;
+    if (found === undefined || !isUnchanged()) return;
     const { matches, unchecked, failure, identifiers } = found;
     if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
     else

@@ -17,6 +17,7 @@ import {
 } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useIsUnchanged } from '../../state/use-check.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
@@ -113,6 +114,7 @@ interface Asked {
 function Questions({ values, onChange, onChecked }: Asked) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const checkAvailability = useAction('doctor.getEmergencyAvailability');
+  const isUnchanged = useIsUnchanged(values);
   const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
@@ -125,6 +127,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
     // Without an emergency deposit there is nothing to open, so report that before anybody is asked to
     // countersign.
     const availability = await checkAvailability.run({ patient: values.patient });
+    if (!isUnchanged()) return;
     if (availability?.isShared === true) onChecked(aboutText(availability.person, values));
     if (availability?.isShared === false)
       setProblems([{ field: 'patient', text: t('doctor.emergency.absent') }]);

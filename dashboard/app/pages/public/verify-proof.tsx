@@ -10,7 +10,7 @@ import {
   Time,
   type SummaryRow,
 } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { useCheck } from '../../state/use-check.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -19,21 +19,16 @@ type Proven = OutputOf<'account.checkUploadedProof'>;
 
 /** Verifies a receipt, an audit or evidence in this browser. The file is not uploaded. */
 export function Page() {
-  const [proven, setProven] = useState<{ name: string; proven: Proven }>();
-  const verify = useAction('account.checkUploadedProof');
-  const choose = async ([file]: File[]): Promise<void> => {
-    setProven(undefined);
-    if (file === undefined) return;
-    const found = await verify.run({ file });
-    if (found !== undefined) setProven({ name: file.name, proven: found });
-  };
+  const [chosen, setChosen] = useState<{ file: File }>();
+  const verify = useCheck('account.checkUploadedProof', chosen);
+  const proven = verify.answer;
   return (
     <PageLayout title={t('public.verify.title')} lead={t('public.verify.lead')}>
       <FileField
         name="proof"
         label={t('public.verify.file')}
         hint={t('public.verify.file.hint')}
-        onChoose={(files) => void choose(files)}
+        onChoose={([file]) => setChosen(file && { file })}
       />
       {verify.isRunning ? <Loading what={t('public.verify.working')} /> : null}
       {verify.error === undefined ? null : (
@@ -42,10 +37,10 @@ export function Page() {
           <ErrorMessage error={verify.error} />
         </>
       )}
-      {proven === undefined ? null : (
-        <Notice tone="good" title={t('public.verify.holds', { name: proven.name })}>
-          <p>{t(`public.verify.${proven.proven.kind}`)}</p>
-          <SummaryList rows={rowsOf(proven.proven)} />
+      {chosen === undefined || proven === undefined ? null : (
+        <Notice tone="good" title={t('public.verify.holds', { name: chosen.file.name })}>
+          <p>{t(`public.verify.${proven.kind}`)}</p>
+          <SummaryList rows={rowsOf(proven)} />
         </Notice>
       )}
       <p class="soft">{t('public.verify.trust')}</p>

@@ -37,11 +37,13 @@ export function StudyExportPanel({
   hasWithdrawals: boolean;
 }) {
   const run = useAction('researcher.exportStudy');
-  const [made, setMade] = useState<Exported>();
+  const [result, setResult] = useState<{ dates: string; made: Exported | undefined }>();
   const [dates, setDates] = useState<(typeof DATES)[number]>('years');
+  // A file with exact times must not be offered under the choice of years.
+  const made = result?.dates === dates ? result.made : undefined;
   const start = (): void => {
-    setMade(undefined);
-    void run.run({ protocol, dates }).then(setMade);
+    setResult(undefined);
+    void run.run({ protocol, dates }).then((exported) => setResult({ dates, made: exported }));
   };
   return (
     <Panel title={t('researcher.export.title')}>

@@ -15,6 +15,7 @@ import {
 import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
 import type { UndoneImport } from '#client/sdk';
 import { useAction } from '../../../state/use-action.ts';
+import { useCheck } from '../../../state/use-check.ts';
 import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -44,38 +45,25 @@ function chosenOf(files: readonly File[]): Chosen | undefined {
 
 /** The state of one file's import: the user's answers, the preview and the result. */
 function useImport(patient: string) {
-  const [preview, take, undo] = [
-    useAction('patient.previewImport'),
-    useAction('patient.importFile', { isComplete: ({ isDone }) => isDone }),
-    useAction('patient.undoBrowserImport'),
-  ];
-  const [file, setFile] = useState<Chosen>();
-  const [answers, setAnswers] = useState<ImportAnswers>({});
-  const [overview, setOverview] = useState<ImportOverview>();
+  const take = useAction('patient.importFile', { isComplete: ({ isDone }) => isDone });
+  const undo = useAction('patient.undoBrowserImport');
+  const [input, setInput] = useState<ImportPreviewInput>();
+  const preview = useCheck('patient.previewImport', input);
+  const [file, answers, overview] = [input?.file, input?.answers ?? {}, preview.answer];
   const [report, setReport] = useState<BrowserImportReport>();
   const [undone, setUndone] = useState<UndoneImport>();
-  const inspect = async (chosen: Chosen, given: ImportAnswers): Promise<void> => {
-    setAnswers(given);
-    setOverview(undefined);
-    setOverview(await preview.run({ patient, file: chosen, answers: given }));
-  };
+  const inspect = (chosen: Chosen, given: ImportAnswers): void =>
+    setInput({ patient, file: chosen, answers: given });
   const choose = (chosen: Chosen | undefined): void => {
-    setFile(chosen);
+    setInput(chosen && { patient, file: chosen, answers: {} });
     setReport(undefined);
     setUndone(undefined);
-    if (chosen !== undefined) void inspect(chosen, {});
   };
-  const store = async (chosen: Chosen): Promise<void> => {
+  const store = async (): Promise<void> => {
+    if (input === undefined || overview === undefined) return;
     const resume = report === undefined || report.isDone ? {} : { resume: report };
-    const named = overview?.people ?? [];
-    const people = named.length === 0 ? {} : { people: filePersonIds(selectPeople(named, answers.people)) };
-    const given = { ...answers, ...people };
-    const next = await take.run({
-      patient,
-      file: chosen,
-      answers: given,
-      ...resume,
-    });
+    const shown = overview.people.length > 0 && { people: filePersonIds(selectPeople(overview.people)) };
+    const next = await take.run({ ...input, answers: { ...shown, ...answers }, ...resume });
     setUndone(undefined);
     if (next !== undefined) setReport(next);
   };
@@ -97,12 +85,15 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
   const submit = (): void => {
     setProblems(fieldErrorIf(file === undefined, 'import', t('patient.import.wrong.file')));
     // Enter in a field submits the form even while its button is hidden.
-    if (file !== undefined && isReady(one)) void one.store(file);
+    if (isReady(one)) void one.store();
   };
   return (
     <Form isCompact onSubmit={submit} problems={problems}>
       {canUndo ? null : <Notice text={t('patient.import.no-undo')} />}
-      <Pickers onChoose={(files) => one.choose(chosenOf(files))} />
+      <Pickers
+        isDisabled={take.isRunning || undo.isRunning}
+        onChoose={(files) => one.choose(chosenOf(files))}
+      />
       {preview.isRunning ? <ProgressBar step={preview.step} label={t('patient.import.looking')} /> : null}
       {one.undone === undefined ? null : (
         <FocusOnMount>
@@ -137,7 +128,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
  * Separate pickers for files and for a folder, since a browser's dialog accepts only one kind. Using one
  * picker resets the other by changing its key.
  */
-function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
+function Pickers({ isDisabled, onChoose }: { isDisabled: boolean; onChoose: (files: File[]) => void }) {
   const [keys, setKeys] = useState({ files: 0, folder: 0 });
   const choose = (other: keyof typeof keys) => (files: File[]) => {
     setKeys({ ...keys, [other]: keys[other] + 1 });
@@ -151,6 +142,7 @@ function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
         label={t('patient.import.file')}
         hint={t('patient.import.file.hint')}
         isMultiple
+        isDisabled={isDisabled}
         onChoose={choose('folder')}
       />
       <FileField
@@ -159,6 +151,7 @@ function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
         label={t('patient.import.folder')}
         hint={t('patient.import.folder.hint')}
         isFolder
+        isDisabled={isDisabled}
         onChoose={choose('files')}
       />
     </>
@@ -180,7 +173,7 @@ function Example() {
 /** Shows what was found in the file, then the open questions, then the remaining details. */
 function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
-  const isAsking = file !== undefined && hasQuestions(overview, one.answers);
+  const isAsking = file !== undefined && !one.take.isRunning && hasQuestions(overview, one.answers);
   // After an undo, its confirmation gets the focus instead.
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
@@ -190,7 +183,7 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
         <ImportQuestions
           overview={overview}
           answers={one.answers}
-          onAnswer={(given) => void one.inspect(file, given)}
+          onAnswer={(given) => one.inspect(file, given)}
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />
