@@ -9,7 +9,8 @@ import {
   type Checkpoint,
   type ImportAnswers,
 } from '#client/clinical';
-import { UsageError } from '../../command.ts';
+import { UsageError, type CommandArgs } from '../../command.ts';
+import type { ImportInputFile } from './input-files.ts';
 
 const CHECKPOINT_BYTES_MAX = 1024 * 1024;
 
@@ -80,3 +81,6 @@ export function writeImportCheckpoint(
   writeFileSync(`${file}.new`, JSON.stringify({ version: 2, patient, checkpoint, answers }), { mode: 0o600 });
   renameSync(`${file}.new`, file);
 }
+
+export const checkpointPath = (options: CommandArgs['options'], { path, rest }: ImportInputFile): string =>
+  (rest ? undefined : options.path('checkpoint')) ?? `${path}.phr-checkpoint`;

@@ -1,12 +1,8 @@
-import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
 import {
   ClientError,
-  findPeopleInFiles,
-  hasReason,
   knownPatients,
-  readLastImport,
   type Chart,
   type ImportReport,
   type LateEntries,
@@ -20,7 +16,6 @@ import {
   selectPeople,
   type FilePerson,
   type ImportAnswers,
-  type Resource,
 } from '#client/clinical';
 import {
   EXIT,
@@ -32,9 +27,11 @@ import {
   type ExitCode,
 } from '../../command.ts';
 import { IMPORT_OPTIONS, parseImportOptions, pickImportOptions } from './options.ts';
-import { promptForImport } from './prompts.ts';
+import { askerOf, promptForImport, promptForPatient } from './prompts.ts';
+import { ownershipIn, surveyFiles } from './survey.ts';
+import { undoFiles } from './undo.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
-import { openJournalFile } from './undo-journal.ts';
+import { journalsOf } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
   formatImportPreview,
@@ -44,8 +41,8 @@ import {
   type ImportFileOptions,
   surveySteps,
 } from './preview.ts';
-import { readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
-import { formatImportProgress, formatImportReport, formatUndoneImport, reportJson } from './report.ts';
+import { checkpointPath, readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
+import { formatImportProgress, formatImportReport, reportJson } from './report.ts';
 import { formatLateEntries, lateEntriesJson } from '../late-entries.ts';
 import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
@@ -129,13 +126,25 @@ export async function importFilesAs(
     stepDays: await surveySteps(files, answers, io.signal),
   };
   const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
-  const people = await matchPeopleInFiles(files, init, () =>
+  const { everybody, byFile, reportDates } = await surveyFiles(files, init, () =>
     knownPatients(client, fromHex(patientId), waiting),
   );
+  const taken = files.length > 1 ? await choosePeopleOnce(args, everybody, answers) : undefined;
+  const ownership = taken && (await ownershipIn(files, init, everybody, taken));
   let failed = 0;
-  for (const file of files) {
+  for (const [i, file] of files.entries()) {
+    const people = byFile[i] ?? [];
+    const chosen = taken &&
+      people.length > 0 && { people: filePersonIds(selectPeople(people, filePersonIds(taken))) };
+    // A practice's export has files without any entry of hers. A stranger's HL7 message is always an error.
+    const mustBeHers = taken?.length === 0 ? people.length > 0 : people.some(isFromHl7);
     try {
-      await importOne(args, chart, { patientId, file, people: people.get(file) ?? [] }, init);
+      await importOne(
+        args,
+        chart,
+        { patientId, file, people },
+        { ...init, ...chosen, reportDates, ...(!mustBeHers && { ownership }) },
+      );
     } catch (error) {
       // One bad file does not stop the others.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
@@ -148,73 +157,48 @@ export async function importFilesAs(
   return failed === 0 ? EXIT.ok : EXIT.error;
 }
 
-async function undoFiles(
-  { options, io }: CommandArgs,
-  chart: Chart,
-  patientId: string,
-  files: readonly ImportInputFile[],
-): Promise<ExitCode> {
-  let isFound = false;
-  for (const file of files) {
-    const journal = await openJournalFile(file, patientId, io);
-    // Skip the files of a folder that have no import to undo.
-    if ((await readLastImport(journal)) === undefined) continue;
-    isFound = true;
-    rmSync(checkpointPath(options, file), { force: true });
-    try {
-      const undone = await chart.undoImport({
-        journal,
-        signal: io.signal,
-        patienceMs: retryTimeoutOption(options),
-      });
-      io.out(formatUndoneImport(file.name, undone));
-    } catch (error) {
-      if (hasReason(error, 'summary-remains'))
-        io.out(
-          `${file.name}: the records are erased, but an emergency summary that quotes them cannot be erased yet.\nA guardian must repeat --undo after the waiting period.\n`,
-        );
-      throw error;
-    }
-  }
-  if (!isFound)
-    throw new UsageError(
-      `there is nothing to undo: no import journal of ${files[0]?.name} was found beside it`,
-    );
-  return EXIT.ok;
-}
+const isFromHl7 = ({ id }: FilePerson): boolean => id.startsWith(HL7_ID_PREFIX);
 
-const checkpointPath = (options: CommandArgs['options'], { path, rest }: ImportInputFile): string =>
-  (rest ? undefined : options.path('checkpoint')) ?? `${path}.phr-checkpoint`;
-
-async function matchPeopleInFiles(
-  files: readonly ImportInputFile[],
-  init: ImportFileOptions,
-  knownOf: () => Promise<readonly Resource[]>,
-): Promise<ReadonlyMap<ImportInputFile, readonly FilePerson[] | undefined>> {
-  const { people: _, stepDays: __, ...everybody } = init;
-  const readers = files.map((file) => () => openImportFile(file, everybody));
-  const found = await findPeopleInFiles(readers, everybody.subject, knownOf);
-  return new Map(files.map((file, i) => [file, found[i]]));
+/** Chooses the people for all files of a command. Undefined if they are about one person, whom each file may take. */
+async function choosePeopleOnce(
+  args: CommandArgs,
+  everybody: readonly FilePerson[],
+  answers: ImportAnswers,
+): Promise<readonly FilePerson[] | undefined> {
+  if (answers.people !== undefined) return selectPeople(everybody, answers.people);
+  const ask = askerOf(args);
+  if (ask) return await promptForPatient(ask, 'This import', everybody);
+  const distinct = new Set(everybody.map(({ id, name, born }) => (name && born ? `${name} ${born}` : id)));
+  return distinct.size > 1 ? selectPeople(everybody) : undefined;
 }
 
 async function dryRun(
   { options, io }: CommandArgs,
   files: readonly ImportInputFile[],
-  init: ImportFileOptions,
+  given: ImportFileOptions,
 ): Promise<ExitCode> {
   let isRight = true;
   const isJson = options.flag('json');
   // One file may contain the Patients that the others refer to.
-  const named =
-    isJson || files.length === 1 ? undefined : await matchPeopleInFiles(files, init, async () => []);
-  for (const file of files) {
+  const isSurveyed = files.length > 1 || given.people !== undefined;
+  const survey = isSurveyed ? await surveyFiles(files, given, async () => []) : undefined;
+  const taken = survey && given.people && selectPeople(survey.everybody, given.people);
+  const init = {
+    ...given,
+    reportDates: survey?.reportDates,
+    ...(taken?.length && {
+      people: [...(given.people ?? []), ...filePersonIds(taken)],
+      ownership: await ownershipIn(files, given, survey?.everybody ?? [], taken),
+    }),
+  };
+  for (const [i, file] of files.entries()) {
     if (isJson) {
       isRight = (await printPreviewJson(file, init, io.out)) && isRight;
       continue;
     }
     try {
       const found = await buildImportOverview(await openImportFile(file, init), init.subject);
-      const people = named?.get(file) ?? [];
+      const people = files.length > 1 ? (survey?.byFile[i] ?? []) : [];
       const overview = people.length === 0 ? found : { ...found, people };
       io.out(formatImportPreview(file.name, overview, io.columns));
       if (overview.people.some(({ isTaken }) => !isTaken))
@@ -222,7 +206,8 @@ async function dryRun(
           `${wrapLine(`  Only the patient's own records are imported; use --about to choose another person's`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
-      if (overview.records === 0 && !overview.failure && !file.rest) throw new RecordsError('nothing-found');
+      if (overview.records === 0 && !overview.failure && !file.rest && !init.ownership)
+        throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       isRight = false;
@@ -246,18 +231,18 @@ interface FileImport {
  * @returns undefined if the user declines the import
  */
 async function resolveFileOptions(
-  { options, io }: CommandArgs,
+  args: CommandArgs,
   { patientId, file, people }: FileImport,
   givenOptions: ImportFileOptions,
 ) {
+  const { options, io } = args;
   const checkpointFile = checkpointPath(options, file);
   const place = readImportCheckpoint(checkpointFile, patientId);
   const before = place && { ...place.answers, ...pickImportOptions(givenOptions) };
   // With different options the checkpoint does not apply. The import starts again and skips what is already
   // stored.
   const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
-  const isAsked =
-    io.ask !== undefined && ['json', 'yes'].every((name) => !options.flag(name)) && checkpoint === undefined;
+  const isAsked = askerOf(args) !== undefined && checkpoint === undefined;
   const answered = isAsked
     ? await promptForImport(io, file, givenOptions, people)
     : { ...givenOptions, ...before };
@@ -267,7 +252,7 @@ async function resolveFileOptions(
   // that.
   const isOnlyPerson = !isAsked && answered.people === undefined && people.length === 1;
   // Always check the patient of an HL7 message, since no existing script can depend on HL7 v2 imports.
-  const taken = isOnlyPerson && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
+  const taken = isOnlyPerson && !people.some(isFromHl7) ? people : own;
   if (isOnlyPerson && taken[0]?.isOther === true)
     io.err(
       `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,
@@ -308,11 +293,12 @@ async function importOne(
   try {
     report = await chart.import(file.rest ?? localFile(file.path, file.size), {
       ...init,
-      name: file.name,
-      peopleInFile: people,
+      name: file.member?.name ?? file.name,
+      member: file.member,
+      surveyedPeople: people,
       labels,
       patienceMs: retryTimeoutOption(options),
-      journal: await openJournalFile(file, patientId, io),
+      ...(await journalsOf(file, patientId, io)),
       resume: checkpoint && { checkpoint },
       onCheckpoint: (next) => writeImportCheckpoint(checkpointFile, patientId, next, pickImportOptions(init)),
       onProgress: (progress) => {
@@ -338,6 +324,10 @@ async function importOne(
         io.out(`Not finished. Uploaded records are kept; run the same command to resume.\n`);
     }
   }
+  const isOthers =
+    report.skipped.some(({ code }) => code === 'other-person' || code === 'owner-unknown') &&
+    givenOptions.ownership;
   const found = report.stored + report.alreadyPresent + report.duplicates + report.withdrawn;
-  if (checkpoint === undefined && found === 0 && !file.rest) throw new RecordsError('nothing-found');
+  if (checkpoint === undefined && found === 0 && !file.rest && !isOthers)
+    throw new RecordsError('nothing-found');
 }

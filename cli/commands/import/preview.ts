@@ -28,7 +28,9 @@ import { wrapLine } from '../../terminal/text.ts';
 const LISTED_MAX = 20;
 
 export interface ImportFileOptions
-  extends ImportAnswers, Pick<OpenRecordsOptions, 'loadLocalCodes' | 'earlier'> {
+  extends
+    ImportAnswers,
+    Pick<OpenRecordsOptions, 'loadLocalCodes' | 'earlier' | 'onRecord' | 'ownership' | 'reportDates'> {
   readonly format?: Exclude<ImportFormat, 'folder'>;
   /** The FHIR reference used as the subject of the records that the import generates. */
   readonly subject: string;
@@ -39,10 +41,10 @@ export interface ImportFileOptions
 
 /** Opens a file for one pass. The stream is closed when the items end. */
 export async function openImportFile(
-  { path, name, size, rest }: ImportInputFile,
+  { path, name, size, member, rest }: ImportInputFile,
   init: ImportFileOptions & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
 ): Promise<OpenedFile> {
-  const options = { ...init, name, keepsDocuments: true };
+  const options = { ...init, name: member?.name ?? name, member, keepsDocuments: true };
   return await (rest ? openFolder(rest, options) : openRecords(localFile(path, size), options));
 }
 
@@ -53,7 +55,7 @@ export const surveySteps = (
   signal: AbortSignal,
 ): Promise<StepSourceByDay> =>
   new StepSourceByDay().survey(
-    files.length > 1 ? files : [],
+    files.length > 1 ? files.map((file) => ({ ...file, name: file.member?.name ?? file.name })) : [],
     async (file) => (await openImportFile(file, { ...answers, subject: 'Patient/you', signal })).items,
   );
 
@@ -147,7 +149,7 @@ export async function printPreviewJson(
     if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
     leftOut.push(fileErrorAsSkipped(error));
   }
-  const isEmpty = stored === 0 && file.rest === undefined;
+  const isEmpty = stored === 0 && file.rest === undefined && init.ownership === undefined;
   if (isEmpty && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
   const { people } = count.view(format ?? 'csv');
   out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);

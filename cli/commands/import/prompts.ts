@@ -12,8 +12,9 @@ import {
   type ImportOverview,
   type SkippedImportItem,
 } from '#client/clinical';
-import type { CliIo } from '../../command.ts';
+import type { CliIo, CommandArgs } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
+import { ownershipIn } from './survey.ts';
 import { formatFilePerson, formatImportPreview, openImportFile, type ImportFileOptions } from './preview.ts';
 import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
 
@@ -31,10 +32,11 @@ export async function promptForImport(
   const ask = io.ask ?? (() => Promise.resolve(''));
   const wanted =
     givenOptions.people === undefined
-      ? await promptForPatient(ask, file, people)
+      ? await promptForPatient(ask, file.name, people)
       : selectPeople(people, givenOptions.people);
-  if (people.length > 0 && wanted.length === 0) return undefined;
+  if (people.length > 0 && wanted.length === 0 && !givenOptions.ownership) return undefined;
   let init = people.length === 0 ? givenOptions : { ...givenOptions, people: filePersonIds(wanted) };
+  init = { ...init, ownership: init.ownership ?? (await ownershipIn([file], init, people, wanted)) };
   for (;;) {
     const display = new ProgressDisplay(io, false);
     const overview = await buildImportOverview(await openImportFile(file, init), init.subject, {
@@ -58,9 +60,9 @@ export async function promptForImport(
 /**
  * Asks whose records to import if that is unclear. Only the patient's own are imported without confirmation.
  */
-async function promptForPatient(
+export async function promptForPatient(
   ask: (question: string) => Promise<string>,
-  file: ImportInputFile,
+  name: string,
   people: readonly FilePerson[],
 ): Promise<readonly FilePerson[]> {
   const taken = selectPeople(people);
@@ -68,7 +70,7 @@ async function promptForPatient(
   if (person === undefined || taken.length === people.length) return taken;
   if (others.length === 0) {
     const reply = await ask(
-      `${file.name} is about ${formatFilePerson(person)}, who is not the patient of this record. Import it anyway? [y/N] `,
+      `${name} is about ${formatFilePerson(person)}, who is not the patient of this record. Import it anyway? [y/N] `,
     );
     return /^y/i.test(reply) ? people : [];
   }
@@ -77,7 +79,7 @@ async function promptForPatient(
   );
   const own = taken.length === 0 ? 'none' : taken.map((one) => people.indexOf(one) + 1).join(' ');
   const reply = await ask(
-    `${file.name} is about several people:\n${list.join('\n')}\nWhose records do you want to import? Numbers, or Enter for ${own}: `,
+    `${name} is about several people:\n${list.join('\n')}\nWhose records do you want to import? Numbers, or Enter for ${own}: `,
   );
   const chosen = reply.split(/\D+/).flatMap((number) => people[Number(number) - 1] ?? []);
   return reply.trim() === '' ? taken : chosen;
@@ -142,3 +144,7 @@ async function applyAnswer(
   }
   return undefined;
 }
+
+/** Undefined if no questions may be asked. */
+export const askerOf = ({ io, options }: CommandArgs): CliIo['ask'] =>
+  options.flag('json') || options.flag('yes') ? undefined : io.ask;

@@ -1,7 +1,7 @@
 /** Keeps an import's undo journal beside the imported file. Its first line names the patient, and the SDK writes the others. */
 import { appendFileSync, createReadStream, existsSync, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { ImportJournal } from '#client/sdk';
+import type { ImportJournal, ImportOptions } from '#client/sdk';
 import type { CliIo } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
 
@@ -24,6 +24,17 @@ async function journalPath({ path }: ImportInputFile, patientId: string): Promis
   if (existsSync(own)) return own;
   for await (const line of readLines(first)) return line === patientId ? first : own;
   return first;
+}
+
+/** The journal of an input, or one for each of the documents that were named. */
+export async function journalsOf(
+  file: ImportInputFile,
+  patientId: string,
+  io: Pick<CliIo, 'err'>,
+): Promise<Pick<ImportOptions, 'journal' | 'journalOf'>> {
+  if (file.named === undefined) return { journal: await openJournalFile(file, patientId, io) };
+  const byName = new Map(file.named.map((one) => [one.member?.name, one]));
+  return { journalOf: ({ files }) => openJournalFile(byName.get(files[0]?.name) ?? file, patientId, io) };
 }
 
 export async function openJournalFile(

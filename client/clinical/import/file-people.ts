@@ -1,4 +1,5 @@
 /** Finds the patients whom a file is about, so that the user can choose whose records to import. */
+import { subjectReferences } from '../fhir/subjects.ts';
 import {
   isAccountReference,
   parseReference,
@@ -66,7 +67,45 @@ function subjectOf(resource: Resource): Named | undefined {
     const { type, id } = placeOf(reference);
     return type === 'Patient' && id !== undefined ? { id, patient } : undefined;
   }
-  return undefined;
+  const participant = soleParticipant(resource);
+  return participant && subjectOf({ ...resource, subject: participant });
+}
+
+/** The only patient in a subject element that may also list others, such as an appointment's participants. */
+function soleParticipant(resource: Resource): JsonObject | undefined {
+  const [first, ...others] = subjectReferences(resource).filter(
+    (one) => parseReference(referenceTextOf(one) ?? '').type === 'Patient',
+  );
+  return others.length === 0 ? first : undefined;
+}
+
+/** An Identifier as `system|value`. */
+export function numberOf(identifier: unknown): string | undefined {
+  const value = textOf(at(identifier, 'value'));
+  return value && `${textOf(at(identifier, 'system')) ?? ''}|${value}`;
+}
+
+/** The number by which a logical or conditional reference names a resource's patient. */
+export function subjectNumberOf(resource: Resource): string | undefined {
+  const subject = SUBJECT_MEMBERS.map((member) => resource[member]).find(Boolean);
+  const reference = referenceTextOf(subject);
+  if (reference?.startsWith('Patient?'))
+    return new URLSearchParams(reference.slice('Patient'.length)).get('identifier') ?? undefined;
+  const isPatient = reference === undefined && (at(subject, 'type') ?? 'Patient') === 'Patient';
+  return isPatient ? numberOf(at(subject, 'identifier')) : undefined;
+}
+
+/** Where an item's ids are unique: on its server, in the folder of an export that is split by type, or in its file. */
+export function sourceOf({
+  resource,
+  origin,
+}: Pick<ImportRecord, 'resource' | 'origin'>): string | undefined {
+  if (origin?.server !== undefined || origin?.file === undefined) return origin?.server;
+  const steps = origin.file.split('/');
+  const typed = steps.findLastIndex((step) => step.split(/[^A-Za-z]+/).includes(resource.resourceType));
+  return typed < 0 || !/\.(?:ndjson|jsonl)\b/i.test(origin.file)
+    ? origin.file
+    : steps.slice(0, typed).join('/');
 }
 
 /** The type and id in a reference or URL. `urn:uuid:` has no type, so Patient is assumed. */
@@ -79,14 +118,17 @@ function placeOf(reference: string): { type: string; id?: string } {
 export const subjectPatientId = (resource: Resource): string | undefined => subjectOf(resource)?.id;
 
 /**
- * The ids of an item's subject: its full URL if a server is known, then its bare id. Two servers may use one
- * id for different people.
+ * The ids of an item's subject: with its source if that is known, and then bare. Two sources may use one id for
+ * different people, and two people who are known only by name may differ by their birth dates.
  */
-export function subjectIdsOf({ resource, origin }: Pick<ImportRecord, 'resource' | 'origin'>): string[] {
-  const id = subjectPatientId(resource);
-  if (id === undefined) return [];
-  const { server = origin?.server } = parseReference(referenceTextOf(resourceSubject(resource)) ?? '');
-  return server === undefined ? [id] : [`${server}/Patient/${id}`, id];
+export function subjectIdsOf(item: Pick<ImportRecord, 'resource' | 'origin'>): string[] {
+  const person = subjectOf(item.resource);
+  if (person === undefined) return [];
+  const { id, patient } = person;
+  const reference = referenceTextOf(resourceSubject(item.resource) ?? soleParticipant(item.resource)) ?? '';
+  const born = reference.startsWith('#') ? textOf(patient['birthDate']) : undefined;
+  const source = born ?? parseReference(reference).server ?? sourceOf(item);
+  return source === undefined ? [id] : [`${source}/Patient/${id}`, id];
 }
 
 /** The data collected for one patient id on one server. */
@@ -129,6 +171,8 @@ export class FilePeople {
    * with the patient.
    */
   readonly #called = new Map<string, number>();
+  /** Counts the records that name their patient only by a number. */
+  readonly #numbered = new Map<string, number>();
   /** Maps the id in a Patient's full URL to the Patient's own id. */
   readonly #ids = new Map<string, string>();
   /** The subject of the document that lists an entry, by the entry's id. */
@@ -153,7 +197,11 @@ export class FilePeople {
     }
     const person = subjectOf(resource);
     const [key] = subjectIdsOf(item);
-    if (person === undefined || key === undefined) return;
+    if (person === undefined || key === undefined) {
+      const number = subjectNumberOf(resource);
+      if (number !== undefined) this.#numbered.set(number, (this.#numbered.get(number) ?? 0) + 1);
+      return;
+    }
     const isOwn = resource.resourceType === 'Patient';
     this.#noteListing(item, person.id);
     const inUrl = isOwn && url !== undefined ? placeOf(url).id : undefined;
@@ -183,16 +231,6 @@ export class FilePeople {
     this.#loose.set(id, follows && (before === undefined || before === owner) ? owner : null);
   }
 
-  /** Copies Patient details from other files, since bulk data keeps Patients in a separate file. */
-  learnFrom(others: FilePeople): void {
-    this.#isExport ||= others.#isExport;
-    for (const [key, person] of this.#people) {
-      const other = others.#people.get(key);
-      if (other?.isOwn === true && !person.isOwn)
-        this.#people.set(key, { ...other, records: person.records });
-    }
-  }
-
   /** Returns a label such as `Anna Muster (born 1971-03-14)`, or the id if the file has no name. */
   label(id: string): string {
     const named = this.#ids.get(id) ?? id;
@@ -207,7 +245,7 @@ export class FilePeople {
    */
   list(known: readonly JsonObject[] = [], own?: string): FilePerson[] {
     const distinct = this.#distinct().filter(({ id }) => id !== own);
-    const all = this.#isExport ? joinExported(distinct, known) : distinct;
+    const all = this.#isExport ? joinExported(distinct, known) : [...distinct, ...this.#otherNumbers()];
     const matches = matchPatients(
       all.map(({ patient }) => patient),
       known,
@@ -230,8 +268,22 @@ export class FilePeople {
     return [...named, ...called];
   }
 
+  /** The numbers that none of the file's Patients has, although the file has another number of the same system. */
+  #otherNumbers(): Entry[] {
+    const held = new Set(
+      [...this.#people.values()].flatMap(({ patient }) =>
+        objectsOf(patient['identifier']).flatMap((one) => numberOf(one) ?? []),
+      ),
+    );
+    const systemOf = (number: string): string => number.slice(0, number.indexOf('|') + 1);
+    const bySystem = Map.groupBy(new Set([...held, ...this.#numbered.keys()]), systemOf);
+    return [...this.#numbered]
+      .filter(([id]) => !held.has(id) && bySystem.get(systemOf(id))?.length !== 1)
+      .map(([id, records]) => ({ id, patient: {}, isOwn: false, records }));
+  }
+
   /**
-   * One entry per id. If servers use the same id for different people, those people are keyed by full URL
+   * One entry per id. If sources use the same id for different people, those people are keyed by full URL
    * instead.
    */
   #distinct(): Entry[] {
@@ -244,7 +296,9 @@ export class FilePeople {
       const main = fullest(entries);
       if (main === undefined) return [];
       const isOne = entries.every(
-        ({ isOwn, patient }) => !isOwn || ['same', 'unknown'].includes(matchPatient(patient, [main.patient])),
+        ({ patient }) =>
+          patient['resourceType'] === undefined ||
+          ['same', 'unknown'].includes(matchPatient(patient, [main.patient])),
       );
       return isOne ? [joined(main, entries)] : group.map(([id, entry]) => ({ ...entry, id }));
     });

@@ -14,13 +14,30 @@ const HELD_MAX = 10_000;
 const DATING_MEMBER =
   /^(resourceType|id|identifier|meta|result|hasMember|specimen|collection|issued|effective\w+)$/;
 
+/** The most recent reports, panels and specimens of an import, with what they need to date their results. */
+export class ReportDates {
+  readonly parents: Resource[] = [];
+
+  add({ resource, origin }: RecordItem): void {
+    const converted = origin && toR4(resource);
+    if (converted === undefined || !mayDateOthers(converted)) return;
+    if (this.parents.push(withOrigin(datingPart(converted), origin)) > 2 * HELD_MAX)
+      this.parents.splice(0, HELD_MAX);
+  }
+}
+
 /**
  * Adds report dates to undated results. Those results are yielded last, because their report may come later
  * or in another file.
+ * @param elsewhere the reports of files that belong to the same import, but are opened separately
  */
-export async function* addReportDates(items: AsyncIterable<ParsedItem>): AsyncGenerator<ParsedItem> {
+export async function* addReportDates(
+  items: AsyncIterable<ParsedItem>,
+  elsewhere: readonly Resource[],
+): AsyncGenerator<ParsedItem> {
   const held: RecordItem[] = [];
-  const parents: Resource[] = [];
+  const reports = new ReportDates();
+  const release = (): readonly RecordItem[] => dated(held.splice(0), [...elsewhere, ...reports.parents]);
   try {
     for await (const item of items) {
       if (item.kind !== 'record' || item.origin === undefined) {
@@ -31,21 +48,17 @@ export async function* addReportDates(items: AsyncIterable<ParsedItem>): AsyncGe
       const isUndated = resource.resourceType === 'Observation' && effectiveOf(resource) === undefined;
       if (isUndated && item.origin.date === undefined) held.push(item);
       else {
-        if (
-          mayDateOthers(resource) &&
-          parents.push(withOrigin(datingPart(resource), item.origin)) > 2 * HELD_MAX
-        )
-          parents.splice(0, HELD_MAX);
+        reports.add(item);
         yield item;
       }
-      if (held.length >= HELD_MAX) yield* dated(held.splice(0), parents);
+      if (held.length >= HELD_MAX) yield* release();
     }
   } catch (error) {
     // Results read before the error are still imported.
-    yield* dated(held, parents);
+    yield* release();
     throw error;
   }
-  yield* dated(held, parents);
+  yield* release();
 }
 
 const mayDateOthers = ({ resourceType, result, hasMember }: Resource): boolean =>

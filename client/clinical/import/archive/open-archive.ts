@@ -4,7 +4,13 @@
 import { EarlierRecords } from '../../hl7/earlier-records.ts';
 import { RecordsError } from '../../records-error.ts';
 import { detectFormat } from '../detect-format.ts';
-import { openFolderFile, type FolderFile, type ImportDocument } from '../documents/import-document.ts';
+import {
+  openFolderFile,
+  seekableFolderFile,
+  type FolderFile,
+  type ImportDocument,
+} from '../documents/import-document.ts';
+import { isExportArchive, openExportArchive } from '../fhir/exported-files.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { exceededLimit } from '../limits.ts';
 import { parseFile, type OpenRecordsOptions } from '../parse-file.ts';
@@ -41,7 +47,11 @@ export async function openArchive(
   counter: ByteCounter,
 ): Promise<FolderItems> {
   const budget = new UnpackBudget(file.size);
-  const contents = await unpackNested(await unzipFolder(file, '', budget), budget, 1);
+  const contents = await unpackNested(
+    await unzipFolder(file, '', budget, options.member?.isRestricted),
+    budget,
+    1,
+  );
   return readFolder(contents, file.size, options, counter);
 }
 
@@ -109,6 +119,11 @@ async function unpack(
   depth: number,
 ): Promise<SortedFolder | undefined> {
   const { head, isWhole } = await peekOnly(file.open());
+  if (isExportArchive(head) && file.attached === undefined) {
+    const { bundle, files } = await openExportArchive(await openFolderFile(file));
+    const data = [{ ...file, ...seekableFolderFile(file.name, bundle, file.modifiedMs), attached: files }];
+    return { data, documents: [], skipped: [] };
+  }
   const format = detectFormat(head, isWhole, file.name);
   if (format !== 'zip' && format !== 'gzip') return undefined;
   if (depth >= NESTING_MAX) throw new RecordsError('too-large', { depthMax: NESTING_MAX });
@@ -151,8 +166,13 @@ function readFolder(
       yield chunk;
     }
   };
-  if (options.keepsDocuments === true)
-    return { items: parseFiles(data, skipped, options, counted), documents };
+  if (options.keepsDocuments === true) {
+    const { kept = [], others = [] } = Object.groupBy(documents, ({ name }) =>
+      options.ownership?.excludesDocument(name) ? 'others' : 'kept',
+    );
+    const left = others.map(({ name }): SkippedFile => ({ name, code: 'other-person' }));
+    return { items: parseFiles(data, [...skipped, ...left], options, counted), documents: kept };
+  }
   const unread = documents.map(({ name }): SkippedFile => ({ name, code: 'file-unknown' }));
   const reported = skipped.filter(({ code }) => code !== 'system-file');
   return { items: parseFiles(data, [...reported, ...unread], options, counted), documents: [] };
@@ -173,17 +193,14 @@ async function* parseFiles(
   const together = { earlier: new EarlierRecords(), ...options, stepDays };
   const lost = [...skipped];
   let failure: RecordsError | undefined;
-  for (const { name, open, isRestricted } of files) {
+  for (const member of files) {
+    const { name, open } = member;
     try {
       const file = await peek(counted(open()));
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
-      for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
-        yield {
-          ...item,
-          part: name,
-          ...(isRestricted && item.kind === 'record' && { origin: { ...item.origin, restricted: 'true' } }),
-        };
+      for await (const item of parseFile(kind, file, { ...together, name, member }, { bytesRead: 0 }))
+        yield { ...item, part: name };
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       if (error.code === 'breaks-off') failure ??= error;

@@ -6,14 +6,17 @@ import { isDicom, readDicomStudy, type DicomStudy } from '../documents/dicom.ts'
 import {
   dicomDocument,
   fileDocument,
+  openFolderFile,
   type FolderFile,
   type ImportDocument,
 } from '../documents/import-document.ts';
 import { isPdf } from '../documents/pdf.ts';
 import { readXdmEntries, type XdmEntry } from '../documents/xdm.ts';
+import { isExportArchive, parseExportedPath } from '../fhir/exported-files.ts';
 import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
 import { peekOnly } from '../../streams/peek.ts';
+import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { parseCsv } from '../table/csv-parser.ts';
 
 /** FHIR's limit for an attachment. */
@@ -53,11 +56,11 @@ const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') +
 /**
  * Classifies the files, reading the start of any file whose name does not reveal its kind.
  *
- * @param chosen the folder that prefixes every name; it does not count as hidden
+ * @param chosenPart the start of a file's name that the user chose, and that therefore does not count as hidden
  */
 export async function sortFolder<File extends FolderFile>(
   files: readonly File[],
-  chosen = '',
+  chosenPart: (file: File) => string = () => '',
 ): Promise<SortedFolder<File>> {
   const rootsOf = (pattern: RegExp): string[] => [
     ...new Set(files.flatMap(({ name }) => pattern.exec(name)?.[1] ?? [])),
@@ -65,17 +68,26 @@ export async function sortFolder<File extends FolderFile>(
   const packages = rootsOf(/^((?:.*\/)?)IHE_XDM\//i);
   // The innermost disc comes first.
   const discs = rootsOf(/^((?:.*\/)?)DICOMDIR$/i).toSorted((a, b) => b.length - a.length);
-  const described = await xdmEntries(files);
+  const { described, indexes } = await xdmEntries(files);
+  const attachments = await exportedFiles(files);
   const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
   const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
   for (const given of files) {
     const { name } = given;
     const stated = described.get(name.toLowerCase());
-    const file = stated?.isRestricted ? { ...given, isRestricted: true } : given;
+    if (attachments.has(parseExportedPath(name)?.bundle ?? '')) continue;
+    const attached = attachments.get(name);
+    const file = {
+      ...given,
+      ...(stated?.isRestricted && { isRestricted: true }),
+      ...(attached && { attached }),
+    };
     const disc = discs.find((root) => name.startsWith(root));
-    const code = SYSTEM_FILE.test(name.slice(chosen.length))
+    const code = SYSTEM_FILE.test(name.slice(chosenPart(given).length))
       ? 'system-file'
-      : reasonToSkip(file, packages, disc !== undefined);
+      : indexes.has(name)
+        ? 'package-file'
+        : reasonToSkip(file, packages, disc !== undefined);
     if (code !== undefined) {
       skipped.push({ name, code });
       continue;
@@ -121,6 +133,7 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
   // Skip the tables, JSON and archives that belong to a disc's viewer.
   if (!isOnDisc && DATA_FILE.test(file.name)) return 'data';
   const { head, isWhole } = await peekOnly(file.open());
+  if (isExportArchive(head)) return 'data';
   if (isDicom(head)) return readDicomStudy(head);
   try {
     const format = detectFormat(head, isWhole, file.name);
@@ -145,14 +158,37 @@ async function isTable(head: Uint8Array): Promise<boolean> {
   return true;
 }
 
-/** The metadata entries of XDM packages, keyed by lower-case document path. */
-async function xdmEntries(files: readonly FolderFile[]): Promise<Map<string, XdmEntry>> {
-  const entries = new Map<string, XdmEntry>();
+/** The metadata files of XDM packages, and their entries by lower-case document path. */
+async function xdmEntries(files: readonly FolderFile[]) {
+  const [described, indexes] = [new Map<string, XdmEntry>(), new Set<string>()];
   for (const { name, open, isSupported } of files)
     if (isSupported && /(?:^|\/)METADATA\.XML$/i.test(name))
-      for (const entry of await readXdmEntries(open()))
-        entries.set(`${folderOf(name)}${entry.uri.replace(/^.*[/\\]/, '')}`.toLowerCase(), entry);
-  return entries;
+      for (const entry of await readXdmEntries(open())) {
+        indexes.add(name);
+        const uri = entry.uri.replaceAll('\\', '/').replace(/^\.\//, '');
+        for (const written of [uri, uri.replaceAll('%20', ' ')])
+          for (const path of [written, written.replace(/^.*\//, '')]) {
+            const key = `${folderOf(name)}${path}`.toLowerCase();
+            if (!described.get(key)?.isRestricted) described.set(key, entry);
+          }
+      }
+  return { described, indexes };
+}
+
+/**
+ * The attached files of unpacked export archives, by the name of their bundle. They are no documents of their own,
+ * because only the bundle says which of them are withheld.
+ */
+async function exportedFiles(files: readonly FolderFile[]): Promise<Map<string, Map<string, SeekableFile>>> {
+  const names = new Set(files.map(({ name }) => name));
+  const byBundle = new Map<string, Map<string, SeekableFile>>();
+  for (const file of files) {
+    const place = parseExportedPath(file.name);
+    if (place === undefined || !file.isSupported || !names.has(place.bundle)) continue;
+    const attached = byBundle.get(place.bundle) ?? new Map<string, SeekableFile>();
+    byBundle.set(place.bundle, attached.set(place.url, await openFolderFile(file)));
+  }
+  return byBundle;
 }
 
 function commonFolder([first, ...others]: readonly [FolderFile, ...FolderFile[]]): string {

@@ -17,6 +17,12 @@ const fieldOf = (header: Uint8Array, start: number, length: number): string =>
 export const isExportArchive = (head: Uint8Array): boolean =>
   fieldOf(head, 257, 5) === 'ustar' && fieldOf(head, 0, 100) === BUNDLE_NAME;
 
+/** For the path of an attached file in an export archive: its URL, and the path of the bundle that names it. */
+export function parseExportedPath(path: string): { url: string; bundle: string } | undefined {
+  const [, folder, file] = /^((?:.*\/)?)files\/([0-9a-f]{64})/.exec(path) ?? [];
+  return file === undefined ? undefined : { url: FILE_URL_PREFIX + file, bundle: `${folder}${BUNDLE_NAME}` };
+}
+
 /**
  * Opens an export archive, and returns its bundle and its files by URL. A truncated file is omitted, so it is
  * reported as missing. A damaged file fails the check against its id when it is stored.
@@ -34,8 +40,8 @@ export async function openExportArchive(
     const size = Number.parseInt(digits, 8);
     if (!/^[0-7]+$/.test(digits) || start + size > archive.size) break;
     const member: SeekableFile = { size, read: (from, to) => archive.read(start + from, start + to) };
-    const file = /^files\/([0-9a-f]{64})/.exec(name)?.[1];
-    if (file !== undefined) files.set(FILE_URL_PREFIX + file, member);
+    const file = parseExportedPath(name);
+    if (file !== undefined) files.set(file.url, member);
     else if (name === BUNDLE_NAME) bundle ??= member;
     at = start + Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
   }

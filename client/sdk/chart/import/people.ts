@@ -1,11 +1,17 @@
 /** Identifies the people in files, before anything is stored. */
 import {
   FilePeople,
+  filePersonIds,
+  Ownership,
   RecordsError,
   selectPeople,
+  subjectIdsOf,
+  subjectNumberOf,
   type FilePerson,
   type ImportFormat,
+  type ImportItem,
   type OpenedFile,
+  type OpenRecordsOptions,
   type Resource,
 } from '#client/clinical';
 
@@ -16,37 +22,55 @@ import {
 const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
 const ACCOUNT_ID = /^[0-9a-f]{64}$/;
 
+/** Opens a file for one pass. */
+type Opener = (more: Pick<OpenRecordsOptions, 'onRecord'>) => Promise<OpenedFile>;
+
 /**
- * Lists the people in each file, and whether they match the patient. Bulk data has its Patients in one file and their
- * records in others, so the files are read together.
+ * Lists the people in an import, and whether they match the patient. Bulk data has its Patients in one file and their
+ * records in others, so the files are judged together.
  * @param subject the patient's FHIR reference
  * @param knownOf loads the Patient resources that identify her; only called if a file names somebody
  */
 export async function findPeopleInFiles(
-  files: readonly (() => Promise<OpenedFile>)[],
+  files: readonly Opener[],
   subject: string,
   knownOf: () => Promise<readonly Resource[]>,
-): Promise<FilePerson[][]> {
-  const own = subject.replace(/^.*\//, '');
+): Promise<{ everybody: FilePerson[]; byFile: FilePerson[][] }> {
   const all = new FilePeople();
-  const found: FilePeople[] = [];
+  const counts: Map<string | undefined, number>[] = [];
   for (const open of files) {
-    const inFile = new FilePeople();
-    found.push(inFile);
-    try {
-      const { format, items } = await open();
-      for await (const item of items) {
-        if (OWNER_ONLY_FORMATS.has(format)) break;
-        if (item.kind === 'record') for (const people of [all, inFile]) people.add(item);
-      }
-    } catch (error) {
-      // The import itself will report what is wrong with the file.
-      if (!(error instanceof RecordsError)) throw error;
+    const inFile = new Map<string | undefined, number>();
+    counts.push(inFile);
+    for await (const item of recordsIn(() => open({}))) {
+      all.add(item);
+      for (const id of [item.person, subjectNumberOf(item.resource), ...subjectIdsOf(item)])
+        inFile.set(id, (inFile.get(id) ?? 0) + 1);
     }
   }
-  const known = all.list([], own).length === 0 ? [] : await knownOf();
-  for (const people of found) people.learnFrom(all);
-  return found.map((people) => people.list(known, own));
+  const own = idIn(subject);
+  const everybody = all.list(all.list([], own).length === 0 ? [] : await knownOf(), own);
+  const byFile = counts.map((inFile) =>
+    everybody.flatMap((person) => {
+      const records = filePersonIds([person]).reduce((sum, id) => sum + (inFile.get(id) ?? 0), 0);
+      return records === 0 ? [] : { ...person, records };
+    }),
+  );
+  return { everybody, byFile };
+}
+
+/** Reads the files again if some of their people are left out, to learn whose the entries without a patient are. */
+export async function findOwnership(
+  files: readonly Opener[],
+  subject: string,
+  people: readonly FilePerson[],
+): Promise<Ownership | undefined> {
+  const others = filePersonIds(people.filter(({ isTaken }) => !isTaken));
+  if (others.length === 0) return undefined;
+  const ownership = new Ownership([idIn(subject), ...filePersonIds(selectPeople(people))], others);
+  for (const open of files)
+    for await (const _ of recordsIn(() => open({ onRecord: (item, file) => ownership.add(item, file) })));
+  ownership.settle();
+  return ownership;
 }
 
 /**
@@ -61,4 +85,22 @@ export function choosePeople(
     ({ id, isOther }) => chosen !== undefined || isOther === false || !ACCOUNT_ID.test(id),
   );
   return people.map((person) => ({ ...person, isTaken: taken.includes(person) }));
+}
+
+const idIn = (reference: string): string => reference.replace(/^.*\//, '');
+
+/** The records of a file that may name people. */
+async function* recordsIn(
+  open: () => Promise<OpenedFile>,
+): AsyncGenerator<Extract<ImportItem, { kind: 'record' }>> {
+  try {
+    const { format, items } = await open();
+    for await (const item of items) {
+      if (OWNER_ONLY_FORMATS.has(format)) break;
+      if (item.kind === 'record') yield item;
+    }
+  } catch (error) {
+    // The import itself will report what is wrong with the file.
+    if (!(error instanceof RecordsError)) throw error;
+  }
 }

@@ -1,5 +1,5 @@
-import { equalBytes, fromHex, release, toHex, webBodies } from '#crypto';
-import { ERASE_RECORDS_MAX, readRecord, stateKeys } from '#consensus/ledger';
+import { equalBytes, fromHex, recordIdOf, release, toHex, webBodies } from '#crypto';
+import { ERASE_RECORDS_MAX, readRecord, readWriters, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import {
@@ -8,6 +8,8 @@ import {
   FILE_PART_TYPE,
   manifestKeyword,
   partKeyword,
+  partNonceOf,
+  REFERENCE_INDEX,
   type FileManifest,
 } from './manifest.ts';
 import { FileUploadTask, type FileDependencies, type FileUpload, type UploadedFile } from './upload.ts';
@@ -67,6 +69,22 @@ export class Files {
     // skips them.
     const run = (): Promise<UploadedFile> => new FileUploadTask(this.#client, init, options).run();
     return await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, run);
+  }
+
+  /** Whether any of the patient's writers uploaded this file here, and its entry has been erased. @internal */
+  async wasErased(
+    { patient, file, category, month }: FileLocation & { patient: Uint8Array },
+    options: CallOptions = {},
+  ): Promise<boolean> {
+    const { connection, keyrings, records } = this.#client;
+    await keyrings.loadToSeal(patient, options);
+    const { get } = await connection.state.read([stateKeys.writers(patient)], options);
+    const ids = keyrings.compartments(patient, [category], [month]).flatMap((compartment) => {
+      const nonce = partNonceOf(compartment, fromHex(file), REFERENCE_INDEX, 0);
+      return readWriters(get, patient).map((writer) => recordIdOf(patient, writer, nonce));
+    });
+    const entries = ids.length === 0 ? [] : await records.anchored(ids, options);
+    return entries.some((entry) => entry && entry.erasedHeight !== null);
   }
 
   /** Opens a file of a patient whose keys the caller holds. @throws ClientError `not-found`, `no-access` */

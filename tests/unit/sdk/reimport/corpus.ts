@@ -1,5 +1,6 @@
 /** Files that a release imports first, and the current code again. See "Correcting an importer" in CONTRIBUTING.md. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { zipSync } from 'fflate';
 import type { Resource } from '#client/clinical';
 import type { ImportOptions } from '#client/sdk';
 import { parseImportOptions } from '../../../../cli/commands/import/options.ts';
@@ -51,6 +52,13 @@ export const CONVERSIONS: readonly Conversion[] = [
       '<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Letter</title><effectiveTime value="20240412101500+0000"/><component><structuredBody><component><section><title>Plan</title><text><list><item><caption>week 2</caption>5 mg</item></list></text></section></component></structuredBody></component></ClinicalDocument>',
     show: ({ content }) => content?.[0].attachment.title,
     shown: ['Letter'],
+  },
+  {
+    name: 'a picture in an archive',
+    file: 'scans.zip',
+    content: zipSync({ 'scan 2024-04-12.png': Uint8Array.of(0x89, 0, 1) }),
+    show: ({ content }) => content?.[0].attachment.contentType,
+    shown: ['image/png'],
   },
   {
     name: 'FHIR JSON',

@@ -1,0 +1,325 @@
+/** The same files give the same chart and the same share, however they arrive. The pages pass them to `chart.import`. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { gzipSync, unzipSync, zipSync } from 'fflate';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { DAY_MS } from '#base';
+import { Options } from '#cli';
+import { toHex } from '#crypto';
+import { CATEGORIES } from '#client/clinical';
+import { listAttachedFiles, writeOwnerOnce } from '#client/sdk';
+import { runExport } from '../../../cli/commands/export/run.ts';
+import { FileSpool } from '../../../cli/commands/export/spool.ts';
+import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
+import { openJournalFile } from '../../../cli/commands/import/undo-journal.ts';
+import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
+import { releasedClientOf } from '../../support/released-programs.ts';
+import { byTier } from '../../tier.ts';
+import { dicomFile } from '../clinical/import/document-inputs.ts';
+import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
+
+function writeFolder(files): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'phr-routes-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, 'in', path)), { recursive: true });
+    writeFileSync(join(cwd, 'in', path), content);
+  }
+  return cwd;
+}
+
+async function openScene(files) {
+  const { network, bob } = await openClinic();
+  const maria = await registerAndApprove(network, 'rossi', 'patient', 0, {
+    given: 'Maria',
+    family: 'Rossi',
+    birthDate: '1961-04-12',
+  });
+  await writeOwnerOnce(maria, maria.keys.id);
+  const cwd = writeFolder(files);
+  const phr = async (names, flags = {}, ask?) => {
+    const io = { out() {}, err() {}, cwd, ask, signal: new AbortController().signal };
+    const args = { options: new Options(flags, cwd), positionals: names, io };
+    expect(await importFilesAs(args, maria, await listImportInputs(cwd, names), {})).toBe(0);
+  };
+  return { network, maria, bob, cwd, files, phr };
+}
+
+/** The words that begin with "zq-" in what a chart opens. */
+async function markersIn(chart, query = {}): Promise<string> {
+  const resources = (await chart.search(query)).entries.map(({ resource }) => resource);
+  const text = JSON.stringify(resources, (name, value) => (name === 'data' ? atob(value) : value));
+  return [...new Set(text.match(/(?<=\bzq[- ])[a-z]+|METADATA|[0-9a-f]{60}[^"]*\.png/g))]
+    .toSorted()
+    .join(' ');
+}
+
+const zipOf = (files) =>
+  zipSync(Object.fromEntries(Object.entries(files).map(([path, one]) => [path, Buffer.from(one)])));
+const folderOf = (files, nameOf = (path) => path) => ({
+  files: Object.entries(files).map(([path, one]) => ({
+    path: nameOf(path),
+    file: new File([one], basename(path)),
+  })),
+});
+
+const ROUTES = {
+  'a zip file in the SDK': ({ maria, files }) => maria.chart().import(new File([zipOf(files)], 'in.zip')),
+  'a folder in phr': ({ phr }) => phr(['in']),
+  'a list in phr, on a terminal': ({ phr, files }) =>
+    phr(
+      Object.keys(files).map((path) => `in/${path}`),
+      {},
+      async () => '',
+    ),
+  ...byTier(
+    {},
+    {
+      'a folder in the SDK': ({ maria, files }) => maria.chart().import(folderOf(files)),
+      'a wildcard in phr': ({ phr, cwd }) => phr(readdirSync(join(cwd, 'in')).map((name) => `in/${name}`)),
+      'a zip file in phr': ({ phr, cwd, files }) => {
+        writeFileSync(join(cwd, 'in.zip'), zipOf(files));
+        return phr(['in.zip']);
+      },
+    },
+  ),
+};
+
+const picture = (number) => Uint8Array.of(0x89, 0, number);
+const to = (reference) => ({ reference });
+const entry = (key, marker, more = {}) => {
+  const [resourceType, id] = key.split('/');
+  return { resourceType, id, ...(marker && { code: { text: `zq-${marker}` } }), ...more };
+};
+const binary = (id, marker, more = {}) =>
+  entry(`Binary/${id}`, '', { contentType: 'text/plain', data: btoa(`zq-${marker}`), ...more });
+const letter = (id, subject, url) =>
+  entry(`DocumentReference/${id}`, '', { status: 'current', subject, content: [{ attachment: { url } }] });
+const number = (value) => ({ system: 'urn:mrn', value });
+const MARIA = entry('Patient/1', '', {
+  name: [{ given: ['Maria'], family: 'Rossi' }],
+  birthDate: '1961-04-12',
+  identifier: [number('11')],
+});
+const ULF = entry('Patient/2', '', {
+  name: [{ given: ['Ulf'], family: 'Sandvik' }],
+  birthDate: '1958-04-09',
+});
+const [HER, HIM] = [to('Patient/1'), to('Patient/2')];
+const bundle = (resources) =>
+  JSON.stringify({
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: resources.map((resource) => ({ resource })),
+  });
+const byType = (resources) =>
+  Object.fromEntries(
+    [...Map.groupBy(resources, (one) => one.resourceType)].map(([type, all]) => [
+      `${type}.ndjson`,
+      all.map((one) => `${JSON.stringify(one)}\n`).join(''),
+    ]),
+  );
+
+const PRACTICE = [
+  binary('1', 'letter'),
+  binary('2', 'hisletter'),
+  binary('3', 'hiscontext', { securityContext: HIM }),
+  binary('4', 'unlinked'),
+  entry('Appointment/1', 'visit', { participant: [{ actor: to('Practitioner/1') }, { actor: HER }] }),
+  entry('Appointment/2', 'hisvisit', { participant: [{ actor: HIM }, { actor: to('Practitioner/1') }] }),
+  entry('Appointment/3', 'both', { participant: [{ actor: HER }, { actor: HIM }] }),
+  entry('Condition/1', 'numbered', { subject: { identifier: number('11') } }),
+  entry('Condition/2', 'hisnumber', { subject: to('Patient?identifier=urn:mrn|22') }),
+  entry('Coverage/2', 'hiscover', { beneficiary: HIM }),
+  letter('1', HER, 'Binary/1'),
+  letter('2', HIM, 'https://ehr.example/fhir/Binary/2'),
+  letter('3', HIM, 'scans/zq-hisscan.png'),
+  entry('Group/1', 'register', { member: [{ entity: HER }, { entity: HIM }] }),
+  entry('Medication/1', 'drug', { manufacturer: to('Organization/1') }),
+  entry('Medication/2', 'hisdrug'),
+  entry('MedicationRequest/1', '', { subject: HER, medicationReference: to('Medication/1') }),
+  entry('MedicationRequest/2', '', { subject: HIM, medicationReference: to('Medication/2') }),
+  entry('Organization/1', 'maker'),
+  entry('Practitioner/1', 'doctor'),
+  entry('Provenance/1', 'source', { target: [to('MedicationRequest/1')] }),
+  entry('Provenance/2', 'hissource', { target: [to('MedicationRequest/2')] }),
+  MARIA,
+  ULF,
+];
+const HERS = 'doctor drug letter maker numbered source visit';
+
+const described = (name, code) =>
+  `<ExtrinsicObject id="${name}"><Slot name="URI"><ValueList><Value>${name}</Value></ValueList></Slot><Classification classificationScheme="urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f" nodeRepresentation="${code}"/></ExtrinsicObject>`;
+
+/** An export archive with an allergy, a withheld diagnosis and a withheld picture. */
+async function exportArchive(): Promise<Buffer> {
+  const { network, maria, cwd } = await openScene({});
+  const chart = maria.chart();
+  await chart.create({ resourceType: 'AllergyIntolerance', code: { text: 'zq-latex' } });
+  await chart.withhold(await chart.create({ resourceType: 'Condition', code: { text: 'zq-secret' } }));
+  await chart.import(folderOf({ 'zq-scan.png': picture(1) }));
+  await chart.withhold((await chart.search({ type: 'DocumentReference' })).entries[0].id);
+  const path = join(cwd, 'record.tar');
+  const run = {
+    client: maria,
+    patient: maria.keys.id,
+    format: 'archive',
+    timeMs: network.timeMs,
+    options: {},
+  };
+  const spool = new FileSpool(`${path}.spool`, maria.keys, undefined);
+  await writeFileAtomically(path, (write) => runExport({ ...run, spool, write }));
+  spool.close({ isKept: false });
+  return readFileSync(path);
+}
+let archive: Promise<Buffer> | undefined;
+
+const CASES = [
+  {
+    name: "a practice's export",
+    files: () => ({ ...byType(PRACTICE), 'scans/zq-hisscan.png': picture(1) }),
+    chart: HERS,
+  },
+  { name: "a practice's Bundle", files: () => ({ 'all.json': bundle(PRACTICE) }), chart: HERS },
+  {
+    name: 'her Bundle with entries about an absent stranger',
+    files: () => ({
+      'her.json': bundle([
+        MARIA,
+        ...PRACTICE.filter(({ resourceType }) => /Condition|Group/.test(resourceType)),
+      ]),
+    }),
+    chart: 'numbered',
+  },
+  {
+    name: "two people's files with the same ids",
+    files: () => ({
+      'a/record.json': bundle([
+        { ...ULF, id: '1' },
+        binary('1', 'his'),
+        entry('Medication/1', 'drug'),
+        entry('Condition/1', 'hisgout', { subject: HER }),
+      ]),
+      'b/record.json': bundle([
+        MARIA,
+        binary('1', 'hers'),
+        entry('Medication/1', 'drug'),
+        entry('Condition/1', 'gout', { subject: HER }),
+      ]),
+    }),
+    chart: 'drug gout hers',
+  },
+  {
+    name: 'a result that a report in another file dates',
+    files: () =>
+      byType([
+        entry('DiagnosticReport/1', 'report', {
+          subject: HER,
+          effectiveDateTime: '2024-03-05',
+          result: [to('Observation/1')],
+        }),
+        entry('Observation/1', 'result', { subject: HER }),
+      ]),
+    query: { months: ['2024-03'] },
+    chart: 'report result',
+  },
+  {
+    name: 'a package with restricted files',
+    files: () => ({
+      'IHE_XDM/S/METADATA.XML': `<List>${['letter.xml', 'more.zip', 'scans/zq-sealed.png'].map((name) => described(name, 'V')).join('')}${described('zq-open.png', 'N')}</List>`,
+      'IHE_XDM/S/letter.xml':
+        '<ClinicalDocument xmlns="urn:hl7-org:v3"><title>zq-letter</title><effectiveTime value="20240305"/><component><structuredBody><component><section><text>Rest</text></section></component></structuredBody></component></ClinicalDocument>',
+      'IHE_XDM/S/more.zip': zipOf({ 'a.json': bundle([entry('Condition/1', 'packed')]) }),
+      'IHE_XDM/S/scans/zq-sealed.png': picture(1),
+      'IHE_XDM/S/zq-open.png': picture(2),
+    }),
+    chart: 'letter open packed sealed',
+    shared: 'open',
+  },
+  {
+    name: 'our own archive, compressed',
+    files: async () => ({
+      'record.tar.gz': gzipSync(await (archive ??= exportArchive())),
+      'zq-note.png': picture(2),
+    }),
+    chart: 'latex note scan secret',
+    shared: 'latex note',
+  },
+  {
+    name: 'our own archive, unpacked',
+    async files() {
+      const cwd = writeFolder({});
+      execFileSync('tar', ['-x', '-f', '-'], { cwd, input: await (archive ??= exportArchive()) });
+      const paths = ['bundle.json', ...readdirSync(join(cwd, 'files')).map((name) => `files/${name}`)];
+      return Object.fromEntries(paths.map((path) => [path, readFileSync(join(cwd, path))]));
+    },
+    chart: 'latex scan secret',
+    shared: 'latex',
+  },
+];
+
+describe.each(CASES)('$name', ({ files, query, chart, shared }) => {
+  it.each(Object.keys(ROUTES))('gives the right chart and share as %s', async (route) => {
+    const scene = await openScene(await files());
+    const { network, maria, bob } = scene;
+    await ROUTES[route](scene);
+    expect(await markersIn(maria.chart(), query)).toBe(chart);
+    if (shared === undefined) return;
+    const { records } = maria.chart();
+    for (const file of listAttachedFiles(await records.open((await records.find({})).hits)))
+      expect((await maria.chart().openFile(file)).size).toBe(picture(1).length);
+    const { grant } = await maria.chart().share({
+      delegate: bob.keys.id,
+      categories: CATEGORIES.filter((one) => one !== 'emergency'),
+      expiresAtMs: network.timeMs + DAY_MS,
+    });
+    expect(await markersIn(bob.chart({ grant }))).toBe(shared);
+  });
+});
+
+it("previews a chosen person's records as they are stored, and reports an entry of nobody", async () => {
+  const chart = (await openScene({})).maria.chart();
+  const folder = folderOf(byType(PRACTICE));
+  const { records, people } = await chart.previewImport(folder, { people: ['Maria Rossi'] });
+  const report = await chart.import(folder, { peopleInFile: people });
+  expect(report).toMatchObject({ stored: records, rejectedByCode: { 'owner-unknown': 1 } });
+});
+
+it.each([[['SE1/IM1', 'SE2/IM1']], [['SE1', 'SE2']]])(
+  'keeps the folders of DICOM images named as %o',
+  async (names) => {
+    const cwd = writeFolder({ 'SE1/IM1': dicomFile(), 'SE2/IM1': dicomFile({ image: 2 }) });
+    const [{ rest }] = await listImportInputs(join(cwd, 'in'), names);
+    const zip = await rest.documents[0].open();
+    expect(Object.keys(unzipSync(await zip.read(0, zip.size)))).toEqual(['SE1/IM1', 'SE2/IM1']);
+  },
+);
+
+describe('undoing one of several documents', () => {
+  const files = { 'zq-a.png': picture(1), 'zq-b.png': picture(2), 'zq-c.png': picture(3) };
+  const [a, b, c] = Object.keys(files).map((name) => `in/${name}`);
+
+  it('erases only that one, whatever the order of the arguments', async () => {
+    const { maria, phr } = await openScene(files);
+    await phr([a, b, c]);
+    await phr([a], { undo: true });
+    expect(await markersIn(maria.chart())).toBe('b c');
+    await phr([c, b, a]);
+    await phr([c, b], { undo: true });
+    expect(await markersIn(maria.chart())).toBe('a');
+  });
+
+  it('asks first if 0.6.0 kept one journal for them all', async () => {
+    const { network, maria, cwd, phr } = await openScene(files);
+    const journal = await openJournalFile({ path: join(cwd, a) }, toHex(maria.keys.id), {});
+    await (await releasedClientOf('0.6.0', network, maria.keys)).chart().import(folderOf(files), { journal });
+    await expect(phr([a], { undo: true, yes: true })).rejects.toThrow(/erased too.*zq.b/);
+    await phr([a], { undo: true }, async () => '');
+    expect(await markersIn(maria.chart())).toBe('a b c');
+    await phr([c, b, a], { undo: true });
+    expect(await markersIn(maria.chart())).toBe('');
+  });
+});
