@@ -41,6 +41,8 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
       : (await import('./local-codes.ts')).readLocalCodesFile(config.localCodesFile, (text) =>
           logger.warn({ problem: text }, 'check the file of local codes'),
         ).bytes;
+  await using starting = new AsyncDisposableStack();
+  const startup = starting.use(config.monitor && dashboards.createStartupMonitor(config.monitor, systemClock));
   const node = await createNode({
     config,
     genesis,
@@ -49,7 +51,9 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     backend,
     logger,
     onRestartNeeded: restartAtExit,
+    onRebuilding: (progress) => startup?.report(progress),
   });
+  await starting.disposeAsync();
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&

@@ -19,3 +19,4 @@ export {
   type ResponseMetric,
   type TokenBucketRate,
 } from './options.ts';
+export { createStartupMonitor } from './startup-monitor.ts';

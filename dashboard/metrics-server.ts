@@ -50,6 +50,11 @@ const METRICS: readonly MetricDefinition[] = [
     (s) => s.failingRoutes?.length ?? 0,
   ],
   ['phr_syncing', '1 while this node catches up', (s) => flag(s.condition === 'syncing')],
+  [
+    'phr_blocks_unindexed',
+    'blocks that wait to be indexed; charts may be incomplete unless it is 0',
+    (s) => (s.indexing ? s.indexing.all - s.indexing.done : 0),
+  ],
   ['phr_voting', '0 while this node does not vote', (s) => flag(s.phase !== 'not-voting')],
   ['phr_forked', '1 after two certified blocks of one height were seen', (s) => flag(s.fork !== undefined)],
   ['phr_height', 'newest block of this node', (s) => s.height],

@@ -18,6 +18,8 @@ import type { NodeServices } from './services/service-types.ts';
 import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
 import { LedgerScrub } from './ledger/ledger-scrub.ts';
 import { SetAsideRemover } from './retention/set-aside.ts';
+import { indexingProgress } from './indexes/chain-indexer.ts';
+import { createRebuildReporter } from './startup/rebuild.ts';
 import { repairAccounts } from './startup/repair-accounts.ts';
 import { repairDerivedData } from './startup/repair.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
@@ -72,7 +74,7 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
   using onFailure = new DisposableStack();
   const unlock = lockDirectory(config.dataDir);
   onFailure.defer(unlock);
-  repairDerivedData(config.dataDir, damage);
+  repairDerivedData(config.dataDir, damage, createRebuildReporter(context));
   repairAccounts(config.dataDir, damage, clock.now());
   const requestRestart = (): void => void (damage.isRestartUseful && init.onRestartNeeded?.());
   try {
@@ -386,9 +388,9 @@ class RunningNode implements PhrNode {
     this.#cancelStatus = this.#context.clock.setTimeout(() => this.#emitStatus(), STATUS_MS);
   }
 
-  /** Until a quorum has reported its heights, a node cannot distinguish a lost ledger from a new network. */
+  /** Until a quorum has reported its heights, a node cannot know whether it has missed or lost blocks. */
   #mayBeBehind(): boolean {
-    if (!this.#isDiskIncomplete || this.#hasCaughtUp) return false;
+    if (this.#hasCaughtUp) return false;
     const { application, driver, roster } = this.#parts;
     const reached = driver.status().lastSeen.filter(({ height }) => height <= application.height);
     this.#hasCaughtUp = reached.length + 1 >= quorum(roster.members().length);
@@ -398,6 +400,7 @@ class RunningNode implements PhrNode {
   #status(): NodeStatus {
     const { application, attachments, repair, driver, evidence, network, roster, versions } = this.#parts;
     const { snapshotSync, backfill, peerBackup, resharer, oracle } = this.#parts;
+    const { directoryLists, recordLog, retention } = this.#parts;
     const { config, genesis, keys, chainId } = this.#context;
     const get = (key: Uint8Array): Uint8Array | undefined => application.state.get(key);
     const height = application.height + 1;
@@ -437,6 +440,8 @@ class RunningNode implements PhrNode {
       mayBeBehind: this.#mayBeBehind(),
       setAside: this.#setAside.count,
       joining: snapshotSync.progress ?? backfill.progress,
+      indexing: indexingProgress([recordLog, directoryLists, retention], application.height),
+      counting: repair.counting,
     });
   }
 }

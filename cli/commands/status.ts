@@ -243,8 +243,9 @@ function syncText({ part, done, all }: NonNullable<NodeStatus['joining']>): stri
     : `voting, and fetching older blocks from the other members, ${share}`;
 }
 
-function copiesText({ copies, storageFault }: NodeStatus): string {
+function copiesText({ copies, counting, storageFault }: NodeStatus): string {
   if (storageFault?.part === 'blocks') return "not known while this node's storage is failing";
+  if (counting !== undefined) return `not counted yet (${counting.done} of ${counting.all} records checked)`;
   return copies === undefined ? 'not counted yet' : replicationText(copies);
 }
 

@@ -22,6 +22,15 @@ export interface ChainIndexerInit {
   written?(height: number): void;
 }
 
+/** The progress of the slowest index, if it is too far behind for a reader to wait for it. */
+export function indexingProgress(
+  indexes: readonly Pick<ChainIndexer, 'through'>[],
+  height: number,
+): { done: number; all: number } | undefined {
+  const done = Math.min(...indexes.map((index) => index.through()));
+  return height - done > BLOCKS_WAITED_FOR ? { done, all: height } : undefined;
+}
+
 /** Builds a local index from the committed blocks, in order, and rebuilds it if it is missing. */
 export class ChainIndexer {
   readonly #init: ChainIndexerInit;

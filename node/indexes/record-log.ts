@@ -70,6 +70,11 @@ export class RecordLog {
     this.#rows.stop();
   }
 
+  /** The last height that has been indexed. */
+  through(): number {
+    return this.#rows.through();
+  }
+
   /** Schedules indexing. Call it at start-up and after each commit. */
   wake(): void {
     this.#rows.wake();

@@ -85,6 +85,8 @@ export interface LedgerApplicationInit {
   genesis: Genesis;
   chainId: Uint8Array;
   store: LedgerStore;
+  /** The store's state, if the caller has loaded it already. */
+  stateStore?: StateStore;
   now(): number;
   logger: Logger;
   /**
@@ -126,7 +128,7 @@ export class LedgerApplication {
     this.#init = init;
     this.#newest = new RecentBlockCache(init.store);
     this.#hash = init.chainId;
-    this.#stateStore = new StateStore(init);
+    this.#stateStore = init.stateStore ?? new StateStore(init);
     this.#state = this.#restored();
     if (this.#header !== undefined) this.#checkRestored();
     this.rules = new RulesVersionGate({

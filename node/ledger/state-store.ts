@@ -83,6 +83,8 @@ export class StateStore {
   #changed = NOTHING;
   /** The height of the state that is being written. */
   #height = 0;
+  /** The result of `load`, until `open` takes it. */
+  #loaded: LedgerState | undefined;
 
   constructor({ store, pages, limits, logger }: StateSource & StateStoreInit) {
     this.#limits = { ...LIMITS, ...limits };
@@ -94,15 +96,26 @@ export class StateStore {
 
   /** Opens the state after the newest block. If the store is intact, that state has the given root. */
   open(root: Uint8Array): LedgerState {
+    const state = this.#loaded ?? resultOf(this.#opening(root));
+    this.#loaded = undefined;
+    return state;
+  }
+
+  /** Does the work of the next `open` in short steps. */
+  *load(root: Uint8Array): Generator<Step> {
+    this.#loaded = yield* this.#opening(root);
+  }
+
+  *#opening(root: Uint8Array): Generator<Step, LedgerState> {
     try {
-      const state = this.#catchUp();
+      const state = yield* this.#catchUp();
       if (equalBytes(state.root, root)) return state;
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'read-failed') throw error;
     }
     // The pages are damaged, belong to another chain, or are newer than a ledger restored from an older copy.
     this.clear();
-    return this.#catchUp();
+    return yield* this.#catchUp();
   }
 
   /** Discards all stored pages. */
@@ -180,11 +193,11 @@ export class StateStore {
   /**
    * Replays the changes that the pages lack from the ledger's rows. That is slow only if there were no pages.
    */
-  #catchUp(): LedgerState {
-    const rest = resultOf(this.#storeOlderChanges());
+  *#catchUp(): Generator<Step, LedgerState> {
+    const rest = yield* this.#storeOlderChanges();
     const { newest } = rest;
     if (!this.#states.isHeld && this.#isWorthStoring({ keys: newest.size, bytes: rest.bytes }, HELD_AT_START))
-      resultOf(this.#storeChanges(rest));
+      yield* this.#storeChanges(rest);
     this.#changed = { keys: newest.size, bytes: rest.bytes };
     return this.#states.open().with(newest.values());
   }

@@ -95,9 +95,12 @@ function votingAdvice(status: NodeStatus): string | undefined {
 /** If no other member answers, one cut line explains it better than a failure at each of them. */
 function absenceAdvice(status: NodeStatus, away: Members): string {
   const call = `the operators of ${namesOf(away)}: the network resumes automatically when they are back.`;
-  return hasBlocks(status) && status.validators.every((member) => member.self || away.includes(member))
-    ? `No other member answers, so check this node's own internet line and firewall first. If they work, call ${call}`
-    : `Call ${call}`;
+  if (!hasBlocks(status) || status.validators.some((member) => !member.self && !away.includes(member)))
+    return `Call ${call}`;
+  const twin = away.every(({ connected, height }) => connected && height === null)
+    ? 'The members accept connections, but send nothing: if this node was restored on another machine, switch this one off for good. '
+    : '';
+  return `${twin}No other member answers, so check this node's own internet line and firewall first. If they work, call ${call}`;
 }
 
 /** A node cannot tell which genesis was agreed, so this blames neither side. */

@@ -18,6 +18,7 @@ export interface Problem {
     | 'network'
     | 'line'
     | 'pilot'
+    | 'indexing'
     | 'clock'
     | 'storage'
     | 'holders'
@@ -48,6 +49,7 @@ export function findProblems(status: NodeStatus): Problem[] {
   const line = slowLineWarning(status);
   if (line !== undefined) add('line', false, line);
   for (const find of [
+    indexingProblem,
     clockProblem,
     storageProblem,
     holdersProblem,
@@ -111,6 +113,12 @@ const describeCause = (code: string): string => REFUSAL_TEXTS[code] ?? 'unexpect
 /** A timeout is not worded as a refusal, because either end of the line can cause it. */
 export const describeRefusal = (code: string): string =>
   code === 'timeout' ? 'copies to it time out' : `refuses records (${describeCause(code)})`;
+
+function indexingProblem({ indexing }: NodeStatus): Problem | undefined {
+  if (indexing === undefined) return undefined;
+  const text = `The node is indexing its chain: block ${indexing.done} of ${indexing.all}. Charts and lists may be incomplete until it has finished. Leave it running.`;
+  return { part: 'indexing', state: 'warning', text };
+}
 
 function clockProblem({
   clockJump,

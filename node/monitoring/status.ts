@@ -1,5 +1,5 @@
 import { equalBytes, toBase64Url, toHex } from '#crypto';
-import { quorum } from '#consensus';
+import { faultBound, quorum } from '#consensus';
 import type { InstitutionEntry } from '#consensus/ledger';
 import type { CopyStatus, LostPart, NodeStatus } from '#node/api';
 import { CLOCK_OFFSET_MS_MAX, type ClockJump } from '../consensus/clock-guard.ts';
@@ -51,7 +51,7 @@ export interface NodeStatusInit {
   /** How many folders a restore or a repair has set aside. */
   setAside?: number;
   isFetchingAccounts?: boolean;
-  /** The node may have lost blocks, and has not yet learned the other members' heights. */
+  /** The node has not yet learned the other members' heights. */
   mayBeBehind?: boolean;
   health?: Pick<
     NodeStatus,
@@ -66,6 +66,8 @@ export interface NodeStatusInit {
   refusalOf?(node: Uint8Array): string | undefined;
   rates?: readonly MemberRates[];
   joining?: NodeStatus['joining'];
+  indexing?: NodeStatus['indexing'];
+  counting?: NodeStatus['counting'];
   networkKey?: NodeStatus['networkKey'];
   pilot?: NodeStatus['pilot'];
   hasOtherGenesis?(node: Uint8Array): boolean;
@@ -136,7 +138,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     ...(lost.length > 0 && { lost }),
     ...(init.isFetchingAccounts && { isFetchingAccounts: true }),
     ...(init.setAside ? { setAside: init.setAside } : {}),
-    ...(init.joining && { joining: init.joining }),
+    ...progressOf(init),
     ...(init.networkKey && { networkKey: init.networkKey }),
     ...(init.pilot && { pilot: init.pilot }),
     rules: { inForce, known, next, coming: upcoming },
@@ -156,7 +158,7 @@ function validatorStatus(
   const connected = answers && !hasOtherGenesis;
   const heard = init.consensus.lastSeen.find((peer) => equalBytes(peer.id, id));
   const hasLostVotes = self ? init.consensus.recalls : heard?.isSilent === true;
-  const isUnresponsive = !self && heard !== undefined && init.nowMs - heard.seenAtMs > UNRESPONSIVE_MS;
+  const isUnresponsive = !self && init.nowMs - (heard?.seenAtMs ?? listeningSinceMs(init)) > UNRESPONSIVE_MS;
   const silence = isUnresponsive ? 'unresponsive' : hasLostVotes ? 'lost-votes' : undefined;
   const isClockPaused = self ? init.clockJump !== undefined : heard?.isPaused === true;
   const clockAheadMs = heard?.aheadMs ?? 0;
@@ -179,6 +181,20 @@ function validatorStatus(
   };
 }
 
+/** A node that is still fetching its ledger does not listen to the members' height reports yet. */
+const listeningSinceMs = ({ head, joining, nowMs, startedAtMs }: NodeStatusInit): number =>
+  head.height === 0 || joining !== undefined ? nowMs : startedAtMs;
+
+/** Whether at least one honest member has moved on while no block arrived here. */
+function isLeftBehind({ consensus, head, nodes }: NodeStatusInit): boolean {
+  const ahead = consensus.lastSeen.filter(({ height }) => height > head.height + 1);
+  return consensus.sinceCommitMs > UNRESPONSIVE_MS && ahead.length > faultBound(nodes.length);
+}
+
+/** Indexing and counting wait for a snapshot sync, so only its progress is reported meanwhile. */
+const progressOf = ({ joining, indexing, counting }: NodeStatusInit): Partial<NodeStatus> =>
+  joining ? { joining } : { ...(indexing && { indexing }), ...(counting && { counting }) };
+
 function ownRefusal({ health }: NodeStatusInit): string | undefined {
   if (health?.disk?.space === 'full') return 'disk-full';
   return health?.storageFault?.part === 'blocks' ? 'write-failed' : undefined;
@@ -191,17 +207,19 @@ function futureBlockOf({ head, nowMs, lastGoodHeight }: NodeStatusInit): NodeSta
 }
 
 function conditionOf(
-  { consensus: { syncing, recalls, sinceCommitMs }, joining, isStalled, mayBeBehind }: NodeStatusInit,
+  init: NodeStatusInit,
   cannotFollow: boolean,
   canDecide: boolean,
 ): NodeStatus['condition'] {
+  const { consensus, joining, isStalled, mayBeBehind } = init;
+  const { syncing, recalls, sinceCommitMs } = consensus;
   // The others use unknown rules or another genesis. This node cannot catch up, so for its users it has stopped.
   if (cannotFollow) return 'stopped';
   // A node without the older blocks can vote, but lacks records and directory lists.
   if (syncing || joining !== undefined) return 'syncing';
   if (!canDecide || isStalled === true || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
   // Report `syncing` until this node votes again, because the network tolerates one fewer fault until then.
-  return recalls || mayBeBehind === true ? 'syncing' : 'working';
+  return recalls || mayBeBehind === true || isLeftBehind(init) ? 'syncing' : 'working';
 }
 
 /** Whether a part that was missing at start-up has been restored. */

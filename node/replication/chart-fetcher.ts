@@ -4,6 +4,7 @@ import {
   isInCharge,
   positionsOf,
   readCare,
+  readGuardianshipsAt,
   readPerson,
   readRecord,
   readTeam,
@@ -20,10 +21,10 @@ import { bodyBlocks } from './record-dag.ts';
 import { BandwidthLimiter } from './repair-jobs.ts';
 
 const ROUND_MS = 1_000;
-/** Interval between sweeps for missing records, which replace any copies that the disk has lost. */
+/** Delay before a sweep after somebody has moved here, so that several moves share one. */
 const SWEEP_MS = HOUR_MS;
 const RETRY_MS = 30_000;
-/** Delay before a sweep when more records have failed than one round can retry. */
+/** Delay before a sweep when the disk has lost records, or more have failed than one round can retry. */
 const SWEEP_RETRY_MS = 300_000;
 const CONCURRENCY = 4;
 /** Records whose headers, and then whose bodies, are fetched in one request. */
@@ -56,6 +57,8 @@ export interface ChartFetcherInit {
   isReady(): boolean;
   /** See `ReplicaRepair.absent`. */
   absent(from: number, limit: number): { ids: Uint8Array[]; next: number };
+  /** A counter that grows whenever the disk turns out to have lost a record. */
+  losses(): number;
   /** Returns one page of block-owner ids for a patient, including the patient's record ids. */
   ownersBy(patient: Uint8Array, after: Uint8Array | undefined): Uint8Array[];
   has(cid: CID): Promise<boolean>;
@@ -74,7 +77,7 @@ export interface ChartFetcherInit {
  * Keeps a copy of every record of the patients that this institution cares for, so that their charts still
  * open during a network outage. `AttachmentFetcher` copies the rest of a chart, such as keyrings and
  * profiles, to every node. This class stores no progress: a sweep after each start compares the ledger with
- * the disk.
+ * the disk. A sweep visits every record that is not here, so it is repeated only for a reason.
  */
 export class ChartFetcher {
   readonly #init: ChartFetcherInit;
@@ -85,7 +88,8 @@ export class ChartFetcher {
   #next = 0;
   /** The position of the running sweep. */
   #sweep: number | undefined;
-  #sweepAtMs: number;
+  #sweepAtMs = Number.POSITIVE_INFINITY;
+  #losses = 0;
   readonly #failed: Uint8Array[] = [];
   #retryAtMs = 0;
   #height: number | undefined;
@@ -93,7 +97,6 @@ export class ChartFetcher {
   constructor(init: ChartFetcherInit) {
     this.#init = init;
     this.#task = new BackgroundTask(init.clock);
-    this.#sweepAtMs = init.clock.now() + SWEEP_MS;
   }
 
   start(): void {
@@ -109,11 +112,18 @@ export class ChartFetcher {
     // A node that is catching up skips blocks or does not execute them, so it misses their events.
     if (height > (this.#height ?? 0) + 1 || events.length < block.transactions.length) this.#sweepWithin(0);
     this.#height = height;
-    for (const { kind, patient } of events) {
+    for (const { kind, patient, persons } of events) {
+      // A doctor or guardian who moves here brings patients whom the event does not name.
+      if (kind === 'person.receive' && persons.some((id) => this.#isOurs(id))) this.#sweepWithin(SWEEP_MS);
       if (patient === null || !changesCare(kind)) continue;
       if (this.#patients.size < PATIENTS_MAX) this.#patients.set(toHex(patient), { id: patient });
       else this.#sweepWithin(0);
     }
+  }
+
+  #isOurs(id: Uint8Array): boolean {
+    const person = readPerson(this.#init.get, id);
+    return person !== undefined && equalBytes(person.home, this.#init.self);
   }
 
   #sweepWithin(delayMs: number): void {
@@ -162,10 +172,12 @@ export class ChartFetcher {
   }
 
   #sweptRecords(): Uint8Array[] {
-    const { absent, clock } = this.#init;
+    const { absent, clock, losses } = this.#init;
+    if (losses() > this.#losses) this.#sweepWithin(SWEEP_RETRY_MS);
+    this.#losses = losses();
     if (this.#sweep === undefined) {
       if (clock.now() < this.#sweepAtMs) return [];
-      this.#sweepAtMs = clock.now() + SWEEP_MS;
+      this.#sweepAtMs = Number.POSITIVE_INFINITY;
     }
     const { ids, next } = absent(this.#sweep ?? 0, ROUND_RECORDS);
     this.#sweep = ids.length < ROUND_RECORDS ? undefined : next;
@@ -186,7 +198,12 @@ export class ChartFetcher {
     const { clock, get, self } = this.#init;
     const isWanted = (ground: Ground): boolean => isInCharge({ grounds: [ground] });
     const positions = positionsOf(get, patient, { timeMs: clock.now(), isWanted });
-    const people = positions.map(({ person }) => readPerson(get, person));
+    // No event marks the end of a guardian's waiting time.
+    const waiting = readGuardianshipsAt(get, patient, clock.now()).filter(
+      ({ status }) => status === 'waiting',
+    );
+    const ids = [...positions.map(({ person }) => person), ...waiting.map(({ guardian }) => guardian)];
+    const people = ids.map((id) => readPerson(get, id));
     const teams = runningPeriods(readCare(get, patient), clock.now()).map(({ team }) => readTeam(get, team));
     return [...people, ...teams].some((one) => one !== undefined && equalBytes(one.home, self));
   }

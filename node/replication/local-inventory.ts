@@ -40,6 +40,7 @@ export class LocalInventory {
   readonly #init: LocalInventoryInit;
   #through = 0;
   #gone = 0;
+  #losses = 0;
   /** The range of records to check again. */
   #recheck = { from: 0, to: 0 };
   /** Hashes of the sections as last saved. */
@@ -57,6 +58,11 @@ export class LocalInventory {
   /** Number of checked records that must be retained. */
   get living(): number {
     return this.#through - this.#gone;
+  }
+
+  /** How often a record that was held has turned out to be missing. */
+  get losses(): number {
+    return this.#losses;
   }
 
   /** Saves the changed sections for the next start. */
@@ -142,6 +148,7 @@ export class LocalInventory {
     // If the bucket is unreachable, its contents are unknown, so keep the previous result.
     const isHere =
       (await this.#hasAllBlocks(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
+    if (!isHere && this.held.has(number)) this.#losses += 1;
     this.held.set(number, isHere);
     return isHere;
   }

@@ -107,6 +107,17 @@ export class ReplicaRepair {
     return this.#status;
   }
 
+  /** The progress of the first count, in records. `all` grows while the chain is being read. */
+  get counting(): { done: number; all: number } | undefined {
+    const all = this.#init.numbering.count;
+    return this.#status === undefined && all > 0 ? { done: this.#own.through, all } : undefined;
+  }
+
+  /** See `LocalInventory.losses`. */
+  get losses(): number {
+    return this.#own.losses;
+  }
+
   start(): void {
     this.#round = this.#own.recall();
     this.wake(0);
@@ -136,8 +147,12 @@ export class ReplicaRepair {
     this.#cancel?.();
     this.#dueMs = dueMs;
     this.#cancel = clock.setTimeout(() => {
-      this.#dueMs = Number.POSITIVE_INFINITY;
-      this.#round = this.#round.then(() => this.#work());
+      // No further round is scheduled until this one begins, so at most one waits for a long round.
+      this.#dueMs = Number.NEGATIVE_INFINITY;
+      this.#round = this.#round.then(() => {
+        this.#dueMs = Number.POSITIVE_INFINITY;
+        return this.#work();
+      });
     }, delayMs);
   }
 

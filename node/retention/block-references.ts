@@ -14,7 +14,7 @@ const OF_PERSON = 'owners-of';
  * digest -> claim. Erased blocks, which are neither accepted nor served. `UNSEEN` is appended if this node
  * has not read the block.
  */
-const ERASED = 'erased-blocks';
+export const ERASED = 'erased-blocks';
 
 const NONE = new Uint8Array(0);
 const ID_BYTES = 32;

@@ -2,6 +2,7 @@ import { CID, concatBytes, equalBytes, markedOwner, toHex, uint64, utf8 } from '
 import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import { absentIfUnreadable, type PrivateRow } from '#storage';
 import { REFERENCE_KIND, type BlockReferences, type LinkedBlock } from './block-references.ts';
+import { withErasureStamps } from './erasure-stamps.ts';
 import { createTimeSlicer, startTimeSlice, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { decodeBlockCached, type ChainReaderStore } from '../ledger/block-cache.ts';
@@ -123,14 +124,14 @@ export class BlockRetention {
   settled(): boolean {
     const { store, height } = this.#init;
     const isPending = [LEAVING, FORGETTING].some((namespace) => store.range(namespace, NONE, 1).length > 0);
-    return this.#through() >= height() && !isPending;
+    return this.through() >= height() && !isPending;
   }
 
   /**
    * Like `settled`, but does not wait for the deletion of unreadable blocks that are already being refused.
    */
   isSafeToServe(): boolean {
-    return this.settled() || (this.#isOnlyPostponedLeft && this.#through() >= this.#init.height());
+    return this.settled() || (this.#isOnlyPostponedLeft && this.through() >= this.#init.height());
   }
 
   /**
@@ -172,7 +173,7 @@ export class BlockRetention {
     const { height, logger, clock } = this.#init;
     try {
       this.#recall();
-      while (!this.#task.isStopped && this.#through() < height() && (await this.#walk()))
+      while (!this.#task.isStopped && this.through() < height() && (await this.#walk()))
         await yieldToEventLoop(clock);
       await this.#leave();
     } catch (error) {
@@ -193,7 +194,8 @@ export class BlockRetention {
     this.#isRecalled = true;
   }
 
-  #through(): number {
+  /** The last height that has been processed. */
+  through(): number {
     if (this.#reached !== undefined) return this.#reached;
     const row = this.#init.store.get(PROGRESS, HEIGHT);
     this.#written = row === undefined ? 0 : Number(new DataView(row.buffer, row.byteOffset).getBigUint64(0));
@@ -208,7 +210,7 @@ export class BlockRetention {
     const { store, height } = this.#init;
     const isOver = startTimeSlice();
     const anchored: Uint8Array[] = [];
-    const before = this.#through();
+    const before = this.through();
     for (let at = before + 1; at <= height(); at += 1) {
       const found = store.blockAt(at);
       if (found === undefined) break;
@@ -218,7 +220,7 @@ export class BlockRetention {
       if (isOver()) break;
     }
     await this.#readAll(anchored);
-    return this.#through() > before;
+    return this.through() > before;
   }
 
   /**
@@ -262,7 +264,7 @@ export class BlockRetention {
       this.#isIdle = false;
       this.#isOnlyPostponedLeft = false;
     }
-    store.writeSoon(rows);
+    store.writeSoon(withErasureStamps(rows));
     linked(references.linkedIn(rows));
   }
 
@@ -342,7 +344,9 @@ export class BlockRetention {
   }
 
   async #releaseAll(): Promise<void> {
-    const { store, references } = this.#init;
+    const { store, references, clock } = this.#init;
+    // Deleting absent blocks waits for nothing, so it would never yield by itself.
+    const step = createTimeSlicer(clock);
     for (const rows of this.#pages(FORGETTING)) {
       for (const [person] of rows) {
         for (
@@ -350,16 +354,17 @@ export class BlockRetention {
           owners.length > 0;
           owners = references.ownersBy(person, owners.at(-1))
         ) {
-          for (const owner of owners) await this.#releaseOrPostpone(owner, person);
+          for (const owner of owners) await this.#releaseOrPostpone(owner, person).then(step);
         }
         store.delete(FORGETTING, person);
+        await step();
       }
     }
     for (const rows of this.#pages(LEAVING))
-      for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person);
+      for (const [owner, person] of rows) await this.#releaseOrPostpone(owner, person).then(step);
     this.#isOnlyPostponedLeft = this.#postponed.size > 0;
     // Scheduling a retry overrides any `wake` call made during this round, so check for new blocks here.
-    if (this.#isOnlyPostponedLeft) this.#schedule(this.#through() < this.#init.height() ? 0 : RETRY_MS);
+    if (this.#isOnlyPostponedLeft) this.#schedule(this.through() < this.#init.height() ? 0 : RETRY_MS);
   }
 
   /**
@@ -375,7 +380,7 @@ export class BlockRetention {
       return;
     }
     if (this.#postponed.size === 0) logger.warn({ code: 'read-failed' }, 'retention-waits');
-    if (!this.#postponed.has(id)) store.write(this.#leaving(owner, person));
+    if (!this.#postponed.has(id)) store.write(withErasureStamps(this.#leaving(owner, person)));
     this.#postponed.set(id, clock.now());
     onRelease(owner);
     await yieldToEventLoop(clock);
@@ -408,7 +413,8 @@ export class BlockRetention {
         () => claim !== REFERENCE_KIND.body || references.isErased(cid.multihash.digest),
       );
     onRelease(owner);
-    store.write([
+    // If a crash loses these rows, the owner is still listed, and is released again.
+    store.writeSoon([
       ...references.release(owner, person),
       [UNREAD, owner, null],
       [LEAVING, owner, null],
@@ -440,7 +446,9 @@ export class BlockRetention {
       if (isSeen || !block.isDisputed) deletable.push(block);
       return [references.erased(block, isSeen)];
     });
-    store.write(rows);
+    // The marks must be durable before bytes are deleted. Absent blocks need no sync.
+    if (marks.size > 0) store.write(withErasureStamps(rows));
+    else store.writeSoon(withErasureStamps(rows));
     return deletable;
   }
 

@@ -6,6 +6,8 @@ export class BackgroundTask {
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
   #cancel: (() => void) | undefined;
+  /** The run that is due, and waits for the run in progress. */
+  #due: (() => Promise<void>) | undefined;
 
   constructor(clock: Pick<Clock, 'setTimeout'>) {
     this.#clock = clock;
@@ -25,11 +27,20 @@ export class BackgroundTask {
     return AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)]);
   }
 
-  /** Schedules a run, replacing any that is already scheduled. A run in progress finishes first. */
+  /** Schedules a run, replacing any that is already scheduled. A run in progress finishes first, and at most one waits for it. */
   schedule(delayMs: number, work: () => Promise<void>): void {
     if (this.isStopped) return;
     this.#cancel?.();
-    this.#cancel = this.#clock.setTimeout(() => void (this.#running = this.#running.then(work)), delayMs);
+    this.#cancel = this.#clock.setTimeout(() => {
+      if (this.#due === undefined) this.#running = this.#running.then(() => this.#runDue());
+      this.#due = work;
+    }, delayMs);
+  }
+
+  #runDue(): Promise<void> | undefined {
+    const work = this.#due;
+    this.#due = undefined;
+    return work?.();
   }
 
   /** Resolves when the run in progress has ended. */

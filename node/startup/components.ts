@@ -73,6 +73,7 @@ import { ReplicaRepair } from '../replication/replica-repair.ts';
 import { openBucket } from '../bucket/open-bucket.ts';
 import { PackOffloader } from '../bucket/pack-offloader.ts';
 import { PackCompactor } from '../retention/pack-compactor.ts';
+import { loadState } from './rebuild.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
 
@@ -143,7 +144,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const writeProbe: WriteProbe = new WriteProbe({ dataDir, blockstore, clock });
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
   const rulesKnownBy = (node: Uint8Array): number | undefined => versions.heard(node)?.rules;
-  const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
+  const ledger = { store, stateStore: await loadState(context, store) };
+  const application = new LedgerApplication({ ...context, ...ledger, now: () => clock.now(), rulesKnownBy });
   const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
   const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, pendingUploads);
@@ -520,6 +522,7 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
     get: (key) => application.state.get(key),
     isReady: () => network.connected().length > 0 && gate.isOpen() && parts.retention.settled(),
     absent: (from, limit) => parts.repair.absent(from, limit),
+    losses: () => parts.repair.losses,
     ownersBy: (patient, after) => references.ownersBy(patient, after),
     has: (cid) => network.blocks.has(cid),
     read: (cid) => network.blocks.getLocal(cid),

@@ -9,6 +9,7 @@ import { StartRefused } from '../runtime/start-refused.ts';
 import { systemClock, type Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
 import { withSignatureCache } from '../consensus/signature-cache.ts';
+import type { RebuildProgress } from './rebuild.ts';
 
 export interface NodeInit {
   config: Config;
@@ -22,6 +23,8 @@ export interface NodeInit {
   clock?: Clock;
   /** Called when the node is about to fail on damage that its next start repairs. */
   onRestartNeeded?: () => void;
+  /** Called every few seconds while a rebuild delays the start. */
+  onRebuilding?: (progress: RebuildProgress) => void;
 }
 
 /** A node's identity, configuration and shared dependencies. */
@@ -31,6 +34,7 @@ export interface NodeContext {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly damage: DamageLog;
+  readonly onRebuilding: NodeInit['onRebuilding'];
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
@@ -67,6 +71,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
     logger,
     clock,
     damage: new DamageLog(config.dataDir, logger, () => clock.now()),
+    onRebuilding: init.onRebuilding,
     genesisBytes: init.genesis,
     genesis,
     chainId: chainIdOf(genesis),

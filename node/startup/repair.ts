@@ -16,6 +16,7 @@ import { dataLayout } from '../config.ts';
 import { LOCAL_NAMESPACES } from '../ledger/local-rows.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
 import { backfillStartRow } from '../sync/backfill.ts';
+import type { RebuildProgress } from './rebuild.ts';
 
 /** Finds damage that opening the stores would repair silently. */
 export function findDamagedFiles(dataDir: string): Damage[] {
@@ -38,7 +39,11 @@ export function findDamagedFiles(dataDir: string): Damage[] {
  * Discards damaged derived data, which the node then derives from the chain again. The caller holds the directory lock.
  * @throws DamageError if the chain itself is damaged
  */
-export function repairDerivedData(dataDir: string, log: DamageLog): void {
+export function repairDerivedData(
+  dataDir: string,
+  log: DamageLog,
+  report?: (progress: RebuildProgress) => void,
+): void {
   const { ledger } = dataLayout(dataDir);
   findDamagedFiles(dataDir).forEach(log.report);
   if (existsSync(ledger)) {
@@ -48,7 +53,11 @@ export function repairDerivedData(dataDir: string, log: DamageLog): void {
       if (damageBehind(error)?.part !== 'indexes') throw error;
     }
     if (log.isPending('indexes'))
-      rebuildLedgerDatabase(ledger, { keep: LOCAL_NAMESPACES, rowsAt: backfillRowsAt });
+      rebuildLedgerDatabase(ledger, {
+        keep: LOCAL_NAMESPACES,
+        rowsAt: backfillRowsAt,
+        onProgress: (done, all) => report?.({ part: 'database', done, all }),
+      });
     if (log.isPending('state')) {
       const pages = openStatePages(ledger);
       pages.clear();

@@ -1,4 +1,4 @@
-import { linkSync, renameSync, rmSync } from 'node:fs';
+import { linkSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { ChainFile, findChainFile } from './chain-file.ts';
@@ -29,7 +29,11 @@ export interface RebuildOptions {
   readonly keep: readonly string[];
   /** Returns the extra rows to add, given the height of the chain. */
   readonly rowsAt: (height: number) => readonly PrivateRow[];
+  /** Called with the bytes of the chain file that have been read, and its size. */
+  readonly onProgress?: ProgressListener | undefined;
 }
+
+type ProgressListener = (done: number, all: number) => void;
 
 /**
  * Replaces the database of a closed ledger with one that has no derived rows. It is written as a new file,
@@ -56,11 +60,11 @@ export function rebuildLedgerDatabase(directory: string, options: RebuildOptions
   syncDirectoryNow(directory);
 }
 
-function writeRebuilt(directory: string, { keep, rowsAt }: RebuildOptions): void {
+function writeRebuilt(directory: string, { keep, rowsAt, onProgress }: RebuildOptions): void {
   using old = new DatabaseSync(join(directory, DATABASE_FILE));
   using fresh = createEmptyDatabase(join(directory, REBUILT_FILE));
   fresh.exec('BEGIN');
-  copyLocalRows(old, fresh, keep, rowsAt(copyChain(directory, old, fresh)));
+  copyLocalRows(old, fresh, keep, rowsAt(copyChain(directory, old, fresh, onProgress)));
   fresh.exec('COMMIT');
 }
 
@@ -95,10 +99,15 @@ export function copyLocalRows(
 }
 
 /** Returns the height of the chain. */
-function copyChain(directory: string, old: DatabaseSync, fresh: DatabaseSync): number {
+function copyChain(
+  directory: string,
+  old: DatabaseSync,
+  fresh: DatabaseSync,
+  onProgress?: ProgressListener,
+): number {
   const numberOf = (sql: string): number => Number(Object.values(fresh.prepare(sql).get() ?? {})[0]);
   const chainFile = findChainFile(directory);
-  const inFile = chainFile === undefined ? 0 : indexChainFile(chainFile, fresh);
+  const inFile = chainFile === undefined ? 0 : indexChainFile(chainFile, fresh, onProgress);
   let known = 0;
   tryScan(old, 'positions', (row) => {
     if (isRowIntact('positions', row)) known = Math.max(known, Number(row['height']));
@@ -126,15 +135,17 @@ function copyChain(directory: string, old: DatabaseSync, fresh: DatabaseSync): n
 }
 
 /** Records the position of each block in the file, and returns the last height. */
-function indexChainFile(path: string, fresh: DatabaseSync): number {
+function indexChainFile(path: string, fresh: DatabaseSync, onProgress?: ProgressListener): number {
   fresh.prepare('INSERT INTO chain_file VALUES (?, ?)').run(...withChecksum(basename(path)));
   const insert = fresh.prepare('INSERT INTO positions VALUES (?, ?, ?)');
   const file = new ChainFile(path, 'r+');
   try {
     file.syncNow();
+    const { size } = statSync(path);
     let last = 0;
     for (const [height, position] of file.positions()) {
       insert.run(...withChecksum(height, position));
+      onProgress?.(position, size);
       last = height;
     }
     return last;

@@ -23,6 +23,7 @@ export interface Diagnostic {
     | 'api'
     | 'network'
     | 'pilot'
+    | 'indexing'
     | 'shares'
     | 'pages'
     | 'tls'

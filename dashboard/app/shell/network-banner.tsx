@@ -12,10 +12,10 @@ import { t } from '../i18n/translate.ts';
  * readers announce changes.
  */
 export function NetworkBanner() {
-  const [headline, ...details] = sentences();
+  const [headline, ...details] = [...sentences(), ...indexingSentences()];
   return (
     <>
-      {viewAge().map((text) => (
+      {[...viewAge(), ...indexingSentences()].map((text) => (
         <p key={text} class="print-only">
           {text}
         </p>
@@ -42,6 +42,13 @@ function viewAge(): string[] {
   const status = networkStatus.value;
   if (status === undefined || status.condition === 'working' || session.value.kind !== 'signed-in') return [];
   return [t('shell.network.as-of', { time: minuteText(status.timeMs) })];
+}
+
+function indexingSentences(): string[] {
+  const progress = networkStatus.value?.indexing ?? networkStatus.value?.joining;
+  if (progress === undefined || connectionState.value === 'lost') return [];
+  const percent = Math.floor((100 * progress.done) / Math.max(1, progress.all));
+  return [t('shell.network.indexing'), t('shell.network.indexing.text', { percent })];
 }
 
 function sentences(): string[] {

@@ -48,7 +48,10 @@ function dispatch(event: PageEvent): void {
 }
 
 const isWorking = computed(
-  () => connectionState.value !== 'lost' && networkStatus.value?.condition === 'working',
+  () =>
+    connectionState.value !== 'lost' &&
+    networkStatus.value?.condition === 'working' &&
+    networkStatus.value.indexing === undefined,
 );
 
 /** Runs the signed-in person's client until the returned function is called. */
@@ -71,7 +74,7 @@ export function followClient(): () => void {
       liveState.value = 'off';
     };
   });
-  // Whatever was loaded during an outage may be incomplete, even if nothing has changed since.
+  // Whatever was loaded during an outage or indexing may be incomplete, even if nothing has changed since.
   let wasWorking = true;
   const stopRecovery = effect(() => {
     if (isWorking.value && !wasWorking) untracked(() => dispatch({ kind: 'patients', patients: undefined }));

@@ -183,6 +183,13 @@ export const statusSchema = z.object({
   lost: z.optional(z.array(z.enum(LOST_PARTS))),
   /** The progress of a snapshot sync: first the state, then the older blocks. */
   joining: z.optional(z.object({ part: z.enum(['state', 'blocks']), done: integer, all: integer })),
+  /**
+   * Present while the node indexes blocks that it already has, as after a restore. Charts and lists may be
+   * incomplete meanwhile. It affects neither `condition` nor `isReady`.
+   */
+  indexing: z.optional(z.object({ done: integer, all: integer })),
+  /** The records checked and found so far, until `copies` is present. */
+  counting: z.optional(z.object({ done: integer, all: integer })),
   /** Free space, the files found damaged in the last week, and how many of those the node has not replaced. */
   disk: z.optional(z.object({ space: z.enum(['ok', 'low', 'full']), damaged: integer, unrepaired: integer })),
   /** Packs in the bucket, packs `waiting` to move there or back, `orphans` that await deletion, and the code of a current failure. */

@@ -21,7 +21,7 @@ import {
   writerKit,
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { createClient } from '#client/sdk';
+import { createClient, type NodeStatus } from '#client/sdk';
 import { forEachBlock, openBlockstore } from '#storage';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
@@ -30,9 +30,11 @@ import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/li
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { makeChain } from '../ledger/long-chain.ts';
+import { cpuSeconds } from './cpu-time.ts';
 
 const records = Number(process.argv[2] ?? 1_000_000);
 const [BODY_BYTES, SAMPLE_RECORDS, DELETED_RECORDS] = [2100, 500, 16];
+const REPORTED_RECORDS = 20 * 1024;
 const [FILES_MAX, MEMORY_BYTES_MAX] = [1000, 500e6];
 
 const spread = (length: number): number[] =>
@@ -89,7 +91,11 @@ let written = 0;
       blocks.push(...recordOf(written++));
       return blocks.at(-2)!.cid;
     },
-    afterBlock: () => store.putBatch(blocks.splice(0)),
+    afterBlock: async () => {
+      await store.putBatch(blocks.splice(0));
+      if (written > 0 && written % REPORTED_RECORDS === 0)
+        console.log(`${written} of ${records} records written`);
+    },
   });
   await store.deleteBatch(deleted.flatMap(recordOf).map(({ cid }) => cid));
 }
@@ -98,17 +104,21 @@ console.log(`${written} records written`);
 cleanup.defer(async () => void (await stopNodes(dataDir)));
 const { pid } = startDevnetNode(dataDir, name);
 const proc = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
-const ticks = (): number => Number(proc('stat').split(') ')[1]!.split(' ')[11]);
 const peakBytes = (): number => 1024 * Number(/VmHWM:\s+(\d+)/.exec(proc('status'))?.[1]);
-for (let counted = 0; counted < written;) {
+for (let isDone = false; !isDone;) {
   await sleep(10_000);
   const status = await fetch(`${apiUrl}/api/v1/status/details`).then(
     (answer) => answer.json(),
     () => ({}),
   );
-  counted = status.copies?.records ?? 0;
+  const { height, indexing, counting, copies } = status as Partial<NodeStatus>;
+  isDone = indexing === undefined && (copies?.records ?? 0) >= written;
+  const progress =
+    height === undefined
+      ? 'no answer'
+      : `${indexing?.done ?? height} of ${height} blocks indexed, ${copies?.records ?? counting?.done ?? 0} records counted`;
   console.log(
-    `${counted} counted after ${ticks() / 100} s in user mode; peak ${(peakBytes() / 1e6).toFixed(0)} MB`,
+    `${progress} after ${cpuSeconds(pid)} processor seconds; peak ${(peakBytes() / 1e6).toFixed(0)} MB`,
   );
 }
 const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);

@@ -5,7 +5,7 @@ import { LOCAL_NAMESPACES } from '../../../node/ledger/local-rows.ts';
 
 /** The files whose rows the node derives again from the chain, its packs or its peers. */
 const DERIVING = /node.(?:replication|sync|indexes.(?:directory-lists|record-log)|retention.block-retention)/;
-const DERIVED = ['links-of', 'linked-by', 'owners-of'];
+const DERIVED = ['links-of', 'linked-by', 'owners-of', 'erasure-stamps'];
 
 it('lists every namespace that a rebuild could not derive', () => {
   const declared = globSync(join(import.meta.dirname, '../../../node/**/*.ts'))
@@ -13,7 +13,7 @@ it('lists every namespace that a rebuild could not derive', () => {
     .map((file) => readFileSync(file, 'utf8'))
     .filter((source) => /LedgerStore|ChainReaderStore|PrivateRow|NAMESPACE/.test(source))
     .flatMap((source) =>
-      Array.from(source.matchAll(/^const [A-Z_]+ = \[?'([a-z-]+)'/gm), ([, name]) => name),
+      Array.from(source.matchAll(/^(?:export )?const [A-Z_]+ = \[?'([a-z-]+)'(?!, ')/gm), ([, name]) => name),
     );
   expect(new Set(declared)).toEqual(new Set([...LOCAL_NAMESPACES, ...DERIVED]));
 });

@@ -139,3 +139,30 @@ it('copies that time out on this node’s slow line are not called a refusal of 
     /^Copies to east time out\. Ask their operators/,
   );
 });
+
+/** The status of a node at block 5, a minute after its start and its last block. */
+function statusHearing(heights: number[], more = {}) {
+  const lastSeen = heights.map((height, i) => ({ id: MEMBERS[i + 1]!.id, height, seenAtMs: 59_000 }));
+  const consensus = { syncing: false, othersAheadMs: 0, sinceCommitMs: 60_000, lastSeen };
+  return northAmong([OURS, OURS, OURS])(5, { startedAtMs: 0, nowMs: 60_000, consensus, ...more });
+}
+
+it.each([
+  ['an idle network', [5, 5, 5], 'working'],
+  ['a block on its way', [6, 6, 6], 'working'],
+  ['one member that claims to be ahead', [5, 5, 99], 'working'],
+  ['members that have moved on', [5, 31, 31], 'syncing'],
+  ['members that talk to another machine with its key', [], 'stopped'],
+])('the condition of a node with %s', async (_, heights, condition) => {
+  const status = await statusHearing(heights);
+  expect(status.condition).toBe(condition);
+  expect(networkAdvice(status)?.includes('restored on another machine') ?? false).toBe(heights.length === 0);
+});
+
+it('indexing gives a warning, and changes neither the condition nor readiness', async () => {
+  const indexing = { done: 1, all: 5 };
+  const status = await statusHearing([5, 5, 5], { indexing });
+  expect(status).toMatchObject({ condition: 'working', isReady: true, indexing });
+  expect(findProblems(status)).toMatchObject([{ state: 'warning', text: expect.stringContaining('1 of 5') }]);
+  expect((await statusHearing([], { indexing })).condition).toBe('stopped');
+});

@@ -1,4 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { HOUR_MS } from '#base';
+import { systemClock } from '#node/runtime/clock.ts';
 import { ChartFetcher, type ChartFetcherInit } from '../../../../node/replication/chart-fetcher.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { WAIT_MS } from '../../../tier.ts';
@@ -33,6 +35,7 @@ async function fetchChart(count: number, hasBatches: boolean) {
     get: (key) => network.state.get(key),
     isReady: () => true,
     absent: (from) => ({ ids: records.slice(from).map(({ recordId }) => recordId), next: records.length }),
+    losses: () => 0,
     ownersBy: () => [],
     has: async (cid) => disk.has(String(cid)),
     read: async (cid) => disk.get(String(cid)),
@@ -63,4 +66,26 @@ it('retries a failed fetch, and stores nothing of a record that is erased in tra
 
 it('fetches many records in two requests, and keeps nothing of one that is erased meanwhile', async () => {
   expect(await fetchChart(20, true)).toEqual({ blocks: 38, hasFirst: true, warnings: 0, requests: [20, 20] });
+});
+
+it('goes through the absent records again after a loss, but not as time passes', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let [sweeps, losses] = [0, 0];
+  const fetcher = new ChartFetcher({
+    clock: systemClock,
+    isReady: () => true,
+    losses: () => losses,
+    absent: (from: number) => {
+      if (from === 0) sweeps += 1;
+      return { ids: [], next: 1 };
+    },
+  } as unknown as ChartFetcherInit);
+  fetcher.start();
+  await vi.advanceTimersByTimeAsync(1.5 * HOUR_MS);
+  expect(sweeps).toBe(1);
+  losses += 1;
+  await vi.advanceTimersByTimeAsync(HOUR_MS / 4);
+  expect(sweeps).toBe(2);
+  await fetcher.stop();
 });
