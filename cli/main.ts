@@ -42,7 +42,9 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
           logger.warn({ problem: text }, 'check the file of local codes'),
         ).bytes;
   await using starting = new AsyncDisposableStack();
-  const startup = starting.use(config.monitor && dashboards.createStartupMonitor(config.monitor, systemClock));
+  const startup = starting.use(
+    config.monitor && dashboards.createStartupMonitor(config.monitor, systemClock),
+  );
   const node = await createNode({
     config,
     genesis,

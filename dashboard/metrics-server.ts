@@ -125,7 +125,7 @@ const METRICS: readonly MetricDefinition[] = [
   [
     'phr_erasure_late',
     '1 if deleted bytes have been stored for more than a day',
-    (s) => flag(s.isErasureLate === true),
+    (s) => flag(s.isErasureLate === true || s.backup?.delaysErasure === true),
   ],
   [
     'phr_bucket_working',

@@ -77,6 +77,8 @@ export {
 export { BLOCK_BYTES_MAX } from './blocks/pack-format.ts';
 export { PACK_INDEX_FILE } from './blocks/pack-index.ts';
 export { placement } from './blocks/placement.ts';
+export { PinnedRows } from './ledger/pinned-rows.ts';
+export { linkBlockstore, listPackFiles } from './blocks/linked-copy.ts';
 export { isCopyComplete } from './ledger/row-copy.ts';
 export type { PrivateRow } from './ledger/row-log.ts';
 export { openStatePages, PAGES_BYTES_MIN, PAGES_FILE, type StatePages } from './ledger/state-pages.ts';

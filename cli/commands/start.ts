@@ -1,9 +1,11 @@
-import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
-import { CONFIG_OPTION, EXIT, type Command } from '../command.ts';
+import { existsSync } from 'node:fs';
+import { dataLayout, loadConfig, requireSameNetworkKind, type Config } from '#node/config';
+import { CONFIG_OPTION, EXIT, UsageError, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
 import { readNodeKeyFile, type KeyLineage } from '#node/node-key.ts';
 import { whenAborted, withTimeout } from '../wait.ts';
 import { requireNodeUser } from '../files/owner.ts';
+import { hasManifest } from './backup/manifest.ts';
 
 /** The inputs needed to start a node. The caller of `runCli` supplies the backend and the logger. */
 export interface NodeStartInputs {
@@ -39,6 +41,7 @@ accepted only if the configuration says devnet: true, and a real one only if it 
     async run({ options, io }) {
       const parts = readNodeStartInputs(options.requiredPath('config'));
       requireNodeUser(parts.config);
+      requireOwnDirectory(parts.config);
       const node = await startNode(parts);
       // A node holds ports and locks once it begins to start, so it must be stopped even if the start fails
       // midway.
@@ -56,6 +59,14 @@ accepted only if the configuration says devnet: true, and a real one only if it 
       }
     },
   };
+}
+
+/** A backup has another lock than a node, so both could write to it. A journal shows that a node has taken it over. */
+function requireOwnDirectory({ dataDir }: Config): void {
+  if (hasManifest(dataDir) && !existsSync(dataLayout(dataDir).journal))
+    throw new UsageError(
+      `${dataDir} is a backup, and a node must not run in it. Give the node its own data directory, and fill it with "phr backup restore"`,
+    );
 }
 
 /**

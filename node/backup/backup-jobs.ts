@@ -22,6 +22,8 @@ const noteSchema = z.object({
   /** Why the last attempt failed. */
   error: z.nullable(z.string()),
   isOnDataDisk: z.optional(z.boolean()),
+  /** Whether the last attempt had to keep a backup that was due for deletion. */
+  delaysErasure: z.optional(z.boolean()),
 });
 type JobNote = z.infer<typeof noteSchema>;
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { DAY_MS, MINUTE_MS } from '#base';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import type { NodeStatus } from '#node/api';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 import { readFailedBackups } from './failed-backups.ts';
@@ -11,6 +11,9 @@ const LOG_ENTRIES_MAX = 32;
 const CONTINUOUS_FILE = 'continuous-backup.json';
 /** Grace period after its interval before a continuous backup counts as late. */
 const GRACE_MS = 10 * MINUTE_MS;
+const PAUSE_FILE = 'backup-pause.json';
+/** How long the night's copying may hold up the updates without an alarm. */
+const PAUSE_MS_MAX = HOUR_MS;
 const SNAPSHOT_AGE_MS_MAX = 2 * DAY_MS;
 const NO_BACKUP = { atMs: null, missing: null, isContinuous: false, isLate: true };
 
@@ -70,15 +73,41 @@ export function recordContinuousBackup(dataDir: string, note: ContinuousBackupNo
   writeJson(join(dataDir, CONTINUOUS_FILE), note);
 }
 
+const pauseSchema = z.object({ fromMs: z.int(), untilMs: z.int() });
+
+/** Excuses the continuous backup from its updates until the result is disposed of. */
+export function announceBackupPause(dataDir: string): Disposable {
+  const fromMs = Date.now();
+  const record = (untilMs: number): void => {
+    try {
+      writeJson(join(dataDir, PAUSE_FILE), { fromMs, untilMs });
+    } catch {
+      // A node whose disk is full must still be backed up.
+    }
+  };
+  record(fromMs + PAUSE_MS_MAX);
+  return { [Symbol.dispose]: () => record(Date.now()) };
+}
+
+/** A pause excuses only a backup that was on time when it began. */
+export function isContinuousBackupLate(dataDir: string, note: ContinuousBackupNote, nowMs: number): boolean {
+  const ageMsMax = note.intervalMs + GRACE_MS;
+  const isLateAt = (timeMs: number): boolean => Math.abs(timeMs - (note.atMs ?? 0)) > ageMsMax;
+  if (!isLateAt(nowMs)) return false;
+  const pause = tryReadJson(join(dataDir, PAUSE_FILE), pauseSchema);
+  return !pause || isLateAt(pause.fromMs) || nowMs < pause.fromMs || nowMs > pause.untilMs + ageMsMax;
+}
+
 export function readBackupStatus(dataDir: string, nowMs: number): NodeStatus['backup'] {
   const [newest, jobs] = [newestBackup(dataDir, nowMs), readBackupJobs(dataDir, nowMs)];
   if (newest === undefined && jobs.length === 0) return undefined;
-  const isOnDataDisk =
-    readContinuousBackup(dataDir)?.isOnDataDisk || readBackupJob(dataDir, 'daily')?.isOnDataDisk;
+  const daily = readBackupJob(dataDir, 'daily');
+  const isOnDataDisk = readContinuousBackup(dataDir)?.isOnDataDisk || daily?.isOnDataDisk;
   return {
     ...(newest ?? NO_BACKUP),
     ...(jobs.length > 0 && { jobs }),
     ...(isOnDataDisk && { isOnDataDisk }),
+    ...(daily?.delaysErasure && { delaysErasure: true }),
   };
 }
 
@@ -91,8 +120,8 @@ function newestBackup(dataDir: string, nowMs: number): NodeStatus['backup'] {
   const damage =
     continuous?.isGone || readFailedBackups(dataDir).length > 0 ? { isDamaged: true } : undefined;
   if (continuous !== undefined) {
-    const { atMs, missing, intervalMs } = continuous;
-    const isLate = Math.abs(nowMs - (atMs ?? 0)) > intervalMs + GRACE_MS;
+    const { atMs, missing } = continuous;
+    const isLate = isContinuousBackupLate(dataDir, continuous, nowMs);
     return { atMs, missing, isContinuous: true, isLate, ...damage };
   }
   const usable = readBackupLog(dataDir).filter(({ isWhole }) => isWhole !== false);

@@ -92,6 +92,12 @@ export function findProblems(status: NodeStatus): Problem[] {
       true,
       'Deleted records have been waiting for removal for more than a day. Check the free space, and the bucket if there is one.',
     );
+  else if (status.backup?.delaysErasure)
+    add(
+      'erasure',
+      true,
+      'Erasure is delayed: an old daily backup, which may hold erased records, is kept until a later one is complete and verified. Check the backup disk, and run "phr backup rotate".',
+    );
   else if (status.setAside)
     add(
       'erasure',

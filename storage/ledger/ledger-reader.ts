@@ -18,8 +18,13 @@ export interface LedgerReader
   readonly height: number;
 }
 
+interface ReaderOptions extends ReadOptions {
+  /** Fixes the rows too. The node cannot empty its write-ahead log until the reader is closed. */
+  readonly isPinned?: boolean;
+}
+
 /** @throws DamageError; StorageError `schema-unknown` if the node runs another release */
-export function openLedgerReader(directory: string, options?: ReadOptions): LedgerReader {
+export function openLedgerReader(directory: string, options?: ReaderOptions): LedgerReader {
   const file = join(directory, DATABASE_FILE);
   try {
     return openReader(file, options);
@@ -40,7 +45,7 @@ export function isLedgerOutdated(directory: string, options?: ReadOptions): bool
   }
 }
 
-function openReader(file: string, options?: ReadOptions): LedgerReader {
+function openReader(file: string, options?: ReaderOptions): LedgerReader {
   using resources = new DisposableStack();
   const database = resources.use(openReadOnly(file, options));
   database.exec('BEGIN');
@@ -50,7 +55,7 @@ function openReader(file: string, options?: ReadOptions): LedgerReader {
   const rows = new PrivateRows(database);
   const chain = resources.adopt(new Chain(database, file, 'read'), (it) => it.close());
   // An open transaction would prevent the node from truncating its write-ahead log.
-  database.exec('COMMIT');
+  if (options?.isPinned !== true) database.exec('COMMIT');
   const owned = resources.move();
   return {
     height: chain.height,

@@ -26,7 +26,7 @@ import { StorageError } from '../storage-error.ts';
 
 const BUSY_TIMEOUT_MS = 5_000;
 /** hash -> u32 height | u32 position, for `findTransaction`. These rows are also stored with each block. */
-const PLACES = 'transaction-places';
+export const PLACES = 'transaction-places';
 
 export type StoredBlock = Pick<ChainEntry, 'height' | 'block' | 'certificate'>;
 

@@ -1,39 +1,14 @@
-import { existsSync, mkdirSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
 import { HEIGHT_MAX } from '#consensus';
-import { decodeGenesis } from '#consensus/ledger';
-import { readBackupJob, recordBackupJob } from '#node/backup/backup-jobs.ts';
-import { readContinuousBackup, recordBackup } from '#node/backup/backup-log.ts';
-import {
-  findFailedBackup,
-  forgetFailedBackup,
-  forgetFailedBackups,
-  recordFailedBackup,
-} from '#node/backup/failed-backups.ts';
-import { errorCode } from '#node/runtime/logger.ts';
-import { lockDirectory, lockHolderPid } from '#storage';
-import { restoreBackup, verifyBackup } from './verify-and-restore.ts';
+import { lockDirectory } from '#storage';
+import { restoreBackup } from './verify-and-restore.ts';
 import { holdsContinuousBackup } from './continuous.ts';
-import { BACKUP_DATABASES, createBackup, partialBackupPath } from './create.ts';
-import { isGood, isRestorable, type BackupFinding, type BackupVerification } from './finding.ts';
+import { isRestorable, type BackupFinding } from './finding.ts';
 import { follow, INTERVAL_SECONDS_DEFAULT } from './follow.ts';
 import { backUpKey, backUpServerKey } from './key.ts';
-import {
-  backupSize,
-  findBackupManifest,
-  hasManifest,
-  isContinuous,
-  readBackupManifest,
-  type BackupManifest,
-  type Missing,
-  type SnapshotManifest,
-} from './manifest.ts';
-import { createNodeSupplier } from './node-supplier.ts';
-import { countMissing, describeCoverage } from './records.ts';
-import { listBackupsIn, nextBackupIn, pruneBackups } from './rotate.ts';
+import { readBackupManifest } from './manifest.ts';
 import { runSchedule } from './schedule.ts';
 import { restoreServer, verifyServer } from './server.ts';
-import { requireBackupDisk, requireParent } from './target.ts';
+import { requireBackupDisk } from './target.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -46,24 +21,9 @@ import {
   type ExitCode,
 } from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
-import { openNodeBucket } from '../../node-bucket.ts';
-import { readNodeStartInputs } from '../start.ts';
 import { printFinding } from '../../terminal/text.ts';
-import { loadNativeBackend } from '../../native-backend.ts';
-import { reasonOf } from '../../errors/reason.ts';
-import { isSameDisk } from '../../files/disks.ts';
-import { requireNodeUser } from '../../files/owner.ts';
-
-const KEEP_DEFAULT = 7;
-
-const keepOption = ({ options }: CommandArgs): number =>
-  options.integer('keep', { min: 1, max: 1000 }) ?? KEEP_DEFAULT;
-
-function placeOf({ options }: CommandArgs) {
-  const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
-  requireNodeUser(config);
-  return { config, genesis: decodeGenesis(genesis) };
-}
+import { KEEP_DEFAULT, keepOption, rotate, verifyWeekly } from './daily-job.ts';
+import { createAndReport, placeOf, summaryOf, verificationOf, verifyAndReport } from './reports.ts';
 
 async function create(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
@@ -75,91 +35,6 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   return code;
 }
 
-async function createAndReport(args: CommandArgs, directory: string, earlier: string | undefined) {
-  const { options, io } = args;
-  const { config, genesis } = placeOf(args);
-  const { dataDir, name } = config;
-  const backend = await loadNativeBackend();
-  const supply = createNodeSupplier(config, backend, io.signal);
-  const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
-  const isRunning = lockHolderPid(dataDir) !== undefined;
-  const init = { dataDir, directory, name, genesis, nowMs: Date.now(), earlier, supply, remote };
-  const isJson = options.flag('json');
-  const list = await withProgress(io, isJson, (work) => createBackup(init, work)).catch((error: unknown) => {
-    const part = partialBackupPath(directory);
-    if (existsSync(part))
-      io.err(`not finished: the partial copy is in ${part}; run the same command to resume\n`);
-    throw error;
-  });
-  recordBackup(dataDir, logEntryOf(list, list.missing));
-  const isFollowed = readContinuousBackup(dataDir) !== undefined;
-  forgetFailedBackups(dataDir, (failed) => !(failed.isContinuous && isFollowed));
-  const isComplete = countMissing(list.missing) === 0;
-  if (!isJson) {
-    io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
-    if (list.createdAtMs !== init.nowMs)
-      io.out(`its ledger dates from ${new Date(list.createdAtMs).toISOString()}, when the backup started\n`);
-    io.out(`${list.blocks.count} encrypted blocks; the journal and the node's key are not included\n`);
-    io.out(`${describeCoverage(list.missing)}\n`, isComplete ? 'green' : 'red');
-    if (!isComplete) io.out('back up again while this node and the other members are running\n');
-  }
-  // A backup of a stopped node exits with 0 even if it is incomplete, because existing scripts rely on that.
-  return { list, code: isComplete || !isRunning ? EXIT.ok : EXIT.degraded };
-}
-
-/** Makes the daily backup, and records its outcome for the node's status. */
-async function rotate(args: CommandArgs): Promise<ExitCode> {
-  const { options, io } = args;
-  const { dataDir } = placeOf(args).config;
-  const directory = options.requiredPath('backup');
-  const keep = keepOption(args);
-  // A mistyped command must not overwrite the status of the real job.
-  const isScheduled =
-    existsSync(dataDir) && (readBackupJob(dataDir, 'daily')?.directory ?? directory) === directory;
-  const note = (outcome: { error?: string }): void => {
-    if (isScheduled) recordBackupJob(dataDir, 'daily', { directory, ...outcome });
-  };
-  // The job is noted first, so that it becomes overdue even if every run hangs or is killed.
-  note({});
-  const code = await addDatedBackup(args, directory, keep).catch(
-    failingWith((error) => note({ error: reasonOf(error) }), io.signal),
-  );
-  if (code === EXIT.error) note({ error: 'the new backup failed its verification' });
-  else {
-    const isOnDataDisk = await isSameDisk(directory, dataDir);
-    recordBackupJob(dataDir, 'daily', { directory, atMs: Date.now(), error: null, isOnDataDisk });
-  }
-  return code;
-}
-
-async function addDatedBackup(args: CommandArgs, folder: string, keep: number): Promise<ExitCode> {
-  const { options, io } = args;
-  const { config } = placeOf(args);
-  requireParent(folder);
-  await requireBackupDisk(config.dataDir, folder, options.flag('new'));
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  using lock = new DisposableStack();
-  lock.defer(lockDirectory(folder));
-  const earlier = listBackupsIn(folder, config, Date.now()).find(({ manifest }) => manifest)?.directory;
-  const directory = nextBackupIn(folder, Date.now());
-  const { list, code } = await createAndReport(args, directory, earlier).catch(
-    failingWith(() => recordFailedBackup(config.dataDir, folder, false), io.signal),
-  );
-  const { findings, isWhole } = await verifyAndReport(args, directory);
-  const deleted = isWhole ? pruneBackups(listBackupsIn(folder, config, Date.now()), keep) : [];
-  if (options.flag('json'))
-    io.out(jsonLine({ ...summaryOf(list, list.missing), directory, isWhole, findings, deleted }));
-  else {
-    io.out(
-      isWhole
-        ? `the backup is in ${directory}\n`
-        : `${directory} failed its verification, so no older backup was deleted\n`,
-    );
-    for (const old of deleted) io.out(`deleted ${old}\n`);
-  }
-  return isWhole ? code : EXIT.error;
-}
-
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const { list, findings, isWhole } = await verifyAndReport(args, options.requiredPath('backup'));
@@ -168,49 +43,6 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   else if (!isWhole) io.out(adviceAfter(findings, holdsContinuousBackup(options.requiredPath('backup'))));
   return isWhole ? EXIT.ok : EXIT.error;
 }
-
-/** Prints the findings unless JSON is wanted, and passes the result on to the node's status. */
-async function verifyAndReport(args: CommandArgs, directory: string) {
-  const { options, io } = args;
-  const { dataDir, name } = placeOf(args).config;
-  const verification = await verificationOf(args, directory);
-  const { list } = verification;
-  const earlierFailure = findFailedBackup(dataDir, directory);
-  const isOurs = (list?.name ?? name) === name && existsSync(dataDir);
-  const followed = readContinuousBackup(dataDir)?.directory;
-  const isFollowed =
-    followed === undefined || (existsSync(followed) && realpathSync(followed) === realpathSync(directory));
-  const fail = (): void => {
-    if (isOurs) recordFailedBackup(dataDir, directory, holdsContinuousBackup(directory) && isFollowed);
-  };
-  const findings = await withProgress(io, options.flag('json'), (work) =>
-    verifyBackup(verification, options.path('scratch'), work),
-  ).catch(failingWith(fail, io.signal));
-  const isWhole = isGood(findings);
-  if (!options.flag('json')) for (const finding of findings) printFinding(io, finding);
-  if (isWhole) forgetFailedBackup(dataDir, earlierFailure);
-  else fail();
-  if (isWhole && isFollowed && followed !== undefined)
-    recordBackupJob(dataDir, 'verification', { directory: followed, atMs: Date.now() });
-  if (isOurs && list && !isContinuous(list))
-    recordBackup(dataDir, {
-      ...logEntryOf(list, findings.at(-1)?.missing),
-      verifiedAtMs: Date.now(),
-      isWhole,
-    });
-  return { list, findings, isWhole };
-}
-
-/**
- * Returns a `catch` handler that records a scheduled run as failed, unless it was cancelled or another run is
- * active.
- */
-const failingWith =
-  (record: (error: unknown) => void, signal: AbortSignal) =>
-  (error: unknown): never => {
-    if (!signal.aborted && errorCode(error) !== 'directory-locked') record(error);
-    throw error;
-  };
 
 function adviceAfter(findings: readonly BackupFinding[], isFollowed: boolean): string {
   const remedy = isFollowed
@@ -273,32 +105,6 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function verificationOf(args: CommandArgs, directory: string): Promise<BackupVerification> {
-  if (!hasManifest(directory) && !existsSync(join(directory, BACKUP_DATABASES.ledger)))
-    throw new UsageError(`${directory} is not a backup`);
-  const { genesis } = placeOf(args);
-  return { directory, list: findBackupManifest(directory), genesis, backend: await loadNativeBackend() };
-}
-
-const logEntryOf = (list: SnapshotManifest, missing: Missing | undefined) => ({
-  createdAtMs: list.createdAtMs,
-  height: list.height,
-  bytes: backupSize(list),
-  ...(missing && { missing: countMissing(missing) }),
-  verifiedAtMs: null,
-  isWhole: null,
-});
-
-const summaryOf = (list: BackupManifest | undefined, missing: Missing | undefined) => ({
-  name: list?.name,
-  createdAtMs: list?.createdAtMs,
-  height: list?.height,
-  stateRoot: list?.stateRoot,
-  ...(list && !isContinuous(list) && { bytes: backupSize(list), blocks: list.blocks.count }),
-  isComplete: missing !== undefined && countMissing(missing) === 0,
-  missing,
-});
-
 const NEW_DISK_OPTION = {
   '--new': 'confirm that the disk is new, or that its earlier backups were deleted or moved',
 };
@@ -330,7 +136,7 @@ const nodeOrServer =
 function service(args: CommandArgs): Promise<ExitCode> {
   // A wrong value must stop the service now, not its job at night.
   keepOption(args);
-  return runSchedule(args, { daily: rotate, verification: verify });
+  return runSchedule(args, { daily: rotate, verification: verifyWeekly });
 }
 
 export const backupCommand: Command = {
@@ -349,7 +155,7 @@ run it again to resume it.`,
       summary: 'keep a continuous backup, make daily ones and verify them',
       description: `
 The backup service. Until SIGINT or SIGTERM, it does the work of "follow" in <directory>/continuous, of "rotate" in <directory>/daily
-each night, and of "verify" each Sunday. It catches up on missed jobs, and retries a failed one every hour. "phr status" shows when
+each night, and of "verify" on the newest daily backup each Sunday. It catches up on missed jobs, and retries a failed one every hour. "phr status" shows when
 each job last succeeded.`,
       options: {
         ...CONFIG_OPTION,
@@ -399,9 +205,10 @@ reports the backup's age. Run it as the node's user.`,
       name: 'rotate',
       summary: 'make and verify a dated backup, and delete the oldest',
       description: `
-For a daily schedule. Makes a backup in a new dated directory, which shares unchanged records with the previous one, and
-verifies it. Only then does it delete older backups. It keeps them by number, not by age, and always keeps the newest
-complete one.
+For a daily schedule. Copies the continuous backup to a new dated directory, which shares its records, and verifies every
+checksum. At least one in seven copies also goes through "verify". Without a current continuous backup, it does the slower work of
+"create" and "verify". Only then does it delete older backups. It keeps them by number, not by age, and always keeps the newest
+complete one and the newest that has passed "verify".
 
 Exit codes: 0 the backup is written and verified; 1 it failed, and nothing was deleted; 3 the running node could not get every record.`,
       options: {

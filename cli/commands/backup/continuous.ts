@@ -5,12 +5,17 @@
  */
 import { constants, cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { compareBytes, concatBytes, equalBytes, linkOfDigest, toHex } from '#crypto';
+import { setTimeout } from 'node:timers/promises';
+import { linkOfDigest, toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { hashTransaction, type Genesis } from '#consensus/ledger';
+import { announceBackupPause } from '#node/backup/backup-log.ts';
 import { findFailedBackup, forgetFailedBackup, recordFailedBackup } from '#node/backup/failed-backups.ts';
 import { dataLayout } from '#node/config';
 import { LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
+import { ERASED } from '#node/retention/block-references.ts';
+import { ERASURE_STAMPS } from '#node/retention/erasure-stamps.ts';
+import { errorCode } from '#node/runtime/logger.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import {
   copyDatabase,
@@ -21,22 +26,25 @@ import {
   openBlockstore,
   openLedgerReader,
   openLedgerStore,
+  PinnedRows,
   syncDirectoryNow,
   type BlockStore,
   type DamageListener,
   type LedgerReader,
-  type LedgerStore,
-  type PrivateRow,
   type PackBucket,
 } from '#storage';
 import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
+import { changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
 import { damagedSourceError } from './create.ts';
+import { areIndexesDue, fingerprintPacks, writeHints } from './hints.ts';
+import { advancePages, discardDamagedPages } from './pages.ts';
 import {
   findBackupManifest,
   hasManifest,
   isContinuous,
+  isDailyCopy,
   manifestHead,
   MANIFEST_FILE,
   writeBackupManifest,
@@ -57,14 +65,14 @@ import { EARLIER_LEDGER_DIRECTORY, trackTimeJump } from './time-jump.ts';
  * A subdirectory that holds the lock, and identifies the directory as a continuous backup before it has a
  * manifest.
  */
-export const LOCK_DIRECTORY = 'continuous';
+const LOCK_DIRECTORY = 'continuous';
 /**
  * Namespace of the digests of blocks that were erased and may still need deleting from the backup. Values are
  * empty.
  */
 const ERASING = 'backup-erasing';
 const NONE = new Uint8Array(0);
-const ROWS_AT_ONCE = 256;
+const LOCK_RETRY_MS = 200;
 
 export interface ContinuousBackupInit {
   readonly dataDir: string;
@@ -80,6 +88,11 @@ export interface ContinuousBackupInit {
   readonly onDamage?: DamageListener;
 }
 
+interface Update extends ContinuousBackupInit, Partial<Pick<RowSource, 'ignoresStamps'>> {
+  /** Whether to check the next part of the backup for damage. */
+  readonly rereads: boolean;
+}
+
 /**
  * Updates the backup to the node's newest block, and rereads a part of it to check for damage. If this check
  * or an earlier verification has found damage, it rereads everything and copies the lost data again.
@@ -89,10 +102,45 @@ export async function updateContinuousBackup(
   init: ContinuousBackupInit,
   work: ProgressContext = {},
 ): Promise<ContinuousManifest> {
-  const { dataDir, directory } = init;
-  const [from, to] = [dataLayout(dataDir), dataLayout(directory)];
   using lock = new DisposableStack();
-  lock.defer(lockTarget(directory));
+  lock.defer(await lockContinuousBackup(init.directory, work));
+  return await updateLockedBackup({ ...init, rereads: true }, work);
+}
+
+/** Like `updateContinuousBackup`, for a caller that holds the lock. */
+export async function updateLockedBackup(init: Update, work: ProgressContext): Promise<ContinuousManifest> {
+  const { dataDir, directory } = init;
+  let manifest = await copyChanges(init, work);
+  if (areIndexesDue(directory, manifest)) manifest = await copyIndexes(init, work);
+  const damage = await advancePages(dataLayout(directory).ledger, work);
+  if (damage) init.onDamage?.(damage);
+  if (damage && damage.part !== 'state') recordFailedBackup(dataDir, directory, true);
+  return manifest;
+}
+
+/** Copies the rows that the node has derived from its chain, so that a restore need not derive them again. */
+async function copyIndexes(init: Update, work: ProgressContext): Promise<ContinuousManifest> {
+  const { dataDir, directory } = init;
+  using resources = new DisposableStack();
+  resources.use(announceBackupPause(dataDir));
+  // Another update follows the pin, so that the indexes are never ahead of the backup's chain or its erasures.
+  const rows = resources.use(new PinnedRows(dataLayout(dataDir).ledger));
+  const manifest = await copyChanges({ ...init, rereads: false, ignoresStamps: true }, work);
+  work.show?.(() => 'copying the indexes');
+  try {
+    rows.copyTo(dataLayout(directory).ledger, [...LOCAL_NAMESPACES, ERASURE_STAMPS, ERASING]);
+  } catch (error) {
+    const isSource =
+      error instanceof DamageError && dirname(error.damage.file) === dataLayout(dataDir).ledger;
+    throw isSource ? damagedSourceError(error.damage) : error;
+  }
+  writeHints(directory, { indexes: { atMs: init.nowMs, height: manifest.height } });
+  return manifest;
+}
+
+async function copyChanges(init: Update, work: ProgressContext): Promise<ContinuousManifest> {
+  const { dataDir, directory, rereads, ignoresStamps = false } = init;
+  const [from, to] = [dataLayout(dataDir), dataLayout(directory)];
   if (!existsSync(join(from.ledger, DATABASE_FILE))) throw new Error('the node has no ledger yet');
   using ledger = openLedgerReader(from.ledger);
   if (ledger.height === 0 || readBackfillProgress(ledger) !== undefined)
@@ -116,11 +164,17 @@ export async function updateContinuousBackup(
   if (last && !existsSync(to.blocks)) onDamage({ part: 'records', file: to.blocks, place: 'missing' });
   await using local = await openBlockstore(from.blocks, { mode: 'read', remote: init.remote });
   await using store = await openBlockstore(to.blocks, { mode: 'archive', onDamage });
-  const reread = last && (await rereadNextPart(ledger, store, last, work));
+  const reread = last && rereads ? await rereadNextPart(ledger, store, last, work) : undefined;
+  const position = reread?.position ?? last?.reread;
   if (reread?.hasLostRecords && !isDamaged)
     onDamage({ part: 'records', file: to.blocks, place: 'records are missing' });
-  const isDue = isDamaged || !reread?.position.height;
-  const copiedHeight = await verifiedHeight(ledger, to.ledger, { last, isDue, onDamage }, work);
+  const isDue = isDamaged || !last || reread?.position.height === 0;
+  const copiedHeight = await verifiedHeight(
+    ledger,
+    to.ledger,
+    { last, isDue, onDamage, onLostPages: init.onDamage },
+    work,
+  );
   const accountsDamage =
     isDue && last?.accountsStamp ? await findAccountsDamage(to.accounts, work) : undefined;
   if (accountsDamage) onDamage(accountsDamage);
@@ -148,7 +202,8 @@ export async function updateContinuousBackup(
       if (last) writeBackupManifest(directory, { ...last, jump });
     }
     await replaceLedger(from.ledger, target, work);
-  } else await extendLedger(ledger, target, work);
+    writeHints(directory, { indexes: { atMs: init.nowMs, height: ledger.height } });
+  } else await extendLedger({ ledger, directory: from.ledger, ignoresStamps }, target, work);
   if (last?.jump && !jump) await dropErased(store, to.ledger);
   await store.compact({ signal: work.signal });
   const accountsStamp = await copyAccounts(
@@ -166,10 +221,11 @@ export async function updateContinuousBackup(
     missing,
     gaps,
     accountsStamp,
-    ...(reread && { reread: reread.position }),
+    ...(position && { reread: position }),
     ...(jump && { jump }),
   };
   writeBackupManifest(directory, manifest);
+  writeHints(directory, { packs: fingerprintPacks(directory, manifest) });
   if (!jump) rmSync(earlierLedger, { recursive: true, force: true });
   if (isThorough) forgetFailedBackup(dataDir, failure);
   return manifest;
@@ -177,13 +233,28 @@ export async function updateContinuousBackup(
 
 /** Whether this directory contains any part of a continuous backup. */
 export const holdsContinuousBackup = (directory: string): boolean =>
-  existsSync(join(directory, LOCK_DIRECTORY)) || findBackupManifest(directory)?.version === 2;
+  !isDailyCopy(directory) &&
+  (existsSync(join(directory, LOCK_DIRECTORY)) || findBackupManifest(directory)?.version === 2);
 
-function lockTarget(directory: string): () => void {
+/** Waits until nobody else updates or copies the backup, and returns a function that releases it. */
+export async function lockContinuousBackup(
+  directory: string,
+  { signal, show }: ProgressContext,
+): Promise<() => void> {
   const isEmpty = readdirSync(directory).every((name) => name === 'lost+found');
   if (!isEmpty && !holdsContinuousBackup(directory))
     throw new UsageError(`${directory} is not empty, and holds no continuous backup`);
-  return lockDirectory(join(directory, LOCK_DIRECTORY));
+  if (existsSync(dataLayout(directory).journal))
+    throw new UsageError(`a node has run in ${directory}, so it is no longer a backup`);
+  for (;;) {
+    try {
+      return lockDirectory(join(directory, LOCK_DIRECTORY));
+    } catch (error) {
+      if (errorCode(error) !== 'directory-locked') throw error;
+    }
+    show?.(() => 'waiting for another command that uses the backup');
+    await setTimeout(LOCK_RETRY_MS, undefined, { signal });
+  }
 }
 
 /**
@@ -210,7 +281,13 @@ async function verifiedHeight(
     last,
     isDue,
     onDamage,
-  }: { last: ContinuousManifest | undefined; isDue: boolean; onDamage: DamageListener },
+    onLostPages,
+  }: {
+    last: ContinuousManifest | undefined;
+    isDue: boolean;
+    onDamage: DamageListener;
+    onLostPages: DamageListener | undefined;
+  },
   work: ProgressContext,
 ): Promise<number> {
   let height = 0;
@@ -226,6 +303,8 @@ async function verifiedHeight(
   };
   const damage = await runSteps(steps(), { signal: work.signal });
   if (damage) onDamage(damage);
+  const pagesDamage = isDue && !damage && (await discardDamagedPages(directory, { signal: work.signal }));
+  if (pagesDamage) onLostPages?.(pagesDamage);
   return damage ? 0 : height;
 }
 
@@ -265,10 +344,11 @@ async function replaceLedger(
 }
 
 async function extendLedger(
-  ledger: LedgerReader,
+  source: RowSource & { readonly ledger: LedgerReader },
   { directory: to, store, keepsAttachments }: LedgerTarget,
   { signal, show }: ProgressContext,
 ): Promise<void> {
+  const { ledger } = source;
   const copy = openLedgerStore(to);
   try {
     for (const height of heightsAfter(copy.head()?.height ?? 0, ledger.height)) {
@@ -279,11 +359,9 @@ async function extendLedger(
       show?.(() => `ledger: block ${height} of ${ledger.height}`);
       signal?.throwIfAborted();
     }
-    for (const namespace of LOCAL_NAMESPACES) {
-      for (const row of changedRows(ledger, copy, namespace)) {
-        const isErasure = namespace === 'erased-blocks' && row[2] !== null;
-        copy.writeSoon(isErasure ? [row, [ERASING, row[1], NONE]] : [row]);
-      }
+    for (const row of changedLocalRows(source, copy)) {
+      const isErasure = row[0] === ERASED && row[2] !== null;
+      copy.writeSoon(isErasure ? [row, [ERASING, row[1], NONE]] : [row]);
     }
     copy.write([]);
     for (const [digest] of rowsOf(copy, ERASING)) {
@@ -295,31 +373,6 @@ async function extendLedger(
     copy.scrub();
   } finally {
     copy.close();
-  }
-}
-
-type Rows = Pick<LedgerStore, 'range'>;
-
-/** The writes that make a namespace of `copy` equal to that of `source`. */
-function* changedRows(source: Rows, copy: Rows, namespace: string): Generator<PrivateRow> {
-  const copied = rowsOf(copy, namespace);
-  let old = copied.next();
-  for (const [key, value] of rowsOf(source, namespace)) {
-    for (; !old.done && compareBytes(old.value[0], key) < 0; old = copied.next())
-      yield [namespace, old.value[0], null];
-    const before = !old.done && equalBytes(old.value[0], key) ? old.value[1] : undefined;
-    if (before !== undefined) old = copied.next();
-    if (before === undefined || !equalBytes(before, value)) yield [namespace, key, value];
-  }
-  for (; !old.done; old = copied.next()) yield [namespace, old.value[0], null];
-}
-
-function* rowsOf(rows: Rows, namespace: string): Generator<[key: Uint8Array, value: Uint8Array]> {
-  for (let from: Uint8Array | undefined = NONE; from !== undefined;) {
-    const page = rows.range(namespace, NONE, ROWS_AT_ONCE, from);
-    yield* page;
-    const last = page.at(-1)?.[0];
-    from = last && concatBytes(last, Uint8Array.of(0));
   }
 }
 

@@ -24,7 +24,13 @@ import { UsageError } from '../../command.ts';
 import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { BlockSet } from './block-set.ts';
-import { manifestHead, writeBackupManifest, type Missing, type SnapshotManifest } from './manifest.ts';
+import {
+  isDailyCopy,
+  manifestHead,
+  writeBackupManifest,
+  type Missing,
+  type SnapshotManifest,
+} from './manifest.ts';
 import { collectAllRecords, dropErased, localFirst, type BlockSupplier } from './records.ts';
 import { findAccountsDamage } from './reread.ts';
 
@@ -93,6 +99,7 @@ export async function createBackup(
     throw new UsageError(`${directory} already exists: a backup needs a new directory`);
   if (!existsSync(join(layout.ledger, 'ledger.sqlite'))) throw new UsageError('the node has no ledger yet');
   const part = partialBackupPath(directory);
+  if (isDailyCopy(part)) rmSync(part, { recursive: true });
   mkdirSync(part, { recursive: true, mode: 0o700 });
   const ledger = join(part, BACKUP_DATABASES.ledger);
   const createdAtMs = snapshotTime(part, layout.ledger, init.nowMs);

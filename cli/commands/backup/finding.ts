@@ -1,5 +1,7 @@
 import type { Backend } from '#crypto';
 import type { Genesis } from '#consensus/ledger';
+import type { BlockCount } from '#storage';
+import type { BlockSet } from './block-set.ts';
 import type { BackupManifest, Missing } from './manifest.ts';
 
 /** A backup, and what is needed to verify it. */
@@ -9,6 +11,8 @@ export interface BackupVerification {
   readonly list: BackupManifest | undefined;
   readonly genesis: Genesis;
   readonly backend: Backend;
+  /** Collects the blocks that the ledger of a continuous backup or its copy needs. */
+  readonly needed?: BlockSet | undefined;
 }
 
 export interface BackupFinding {
@@ -20,6 +24,8 @@ export interface BackupFinding {
    * restore is refused.
    */
   restore?: 'repairs' | 'omits';
+  /** The intact encrypted blocks. */
+  blocks?: BlockCount;
   missing?: Missing;
   /** The ids of the first missing records, and the CIDs of missing keyrings and key shares. */
   missingIds?: string[];

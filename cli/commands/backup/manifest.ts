@@ -9,6 +9,8 @@ import { UsageError } from '../../command.ts';
 
 const FORMAT = 'phr-mesh-backup';
 export const MANIFEST_FILE = 'backup.json';
+/** An empty file that marks a dated copy of a continuous backup, which has the same manifest but is never updated. */
+export const DAILY_COPY_FILE = 'daily-copy';
 
 const hex32 = z.string().check(z.regex(/^[0-9a-f]{64}$/));
 const fileSchema = z.strictObject({ bytes: z.int(), sha256: hex32 });
@@ -89,6 +91,8 @@ export function manifestHead(
     stateRoot: toHex(header.stateRoot),
   } as const;
 }
+
+export const isDailyCopy = (directory: string): boolean => existsSync(join(directory, DAILY_COPY_FILE));
 
 export const hasManifest = (directory: string): boolean => existsSync(join(directory, MANIFEST_FILE));
 

@@ -3,10 +3,12 @@ import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBackupLog } from '#node/backup/backup-log.ts';
 import { partialBackupPath } from './create.ts';
-import { findBackupManifest, isContinuous, type SnapshotManifest } from './manifest.ts';
+import { findBackupManifest, isContinuous, isDailyCopy, type BackupManifest } from './manifest.ts';
 import { countMissing } from './records.ts';
 
 const DATED = /^\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z$/;
+/** Of this many consecutive backups, at least one is verified. */
+const VERIFIED_ONE_IN = 7;
 
 interface Owner {
   readonly dataDir: string;
@@ -16,7 +18,9 @@ interface Owner {
 interface DatedBackup {
   readonly directory: string;
   /** Undefined if the backup is known to be damaged. */
-  readonly manifest: SnapshotManifest | undefined;
+  readonly manifest: BackupManifest | undefined;
+  /** Whether it has passed a verification that rebuilt its state. */
+  readonly isVerified: boolean;
 }
 
 /** Returns the directory for the next backup, and moves the partial files of an interrupted backup there. */
@@ -36,7 +40,7 @@ export function nextBackupIn(folder: string, nowMs: number): string {
  * they are pruned eventually.
  */
 export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: number): DatedBackup[] {
-  const failed = readBackupLog(dataDir).flatMap((one) => (one.isWhole === false ? one.createdAtMs : []));
+  const log = readBackupLog(dataDir);
   const now = new Date(nowMs).toISOString().replaceAll(':', '');
   const names = readdirSync(folder)
     .filter((one) => DATED.test(one))
@@ -45,19 +49,29 @@ export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: n
   return [...names.filter((one) => one <= now), ...names.filter((one) => one > now)].flatMap((one) => {
     const directory = join(folder, one);
     const manifest = findBackupManifest(directory);
-    if (manifest && (isContinuous(manifest) || manifest.name !== name)) return [];
-    return { directory, manifest: manifest && !failed.includes(manifest.createdAtMs) ? manifest : undefined };
+    if (manifest && ((isContinuous(manifest) && !isDailyCopy(directory)) || manifest.name !== name))
+      return [];
+    const isWhole = log.find(({ createdAtMs }) => createdAtMs === manifest?.createdAtMs)?.isWhole;
+    return { directory, manifest: isWhole === false ? undefined : manifest, isVerified: isWhole === true };
   });
+}
+
+/** Whether the newest backup must be verified before the others are pruned. */
+export function isVerificationDue(backups: readonly DatedBackup[], keep: number): boolean {
+  if (backups.some(({ manifest }) => manifest === undefined)) return true;
+  const recent = backups.slice(0, Math.min(keep, VERIFIED_ONE_IN));
+  return backups.length > recent.length && !recent.some(({ isVerified }) => isVerified);
 }
 
 /**
  * Deletes all but the first `keep` intact backups, and returns the deleted directories. Pruning is by count
- * and never by age, so a clock jump cannot empty the folder. The newest complete backup is always kept.
+ * and never by age, so a clock jump cannot empty the folder. The newest complete backup and the newest
+ * verified one are always kept.
  */
 export function pruneBackups(backups: readonly DatedBackup[], keep: number): string[] {
   const intact = backups.filter(({ manifest }) => manifest !== undefined);
   const complete = intact.find(({ manifest }) => manifest?.missing && countMissing(manifest.missing) === 0);
-  const kept = new Set([...intact.slice(0, keep), complete]);
+  const kept = new Set([...intact.slice(0, keep), complete, intact.find(({ isVerified }) => isVerified)]);
   // Without a complete backup, damaged ones are kept: they may hold data that the incomplete ones lack.
   const unwanted = (complete ? backups : intact).filter((one) => !kept.has(one));
   for (const { directory } of unwanted) rmSync(directory, { recursive: true });

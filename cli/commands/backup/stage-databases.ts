@@ -4,15 +4,12 @@
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { dataLayout } from '#node/config';
-import { errorCode } from '#node/runtime/logger.ts';
 import {
   describeDamage,
   hashFile,
-  lockDirectory,
   openLedgerReader,
   openLedgerStore,
   salvageAccounts,
@@ -23,14 +20,14 @@ import { formatProgressLine, type ProgressContext } from '../../terminal/progres
 import { checkChain } from '../check/chain.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { copyIntactChain } from '../check/salvage.ts';
-import { LOCK_DIRECTORY } from './continuous.ts';
+import { holdsContinuousBackup, lockContinuousBackup } from './continuous.ts';
 import { BACKUP_DATABASES } from './create.ts';
 import { isGood, type BackupFinding, type BackupVerification } from './finding.ts';
 import { isContinuous, type BackupManifest } from './manifest.ts';
+import { discardDamagedPages, discardPages } from './pages.ts';
 import { findAccountsDamage } from './reread.ts';
 import { EARLIER_LEDGER_DIRECTORY } from './time-jump.ts';
 
-const LOCK_RETRY_MS = 200;
 /** Marks a work directory whose databases differ from the backup's, so that a resumed run copies them again. */
 const REDUCED_FILE = 'reduced';
 
@@ -38,6 +35,8 @@ type Database = keyof typeof BACKUP_DATABASES;
 
 export interface StageOptions {
   readonly withAccounts: boolean;
+  /** Rebuilds the state from the chain even if the backup has intact pages. */
+  readonly rebuildsState?: boolean;
   /** The last block to keep. */
   readonly heightMax?: number | undefined;
 }
@@ -52,7 +51,7 @@ export interface StagedDatabases {
 export async function stageDatabases(
   verification: BackupVerification,
   place: string,
-  { withAccounts, heightMax = Infinity }: StageOptions,
+  { withAccounts, rebuildsState = false, heightMax = Infinity }: StageOptions,
   work: ProgressContext,
 ): Promise<StagedDatabases> {
   const { directory, list } = verification;
@@ -76,6 +75,10 @@ export async function stageDatabases(
     markReduced();
     await reduceLedger(staged.ledger, heightMax, work);
   }
+  // Any pages beside the copy of a `create` backup are the work of an interrupted run.
+  const bringsPages = list === undefined || isContinuous(list);
+  const pagesFault = bringsPages ? textOf(await discardDamagedPages(staged.ledger, work)) : undefined;
+  if (bringsPages && rebuildsState) discardPages(staged.ledger);
   const { findings: ledger, height } = await verifyLedger(verification, staged.ledger, work);
 
   const files: BackupFinding[] = [];
@@ -95,6 +98,13 @@ export async function stageDatabases(
       files.push({ part: 'accounts', state: 'failed', restore: 'omits', text });
     }
   }
+  if (pagesFault !== undefined)
+    files.push({
+      part: 'files',
+      state: 'failed',
+      restore: 'repairs',
+      text: `${pagesFault}. Nothing is lost, because a restore rebuilds the state from the chain`,
+    });
   if (files.length === 0)
     files.push({ part: 'files', state: 'ok', text: 'the databases match their checksums' });
   return { files, ledger, height };
@@ -133,7 +143,9 @@ async function copyDatabases(
   const faults = new Map<Database, string>();
   const live = list && isContinuous(list) ? list : undefined;
   using lock = new DisposableStack();
-  if (live || existsSync(join(directory, LOCK_DIRECTORY))) lock.defer(await pauseUpdates(directory, work));
+  // A read-only backup is used without its lock.
+  if (holdsContinuousBackup(directory))
+    lock.defer(await lockContinuousBackup(directory, work).catch(() => () => undefined));
   for (const name of databases) {
     const path = BACKUP_DATABASES[name];
     const isEarlier = name === 'ledger' && heightMax < (live?.jump?.snapshotHeight ?? 0);
@@ -166,30 +178,21 @@ async function copyFile(
   return sha256 === written.sha256;
 }
 
-async function copyFolder(from: string, to: string, { signal, show }: ProgressContext): Promise<void> {
+/** Replaces `to` with the files of a database's folder. */
+export async function copyFolder(
+  from: string,
+  to: string,
+  { signal, show }: ProgressContext,
+  omitted?: string,
+): Promise<void> {
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to, { recursive: true, mode: 0o700 });
-  for (const name of existsSync(from) ? readdirSync(from).filter((one) => !/-shm$|\.part/.test(one)) : []) {
+  for (const name of existsSync(from) ? readdirSync(from) : []) {
+    if (name === omitted || /-shm$|\.part/.test(name)) continue;
     const onBytes = (bytes: number): void => show?.(() => formatProgressLine(bytes, undefined, name));
     await hashFile(join(from, name), { signal, onBytes, to: join(to, name) });
   }
   syncDirectoryNow(to);
-}
-
-/**
- * Pauses updates of the backup, and returns a function that resumes them. A read-only backup is used without
- * locking.
- */
-async function pauseUpdates(directory: string, { signal, show }: ProgressContext): Promise<() => void> {
-  for (;;) {
-    try {
-      return lockDirectory(join(directory, LOCK_DIRECTORY));
-    } catch (error) {
-      if (errorCode(error) !== 'directory-locked') return () => undefined;
-    }
-    show?.(() => 'waiting for the current update of the backup');
-    await setTimeout(LOCK_RETRY_MS, undefined, { signal });
-  }
 }
 
 function heightOf(directory: string): number {
@@ -197,7 +200,10 @@ function heightOf(directory: string): number {
   return ledger.height;
 }
 
-function manifestFault(directory: string, { height, hash, stateRoot }: BackupManifest): string | undefined {
+export function manifestFault(
+  directory: string,
+  { height, hash, stateRoot }: BackupManifest,
+): string | undefined {
   using ledger = openLedgerReader(directory, { isAtRest: true });
   const named = ledger.blockAt(height);
   const header = named && decodeBlock(named.block).header;

@@ -52,7 +52,12 @@ export async function verifyBackup(
   mkdirSync(place, { recursive: true, mode: 0o700 });
   const release = lockDirectory(place);
   try {
-    const { findings } = await examine(verification, place, { withAccounts: true }, work);
+    const { findings } = await examine(
+      verification,
+      place,
+      { withAccounts: true, rebuildsState: true },
+      work,
+    );
     return isRestorable(findings) ? [...findings, await verifyRecords(verification, place, work)] : findings;
   } finally {
     release();
@@ -87,7 +92,12 @@ export async function restoreBackup(
   const { findings: found, height } = await examine(verification, place, { withAccounts, heightMax }, work);
   if (isRestorable(found)) {
     await using copy = await openBlockstore(dataLayout(place).blocks);
-    found.push(await verifyRecords(verification, place, work, copy));
+    found.push(
+      await verifyRecords(verification, place, work, {
+        copy,
+        trustsManifest: height === verification.list?.height,
+      }),
+    );
     if (height === heightMax) await dropLaterRecords(dataLayout(place).ledger, copy, work);
   }
   const findings = found.map((one): BackupFinding =>

@@ -4,20 +4,27 @@ import { copyBlocks, countBlocks, openBlockstore, PACK_INDEX_FILE, type BlockSto
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { blockCopyOptions } from './create.ts';
 import type { BackupFinding, BackupVerification } from './finding.ts';
+import { hasSamePacks } from './hints.ts';
 import { isContinuous, type BackupManifest } from './manifest.ts';
 import { collectAllRecords, countMissing, describeCoverage, type Coverage } from './records.ts';
 
 const NAMED_MAX = 10;
+
+interface RecordOptions {
+  readonly copy?: BlockStore;
+  /** Skips looking up each record of a continuous backup if its packs are intact, and as its last update left them. */
+  readonly trustsManifest?: boolean;
+}
 
 /**
  * Hashes every encrypted block, copies it if `copy` is given, and reports any blocks that the ledger in
  * `place` still needs.
  */
 export async function verifyRecords(
-  { directory, list }: BackupVerification,
+  { directory, list, needed }: Pick<BackupVerification, 'directory' | 'list' | 'needed'>,
   place: string,
   work: ProgressContext,
-  copy?: BlockStore,
+  { copy, trustsManifest = false }: RecordOptions = {},
 ): Promise<BackupFinding> {
   const [backup, staged] = [dataLayout(directory), dataLayout(place)];
   const damaged = new Set<string>();
@@ -31,11 +38,12 @@ export async function verifyRecords(
   const { count, bytes } = await (copy ? copyBlocks(source, copy, options) : countBlocks(source, options));
   const gone = Math.max(0, (snapshot?.blocks.count ?? 0) - count);
   const original = snapshot ? undefined : backup.ledger;
+  const known = snapshot ?? (trustsManifest && list && hasSamePacks(directory, list) ? list : undefined);
   const coverage: Coverage | undefined = !existsSync(staged.ledger)
     ? undefined
-    : snapshot?.missing && countMissing(snapshot.missing) + gone + damaged.size === 0
-      ? { missing: snapshot.missing, gaps: [], ids: [] }
-      : await collectAllRecords({ copy: staged.ledger, original, store: copy ?? source }, work);
+    : known?.missing && countMissing(known.missing) + gone + damaged.size === 0
+      ? { missing: known.missing, gaps: [], ids: [] }
+      : await collectAllRecords({ copy: staged.ledger, original, store: copy ?? source, needed }, work);
   const isDamaged = gone + damaged.size > 0;
   const hasLost = coverage && list ? hasLostRecords(list, coverage, gone) : isDamaged;
   const text = [
@@ -50,6 +58,7 @@ export async function verifyRecords(
   const facts = {
     part: 'records' as const,
     text,
+    blocks: { count, bytes },
     ...(coverage && { missing: coverage.missing, missingIds: coverage.ids }),
   };
   if (hasLost || isDamaged) return { ...facts, state: 'failed', restore: hasLost ? 'omits' : 'repairs' };

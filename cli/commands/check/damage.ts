@@ -98,7 +98,7 @@ export function* ledgerSteps(directory: string): Generator<string> {
     throw new DamageError({ part: 'indexes', file, place: 'database structure' });
 }
 
-function* pageSteps(directory: string): Generator<string> {
+export function* pageSteps(directory: string): Generator<string> {
   const pages = openStatePages(directory, PAGES_FILE, { isReadOnly: true });
   try {
     let keys = 0;

@@ -218,6 +218,8 @@ export const statusSchema = z.object({
       isDamaged: z.optional(z.boolean()),
       /** Whether a scheduled backup is on the file system of the node's own data. */
       isOnDataDisk: z.optional(z.boolean()),
+      /** Whether an old daily backup, which may hold erased records, is kept until a later one has passed. */
+      delaysErasure: z.optional(z.boolean()),
       /** The scheduled jobs `daily` and `verification`, with the time of their last success. */
       jobs: z.optional(
         z.array(z.object({ name: z.string(), atMs: z.nullable(integer), isLate: z.boolean() })),
