@@ -61,6 +61,10 @@ export class BlockReferences {
     return this.#store.range(OF_BLOCK, digest, 1).length > 0;
   }
 
+  isAttachment(digest: Uint8Array): boolean {
+    return this.#store.range(OF_BLOCK, digest, 1)[0]?.[1][0] === REFERENCE_KIND.attachment;
+  }
+
   /**
    * Whether a block must be refused as erased. A block that was erased without being read may be the key box
    * of another person who links it. Such a block is still fetched, and is accepted if the `offered` bytes

@@ -16,6 +16,7 @@ import { isIndexDamage, type Location, type PackIndex } from './pack-index.ts';
 import { Pack, PACKS_DIRECTORY, type PackOptions, type Tombstones } from './pack.ts';
 
 const PACK_BYTES_MAX = 32 * 1024 * 1024;
+const SMALL_PACK_BYTES_MAX = 1024 * 1024;
 
 export interface PackSetOptions extends PackOptions {
   /**
@@ -33,6 +34,16 @@ export interface PackSetOptions extends PackOptions {
   readonly isErased?: (digest: Uint8Array, offered?: Uint8Array) => boolean;
   /** A pack is closed once it has reached this size. Default: 32 MiB. */
   readonly packBytesMax?: number;
+  /**
+   * Whether the block with this SHA-256 (hex) is likely to be replaced. Once the store has a large pack, such
+   * blocks go into small ones, which are cheap to rewrite. Not for a store with a `remote`.
+   */
+  readonly isShortLived?: (key: string) => boolean;
+}
+
+interface Append {
+  readonly block: PackBlock;
+  readonly replaces: Copy | undefined;
 }
 
 /** One stored copy of a block. */
@@ -57,6 +68,8 @@ export class PackSet {
   readonly packs = new Map<number, Pack>();
   /** The pack to which new blocks are appended. */
   active: Pack | undefined;
+  /** The same for short-lived blocks. */
+  #small: Pack | undefined;
   readonly #directory: string;
   readonly #options: PackSetOptions;
   readonly #isWriter: boolean;
@@ -90,11 +103,14 @@ export class PackSet {
       this.#report(join(this.#directory, PACKS_DIRECTORY, name), 'missing');
       this.index.setLength(name, undefined);
     }
-    const last = packs.at(-1);
-    for (const pack of packs) await this.#recoverPack(pack, tombstones.get(pack.name), pack === last);
+    const lasts = [false, true].map((isSmall) => packs.findLast((pack) => pack.isSmall === isSmall));
+    for (const pack of packs) await this.#recoverPack(pack, tombstones.get(pack.name), lasts.includes(pack));
     // A tombstone may point beyond the end of a damaged pack, where it would match a newly appended block.
-    if (last && !last.hasRemoteCopy() && last.dirtySinceMs() === undefined && !this.#isFull(last.bytes))
-      this.active = last;
+    [this.active, this.#small] = lasts.map((last) =>
+      last && !last.hasRemoteCopy() && last.dirtySinceMs() === undefined && !this.#isFull(last)
+        ? last
+        : undefined,
+    );
     this.trySave();
   }
 
@@ -164,16 +180,23 @@ export class PackSet {
    * Stores distinct blocks, with one fsync per pack. `replaces` must be the block's current copy, if it has
    * one.
    */
-  async append(writes: readonly { block: PackBlock; replaces: Copy | undefined }[]): Promise<void> {
+  async append(writes: readonly Append[]): Promise<void> {
+    const { isShortLived } = this.#options;
+    const separates = isShortLived && this.packs.values().some(({ bytes }) => bytes > SMALL_PACK_BYTES_MAX);
+    const groups = Map.groupBy(writes, ({ block }) => separates === true && isShortLived(block.key));
+    for (const [isSmall, group] of groups) await this.#append(group, isSmall);
+  }
+
+  async #append(writes: readonly Append[], isSmall: boolean): Promise<void> {
     for (let done = 0; done < writes.length;) {
-      const pack = this.active?.isAppendable() === true ? this.active : this.#createPack();
+      const pack = isSmall ? this.#smallPack() : this.#activePack();
       const copies: Copy[] = [];
       let end = pack.bytes || PACK_HEADER.length;
       for (const { block } of writes.slice(done)) {
         const length = sectionLength(block);
         copies.push({ key: block.key, codec: block.codec, pack, offset: end, length });
         end += length;
-        if (this.#isFull(end)) break;
+        if (this.#isFull(pack, end)) break;
       }
       const group = writes.slice(done, (done += copies.length));
       await this.#write(
@@ -186,7 +209,7 @@ export class PackSet {
         throw new RecoveryNeeded('a block has two copies', { cause });
       }
       for (const copy of copies) this.index.set(copy.key, locationOf(copy));
-      if (this.#isFull(end)) this.active = undefined;
+      if (!isSmall && this.#isFull(pack, end)) this.active = undefined;
       this.#advance(pack, end);
     }
   }
@@ -260,15 +283,25 @@ export class PackSet {
     if (this.index.isSaveDue) this.trySave();
   }
 
-  #createPack(): Pack {
-    const pack = new Pack(this.#directory, Pack.nextName(this.packs.values()), this.#options);
-    if (this.packs.has(pack.id)) return this.#createPack();
-    this.packs.set(pack.id, pack);
-    return (this.active = pack);
+  #activePack(): Pack {
+    return this.active?.isAppendable() === true ? this.active : (this.active = this.#createPack(false));
   }
 
-  #isFull(bytes: number): boolean {
-    return bytes >= (this.#options.packBytesMax ?? PACK_BYTES_MAX);
+  #smallPack(): Pack {
+    const pack = this.#small;
+    const isOpen = pack?.isAppendable() && pack.dirtySinceMs() === undefined && !this.#isFull(pack);
+    return pack && isOpen ? pack : (this.#small = this.#createPack(true));
+  }
+
+  #createPack(isSmall: boolean): Pack {
+    const pack = new Pack(this.#directory, Pack.nextName(this.packs.values(), isSmall), this.#options);
+    if (this.packs.has(pack.id)) return this.#createPack(isSmall);
+    this.packs.set(pack.id, pack);
+    return pack;
+  }
+
+  #isFull(pack: Pack, bytes = pack.bytes): boolean {
+    return bytes >= (pack.isSmall ? SMALL_PACK_BYTES_MAX : (this.#options.packBytesMax ?? PACK_BYTES_MAX));
   }
 
   #report(file: string, place: string): void {

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import fs from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -14,6 +14,8 @@ import { StorageError } from '../storage-error.ts';
 
 export const PACKS_DIRECTORY = 'packs';
 const PACK_NAME = /^\d{10}-[0-9a-f]{16}\.car(?=$|\.remote$)/;
+/** Ends the name of a small pack. These digits are not part of its id. */
+const SMALL_ENDING = '0000.car';
 /** SHA-256, offset, and a CRC-32 of both. */
 const TOMBSTONE_BYTES = 40;
 /** Reads and writes up to this size are synchronous, because that is cheaper than using the thread pool. */
@@ -92,10 +94,16 @@ export class Pack {
   }
 
   /** A name that sorts after those of the given packs. */
-  static nextName(packs: Iterable<Pack>): string {
+  static nextName(packs: Iterable<Pack>, isSmall = false): string {
     let last = 0;
     for (const { name } of packs) last = Math.max(last, Number.parseInt(name, 10));
-    return `${String(last + 1).padStart(10, '0')}-${randomBytes(8).toString('hex')}.car`;
+    const ending = isSmall ? SMALL_ENDING : `${randomInt(0x1000, 0x10000).toString(16)}.car`;
+    return `${String(last + 1).padStart(10, '0')}-${randomBytes(6).toString('hex')}${ending}`;
+  }
+
+  /** See `PackSetOptions.isShortLived`. */
+  get isSmall(): boolean {
+    return this.name.endsWith(SMALL_ENDING);
   }
 
   /** Undefined if the pack is not on this disk. */

@@ -6,14 +6,14 @@
 import { constants, cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { linkOfDigest, toHex } from '#crypto';
+import { fromHex, linkOfDigest, toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { hashTransaction, type Genesis } from '#consensus/ledger';
 import { announceBackupPause } from '#node/backup/backup-log.ts';
 import { findFailedBackup, forgetFailedBackup, recordFailedBackup } from '#node/backup/failed-backups.ts';
 import { dataLayout } from '#node/config';
 import { LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
-import { ERASED } from '#node/retention/block-references.ts';
+import { BlockReferences, ERASED } from '#node/retention/block-references.ts';
 import { ERASURE_STAMPS } from '#node/retention/erasure-stamps.ts';
 import { errorCode } from '#node/runtime/logger.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
@@ -163,7 +163,11 @@ async function copyChanges(init: Update, work: ProgressContext): Promise<Continu
     onDamage({ part: 'indexes', file: join(directory, MANIFEST_FILE), place: 'checksum' });
   if (last && !existsSync(to.blocks)) onDamage({ part: 'records', file: to.blocks, place: 'missing' });
   await using local = await openBlockstore(from.blocks, { mode: 'read', remote: init.remote });
-  await using store = await openBlockstore(to.blocks, { mode: 'archive', onDamage });
+  // Checkpoints and keyrings are replaced all day. The node's references may not list the newest ones yet.
+  const [attachments, references] = [new Set<string>(), new BlockReferences(ledger)];
+  const isShortLived = (key: string): boolean =>
+    attachments.has(key) || references.isAttachment(fromHex(key));
+  await using store = await openBlockstore(to.blocks, { mode: 'archive', onDamage, isShortLived });
   const reread = last && rereads ? await rereadNextPart(ledger, store, last, work) : undefined;
   const position = reread?.position ?? last?.reread;
   if (reread?.hasLostRecords && !isDamaged)
@@ -186,7 +190,7 @@ async function copyChanges(init: Update, work: ProgressContext): Promise<Continu
     ? heightsAfter(0, ledger.height)
     : heightsAfter(last.height, ledger.height, last.gaps);
   const supply = localFirst(local, init.supply);
-  const { missing, gaps } = await collectRecords({ ledger, store, supply }, heights, work);
+  const { missing, gaps } = await collectRecords({ ledger, store, supply, attachments }, heights, work);
 
   let jump = trackTimeJump(ledger, last);
   const earlierLedger = join(directory, EARLIER_LEDGER_DIRECTORY);

@@ -52,6 +52,8 @@ interface Collection {
   readonly supply?: BlockSupplier | undefined;
   /** Collects every block that the ledger needs. */
   readonly needed?: BlockSet | undefined;
+  /** Holds the digests (hex) of the attachments that are being fetched. */
+  readonly attachments?: Set<string>;
 }
 
 /** A record's header, or an attachment such as a keyring. */
@@ -192,8 +194,11 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
  */
 async function complete(
   links: readonly Link[],
-  { store, supply, needed }: Collection,
+  { store, supply, needed, attachments }: Collection,
 ): Promise<readonly Link[]> {
+  attachments?.clear();
+  for (const { kind, cid } of links)
+    if (kind === 'attachments') attachments?.add(toHex(cid.multihash.digest));
   const asked = new Set<string>();
   for (let open = links; ;) {
     const missingParts = await Promise.all(open.map((link) => missingBlocks(link, store, needed)));

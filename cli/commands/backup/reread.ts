@@ -9,6 +9,8 @@ import { collectRecords, heightsAfter } from './records.ts';
 /** One update checks the records of at most this many ledger blocks, or this many bytes of them. */
 const LEDGER_BLOCKS_MAX = 2_000;
 const LEDGER_BYTES_MAX = 2 * 1024 * 1024;
+/** One update hashes further packs until it has read this much, so that small packs do not slow a round. */
+const PACK_BYTES_MIN = 8 * 1024 * 1024;
 
 export type RereadPosition = NonNullable<ContinuousManifest['reread']>;
 
@@ -24,9 +26,13 @@ export async function rereadNextPart(
   work: ProgressContext,
 ): Promise<{ position: RereadPosition; hasLostRecords: boolean }> {
   const { pack: lastPack = '', height: after = 0 } = last.reread ?? {};
-  const names = store.packs().map(({ name }) => name);
-  const pack = names.find((name) => name > lastPack) ?? names[0] ?? '';
-  if (pack !== '') for await (const _ of store.scanPack(pack)) work.signal?.throwIfAborted();
+  const packs = store.packs();
+  const later = packs.filter(({ name }) => name > lastPack);
+  let [pack, hashedBytes] = ['', 0];
+  for (const { name, bytes } of later.length > 0 ? later : packs) {
+    for await (const _ of store.scanPack((pack = name))) work.signal?.throwIfAborted();
+    if ((hashedBytes += bytes) >= PACK_BYTES_MIN) break;
+  }
   let through = after;
   for (let bytes = 0; through < Math.min(last.height, after + LEDGER_BLOCKS_MAX) && bytes < LEDGER_BYTES_MAX;)
     bytes += ledger.blockAt((through += 1))?.block.length ?? 0;
