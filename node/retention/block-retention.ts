@@ -34,7 +34,7 @@ const POSTPONE_MS = 30_000;
  * The delay between scrub attempts. Several attempts are needed after many recent writes, and a backup can
  * keep the log in use for minutes.
  */
-const SCRUB_AGAIN_MS = 5_000;
+const SCRUB_AGAIN_MS = 1_500;
 /** Number of headers whose rows are written in one batch. */
 const READ_AT_ONCE = 32;
 /** Progress is saved this often when blocks have no effect on retention. */

@@ -66,7 +66,7 @@ export interface StateSave {
 
 /**
  * The ledger's state in pages, in a separate file. It is derived from the ledger's rows, so it is rebuilt if
- * missing or damaged, and backups omit it. A page is never overwritten while the last saved state or any
+ * missing or damaged, and only a continuous backup keeps it. A page is never overwritten while the last saved state or any
  * reader in this process needs it. The last saved state therefore survives any crash without a log.
  */
 export class StatePages {
