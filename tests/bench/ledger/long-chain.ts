@@ -12,6 +12,7 @@ import {
   utf8,
   type Backend,
   type CID,
+  type NodeKeys,
   type PersonKeys,
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
@@ -38,7 +39,7 @@ const PATIENTS = 64;
 const TAGS = 24;
 const RECEIPTS = 2;
 const LIFETIME_HEIGHTS = 50_000;
-const silent = {
+export const silent = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,
@@ -138,26 +139,12 @@ export async function makeChain(init: ChainInit): Promise<number> {
     if (admission.kind !== 'new') throw new Error(JSON.stringify(admission));
   };
 
-  const certify = ({ header }: Block): CommitCertificate => {
-    const { height } = header;
-    const blockHash = hashHeader(header);
-    const message = voteBytes(chainId, 'commit', height, 0, blockHash);
-    const signers = application.validatorsAt(height).slice(0, quorum(nodes.length));
-    const signatures = signers.map(({ id }) => {
-      const keys = nodes.find((node) => Buffer.from(node.id).equals(id));
-      if (keys === undefined) throw new Error('a validator of another network');
-      return signTagged(backend, DOMAIN.vote, message, keys.validator.secretKey);
-    });
-    const bitmap = bitmapOf([...signers.keys()], nodes.length);
-    return { height, round: 0, blockHash, scheme: 1, bitmap, signatures };
-  };
-
   const commit = async (): Promise<void> => {
     nowMs += 1000;
     const { height, hash, time, certificate } = application.head();
     const args = { height: height + 1, parentHash: hash, proposer: 0, lastCommit: certificate };
     const block = application.build({ ...args, time: Math.max(nowMs, time + 1) });
-    await application.commit(block, certify(block));
+    await application.commit(block, certify(backend, nodes, application, block));
     await init.afterBlock?.();
   };
 
@@ -225,4 +212,24 @@ export async function makeChain(init: ChainInit): Promise<number> {
   if (absence) await commit();
   store.close();
   return application.height;
+}
+
+/** Signs a block as a quorum of its validators would. */
+export function certify(
+  backend: Backend,
+  nodes: readonly NodeKeys[],
+  application: LedgerApplication,
+  { header }: Block,
+): CommitCertificate {
+  const { chainId, height } = header;
+  const blockHash = hashHeader(header);
+  const message = voteBytes(chainId, 'commit', height, 0, blockHash);
+  const signers = application.validatorsAt(height).slice(0, quorum(nodes.length));
+  const signatures = signers.map(({ id }) => {
+    const keys = nodes.find((node) => Buffer.from(node.id).equals(id));
+    if (keys === undefined) throw new Error('a validator of another network');
+    return signTagged(backend, DOMAIN.vote, message, keys.validator.secretKey);
+  });
+  const bitmap = bitmapOf([...signers.keys()], nodes.length);
+  return { height, round: 0, blockHash, scheme: 1, bitmap, signatures };
 }

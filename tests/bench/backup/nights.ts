@@ -1,0 +1,164 @@
+/**
+ * Processor time of a night's backup and of a restore, beside an earlier release, at two sizes ten times apart:
+ *
+ * `node tests/bench/backup/nights.ts <built checkout of the earlier release> [openings at the smaller size]`
+ *
+ * Linux only; run `npm run prepare` first. Both releases back up the same node from its first day. The node runs
+ * without peers, and its records are made up. A restore therefore ends when the node serves the record log of
+ * its whole chain, which is what a complete chart waits for.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DAY_MS } from '#base';
+import { deriveNodeKeys, toHex } from '#crypto';
+import { createNativeBackend } from '#crypto/native';
+import { LOG_ANSWER_BYTES_MAX, type NodeStatus } from '#node/api';
+import { Connection } from '../../../client/sdk/network/connection.ts';
+import { HEAP_FLAGS } from '../../../cli/heap-flags.ts';
+import { planDevnet } from '../../../scripts/devnet/plan.ts';
+import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
+import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
+import { cpuSeconds } from '../network/cpu-time.ts';
+import { addOpenings } from './clinic-days.ts';
+import type { Usage } from './meter.ts';
+
+const CHECKOUTS = { earlier: resolve(process.argv[2]!), current: join(import.meta.dirname, '../../..') };
+const RELEASES = ['earlier', 'current'] as const;
+type Release = (typeof RELEASES)[number];
+const OPENINGS = Number(process.argv[3] ?? 70);
+/** An ordinary day is the same at both sizes; only the history before it differs. */
+const DAY_OPENINGS = 14;
+
+using cleanup = new DisposableStack();
+const root = cleanup.adopt(mkdtempSync(join(tmpdir(), 'phr-nights-')), (it) =>
+  rmSync(it, { recursive: true }),
+);
+const plan = planDevnet({ seed: 'nights', nodes: 4, basePort: await findFreeBasePort(4, 23_900) });
+await prepareDevnet(root, plan);
+const { name, apiUrl } = plan.nodes[0]!;
+const backend = await createNativeBackend();
+const genesis = new Uint8Array(readFileSync(genesisFile(root)));
+const dataOf = (folder: string): string => join(root, folder, 'data');
+for (const folder of [...RELEASES, 'restored'])
+  cpSync(join(root, name), join(root, folder), { recursive: true });
+let day = 0;
+
+function phr(release: Release, folder: string, words: string[], aheadMs = 0) {
+  const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${aheadMs};`;
+  const flags = [
+    ...HEAP_FLAGS,
+    '--no-warnings',
+    '--import',
+    join(import.meta.dirname, 'meter.ts'),
+    '--import',
+    clock,
+  ];
+  const command = [
+    join(CHECKOUTS[release], 'lib/node/main.js'),
+    ...words,
+    '--config',
+    join(root, folder, 'config.json'),
+  ];
+  const env = { METER_FILE: join(root, 'usage.json'), NODE_COMPILE_CACHE: join(root, 'cache') };
+  const child = spawn(process.execPath, [...flags, ...command], {
+    env,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  cleanup.defer(() => void child.kill('SIGKILL'));
+  const usage = once(child, 'exit').then(([code]): Usage => {
+    if (words[0] !== 'start') assert.equal(code, 0, words.join(' '));
+    return JSON.parse(readFileSync(env.METER_FILE, 'utf8'));
+  });
+  return { child, usage };
+}
+
+async function backup(
+  release: Release,
+  words: string[],
+  target: string,
+  folder: string = release,
+): Promise<number> {
+  const command = ['backup', ...words, '--backup', join(root, release, target)];
+  return (await phr(release, folder, command, day * DAY_MS).usage).seconds;
+}
+
+const status = async (): Promise<NodeStatus> => (await fetch(`${apiUrl}/api/v1/status/details`)).json();
+
+async function until(isDone: () => Promise<unknown>): Promise<void> {
+  while (!(await isDone().catch(() => false))) await sleep(500);
+}
+
+/** Adds work, lets the node index it and delete what it replaces, and updates both continuous backups. */
+async function work(openings: number): Promise<number> {
+  const height = await addOpenings({ backend, plan, genesis, dataDir: dataOf(name) }, openings);
+  const node = phr('current', name, ['start']);
+  await until(status);
+  node.child.kill('SIGUSR2');
+  await until(() => status().then(({ copies, indexing }) => copies && !indexing));
+  await sleep(3_000);
+  node.child.kill();
+  console.log(`day ${day}: ${height} blocks; longest stall ${(await node.usage).stallSeconds.toFixed(2)} s`);
+  for (const release of RELEASES) {
+    mkdirSync(dataOf(release), { recursive: true });
+    for (const part of ['ledger', 'blocks', 'accounts']) {
+      rmSync(join(dataOf(release), part), { recursive: true, force: true });
+      cpSync(join(dataOf(name), part), join(dataOf(release), part), { recursive: true });
+    }
+    await backup(release, ['follow', '--once'], 'continuous');
+  }
+  return height;
+}
+
+/** The first update after midnight, and the daily backup. */
+const night = async (release: Release): Promise<number> =>
+  (await backup(release, ['follow', '--once'], 'continuous')) + (await backup(release, ['rotate'], 'daily'));
+
+async function restore(release: Release): Promise<number> {
+  rmSync(dataOf('restored'), { recursive: true, force: true });
+  const copying = await backup(release, ['restore', '--yes'], 'continuous', 'restored');
+  const node = phr(release, 'restored', ['start']);
+  await until(status);
+  const keys = seededPersonKeys(backend, plan.seed, 'patient 0');
+  const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);
+  const { api } = new Connection({ baseUrl: apiUrl, genesis, nodeId, backend, keys });
+  const json = { patient: toHex(keys.id), lanes: [{ writer: toHex(keys.id), from: 0, to: 1 }] };
+  await until(() => api.bytes({ method: 'POST', path: '/log', json }, LOG_ANSWER_BYTES_MAX, {}));
+  const starting = cpuSeconds(node.child.pid!);
+  node.child.kill();
+  await node.usage;
+  return copying + starting;
+}
+
+async function both(what: string, measure: (release: Release) => Promise<number>) {
+  const seconds = { earlier: await measure('earlier'), current: await measure('current') };
+  console.log(`  ${what}: ${seconds.earlier.toFixed(1)} s before, ${seconds.current.toFixed(1)} s now`);
+  return seconds;
+}
+
+/** The second night is measured, since the first also takes in the new history. The node dies a day later. */
+async function measureAfter(openings: number) {
+  await work(openings - DAY_OPENINGS);
+  day += 1;
+  await both('first night', night);
+  day += 1;
+  const nightly = await both('night', night);
+  const height = await work(DAY_OPENINGS);
+  return { height, night: nightly, restore: await both('restore', restore) };
+}
+
+await work(0);
+const [small, large] = [await measureAfter(OPENINGS), await measureAfter(9 * OPENINGS)];
+for (const job of ['night', 'restore'] as const) {
+  const [before = 0, now = 0] = RELEASES.map(
+    (release) => (1000 * (large[job][release] - small[job][release])) / (large.height - small.height),
+  );
+  console.log(
+    `${job}: each block adds ${before.toFixed(2)} ms before and ${now.toFixed(2)} ms now, or ${Math.round((100 * now) / before)} %`,
+  );
+}
