@@ -124,7 +124,7 @@ const METRICS: readonly MetricDefinition[] = [
   ['phr_damaged_files_unrepaired', 'damaged files that the node has not replaced', (s) => s.disk?.unrepaired],
   [
     'phr_erasure_late',
-    '1 if deleted bytes have been stored for more than a day',
+    '1 if deleted bytes have been stored for more than a day, or an old daily backup cannot be pruned',
     (s) => flag(s.isErasureLate === true || s.backup?.delaysErasure === true),
   ],
   [

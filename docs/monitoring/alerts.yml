@@ -228,8 +228,8 @@ groups:
         for: 30m
         labels: { severity: ticket }
         annotations:
-          summary: Deleted records have been on the disk or in the bucket for more than a day.
-          action: Run phr doctor. Check the free space, and that the bucket allows permanent deletion.
+          summary: Deleted records have been on the disk or in the bucket for more than a day, or an old daily backup cannot be pruned.
+          action: Run phr status. Check the free space, the backup disk, and that the bucket allows permanent deletion.
       - alert: PhrCertificateEnds
         expr: phr_certificate_end_seconds - time() < 14 * 86400
         for: 1h

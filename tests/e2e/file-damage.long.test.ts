@@ -193,6 +193,7 @@ describe('a node with a backup', { timeout: 20 * WAIT_MS }, () => {
       'backup-daily.json': () => run('backup', 'rotate', '--backup', join(scratch, 'daily')),
       'continuous-backup.json': () =>
         run('backup', 'follow', '--once', '--backup', join(scratch, 'followed')),
+      'backup-pause.json': () => writers['continuous-backup.json']!().then(writers['backups.json']),
       '.backed-up': () => run('backup', 'key', '--confirm'),
     };
     for (const write of Object.values(writers)) await write();

@@ -22,6 +22,7 @@ import { ledgerSteps, runSteps } from '../check/damage.ts';
 import type { BlockSet } from './block-set.ts';
 import { lockContinuousBackup, updateLockedBackup, type ContinuousBackupInit } from './continuous.ts';
 import { partialBackupPath } from './create.ts';
+import { INTACT_FILES, type BackupFinding } from './finding.ts';
 import { fingerprintPacks, hasSamePacks, writeHints } from './hints.ts';
 import {
   DAILY_COPY_FILE,
@@ -46,6 +47,7 @@ interface DailyCopy {
   readonly bytes: number;
   /** The number of encrypted blocks. */
   readonly blocks: number;
+  readonly findings: BackupFinding[];
 }
 
 /**
@@ -104,11 +106,12 @@ async function verifyChecksums(
     (list.accountsStamp === '' ? undefined : await findAccountsDamage(accounts, work));
   const fault = damage ? describeDamage(damage) : manifestFault(ledger, list);
   if (fault !== undefined) return { fault };
-  const { state, text, blocks } = await verifyRecords({ directory, list }, directory, work, {
+  const records = await verifyRecords({ directory, list }, directory, work, {
     trustsManifest: true,
   });
+  const { state, text, blocks } = records;
   if (state === 'failed' || blocks === undefined) return { fault: text };
-  return { list, blocks: blocks.count, bytes: blocks.bytes + databaseBytes(directory) };
+  return { list, findings: [INTACT_FILES, records], blocks: blocks.count, bytes: blocks.bytes + databaseBytes(directory) };
 }
 
 /** The size of a copy's ledger and accounts. */
@@ -139,8 +142,8 @@ export async function dropUnlinkedBlocks(
   const list = findBackupManifest(directory);
   if (!list || !isContinuous(list) || !hasSamePacks(directory, list) || manifestFault(layout.ledger, copy))
     return;
-  // After a time jump, the backup keeps blocks that only an earlier height needs.
-  if (list.jump) return;
+  // An earlier height may need a block after a time jump, and so may a header that is still missing.
+  if (list.jump || list.missing.records > 0) return;
   using ledger = openLedgerReader(layout.ledger, { isAtRest: true });
   const onDamage = (): void => recordFailedBackup(dataDir, directory, true);
   await using store = await openBlockstore(layout.blocks, { mode: 'archive', onDamage });

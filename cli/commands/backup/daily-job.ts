@@ -99,7 +99,7 @@ async function addDatedBackup(args: CommandArgs, folder: string, keep: number): 
     ? await verifyAndReport(args, directory)
     : copy.hasMetDamage || isVerificationDue(backups(), keep)
       ? await verifyCopy(args, directory, copy.continuous)
-      : reportChecksums(args);
+      : reportChecksums(args, copy.findings);
   const deleted = isWhole ? pruneBackups(backups(), keep) : [];
   if (options.flag('json'))
     io.out(
@@ -140,7 +140,7 @@ async function tryCopy(args: CommandArgs, directory: string, earlier: string | u
       const copy = await withProgress(io, options.flag('json'), (work) =>
         copyContinuousBackup({ ...node, directory: continuous, onDamage }, target, work),
       );
-      if (!('fault' in copy)) return { ...reportNewBackup(args, node, copy), continuous, hasMetDamage };
+      if (!('fault' in copy)) return { ...copy, ...reportNewBackup(args, node, copy), continuous, hasMetDamage };
       warn(copy.fault);
     }
   } catch (error) {
@@ -150,14 +150,9 @@ async function tryCopy(args: CommandArgs, directory: string, earlier: string | u
   return undefined;
 }
 
-function reportChecksums({ options, io }: CommandArgs) {
-  const finding: BackupFinding = {
-    part: 'files',
-    state: 'ok',
-    text: 'the databases and the records match their checksums',
-  };
-  if (!options.flag('json')) printFinding(io, finding);
-  return { findings: [finding], isWhole: true };
+function reportChecksums({ options, io }: CommandArgs, findings: BackupFinding[]) {
+  if (!options.flag('json')) for (const finding of findings) printFinding(io, finding);
+  return { findings, isWhole: true };
 }
 
 /** Verifies the newest copy. The result also holds for the continuous backup, which has the same contents. */

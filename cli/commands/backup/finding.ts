@@ -31,6 +31,8 @@ export interface BackupFinding {
   missingIds?: string[];
 }
 
+export const INTACT_FILES: BackupFinding = { part: 'files', state: 'ok', text: 'the databases match their checksums' };
+
 export const isGood = (findings: readonly BackupFinding[]): boolean =>
   findings.every(({ state }) => state !== 'failed');
 

@@ -22,7 +22,7 @@ import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { copyIntactChain } from '../check/salvage.ts';
 import { holdsContinuousBackup, lockContinuousBackup } from './continuous.ts';
 import { BACKUP_DATABASES } from './create.ts';
-import { isGood, type BackupFinding, type BackupVerification } from './finding.ts';
+import { INTACT_FILES, isGood, type BackupFinding, type BackupVerification } from './finding.ts';
 import { isContinuous, type BackupManifest } from './manifest.ts';
 import { discardDamagedPages, discardPages } from './pages.ts';
 import { findAccountsDamage } from './reread.ts';
@@ -106,7 +106,7 @@ export async function stageDatabases(
       text: `${pagesFault}. Nothing is lost, because a restore rebuilds the state from the chain`,
     });
   if (files.length === 0)
-    files.push({ part: 'files', state: 'ok', text: 'the databases match their checksums' });
+    files.push(INTACT_FILES);
   return { files, ledger, height };
 }
 

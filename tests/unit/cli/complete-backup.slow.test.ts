@@ -1,6 +1,7 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DAY_MS, MINUTE_MS } from '#base';
 import { decodeRecordHeader, linkOf, parseLink, sha256, toHex, utf8, type CID } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { attachmentsOf, decodeTransaction, readRecord } from '#consensus/ledger';
@@ -14,19 +15,25 @@ import {
   type LedgerStore,
 } from '#storage';
 import { updateContinuousBackup } from '../../../cli/commands/backup/continuous.ts';
+import { changedLocalRows } from '../../../cli/commands/backup/changed-rows.ts';
+import { copyContinuousBackup } from '../../../cli/commands/backup/daily-copy.ts';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import { findBackupManifest, readBackupManifest } from '../../../cli/commands/backup/manifest.ts';
 import type { BlockSupplier } from '../../../cli/commands/backup/records.ts';
 import { restoreBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
-import { readBackupStatus, readContinuousBackup } from '../../../node/backup/backup-log.ts';
+import { announceBackupPause, readBackupStatus, readContinuousBackup } from '../../../node/backup/backup-log.ts';
 import { answerBlockRequest, sealBlockRequest } from '../../../node/backup/block-request.ts';
 import { BlockReferences, REFERENCE_KIND } from '../../../node/retention/block-references.ts';
+import { withErasureStamps } from '../../../node/retention/erasure-stamps.ts';
 import { backend, node } from '../ledger/consortium.ts';
 import { NOVEMBER, openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
 import { phr } from './run-phr.ts';
+import { openBucket } from '../../../node/bucket/open-bucket.ts';
+import { mockS3 } from '../../support/bucket/mock-s3.ts';
+import { createTestBucket } from '../../support/bucket/test-bucket.ts';
 import { holdsBlock, holdsBytes, packFiles } from '../../support/packs.ts';
 import { FILE_FAULTS, flipBytesIn } from '../../support/file-damage.ts';
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
@@ -69,7 +76,7 @@ async function write(bytes = 10): Promise<CID> {
   return readRecord((key) => network.state.get(key), saved!.recordId)!.header;
 }
 
-const erase = (cid: CID): void => store.write([new BlockReferences(store).erased({ cid, claim: 1 }, true)]);
+const erase = (cid: CID): void => store.write(withErasureStamps([new BlockReferences(store).erased({ cid, claim: 1 }, true)]));
 
 async function restore(from = directory, options: Parameters<typeof restoreBackup>[3] = {}) {
   const dataDir = scratchDirectory();
@@ -206,6 +213,71 @@ describe('a continuous backup', () => {
     }
   });
 
+  it('takes the node’s indexes each night, unless they are damaged', async () => {
+    const [old, fresh] = [utf8('an old row'), utf8('a fresh row')];
+    const restoredRows = async () => {
+      using ledger = openLedgerReader(join((await restore()).dataDir, 'ledger'));
+      return ledger.range('record-log', new Uint8Array(0), 9).map(([key]) => key);
+    };
+    store.put('record-log', old, old);
+    await update();
+    store.update('record-log', [[old, null], [fresh, fresh]]);
+    await update();
+    expect(await restoredRows()).toEqual([old]);
+    await updateContinuousBackup({ ...init(), nowMs: DAY_MS });
+    expect([await restoredRows(), holdsBytes(directory, old)]).toEqual([[fresh], false]);
+    store.scrub();
+    store.close();
+    flipBytesIn(join(files.ledger, 'ledger.sqlite'), fresh);
+    await expect(updateContinuousBackup({ ...init(), nowMs: 2 * DAY_MS })).rejects.toThrow('phr check');
+    expect(await restoredRows()).toEqual([fresh]);
+  });
+
+  it('is restored without going through its chain', async () => {
+    await update();
+    const lines: string[] = [];
+    const backup = { ...init(), backend, list: findBackupManifest(directory) };
+    const { height } = await restoreBackup(backup, scratchDirectory(), { show: (line) => lines.push(line()) });
+    expect([height, lines.filter((line) => /^(?:state|records):/.test(line))]).toEqual([clinic.network.height, []]);
+  });
+
+  it('reads only the erasures near a new one', async () => {
+    for (let i = 0; i < 20; i += 1) erase(linkOf('raw', Uint8Array.of(i)));
+    await update();
+    const cid = linkOf('raw', utf8('new'));
+    erase(cid);
+    using copy = openLedgerReader(join(directory, 'ledger'));
+    const range = vi.spyOn(copy, 'range');
+    const [first] = [...changedLocalRows({ ledger: store, directory: files.ledger, ignoresStamps: false }, copy)];
+    expect(first?.[1]).toEqual(cid.multihash.digest);
+    const reads = range.mock.calls.filter(([namespace]) => namespace === 'erased-blocks');
+    expect(reads.map(([, prefix]) => prefix.length)).toEqual([2]);
+  });
+
+  it('rewrites no large pack for a replaced attachment, once it has moved them out', async () => {
+    const { id } = clinic.maria.keys;
+    store.write(new BlockReferences(store).link(id, id, [firstAttachment()], REFERENCE_KIND.attachment));
+    await write(1_100_000);
+    const record = await write();
+    await update();
+    erase(record);
+    await update();
+    const large = () => packFiles(join(directory, 'blocks')).filter((file) => statSync(file).size > 1e6);
+    const [before, key] = [large(), firstAttachment()];
+    erase(key);
+    await update();
+    expect([large(), holdsBytes(directory, clinic.network.everStored(key)!)]).toEqual([before, false]);
+    expect((await restore()).problems).toEqual([]);
+  });
+
+  it('cannot serve as a node’s data directory', async () => {
+    await update();
+    cpSync(join(directory, 'backup.json'), join(files.dataDir, 'backup.json'));
+    expect((await phr(['start', '--config', files.config])).err).toContain('is a backup');
+    mkdirSync(join(directory, 'journal'));
+    await expect(update()).rejects.toThrow('a node has run');
+  });
+
   it('counts a record that no member serves as missing, and fetches it later', async () => {
     withheld.add(String(await write()));
     expect((await update()).missing).toEqual({ ...NOTHING, records: 1 });
@@ -331,6 +403,7 @@ describe('a damaged continuous backup', () => {
       'a bit of an old block flips',
       () => flipBytesIn(inBackup('ledger/ledger.sqlite'), clinic.network.chain[0]!.certificate.subarray(-32)),
     ],
+    ['its state’s pages are cut short', () => FILE_FAULTS.truncated(inBackup('ledger/state.pages'))],
     ['a bit of a passkey flips', () => flipBytesIn(inBackup('accounts/accounts.sqlite'), PASSKEYS[0]!.box)],
     [
       'a digit of its manifest changes',
@@ -527,4 +600,114 @@ it('phr backup rotate keeps a fixed number of verified backups, regardless of th
   expect(status()?.atMs).toBeLessThan(Date.now());
   expect((await rotate()).deleted).toEqual([future.directory]);
   expect([existsSync(second.directory), existsSync(join(directory, 'notes'))]).toEqual([true, true]);
+});
+
+describe('a daily copy of the continuous backup', () => {
+  let daily: string;
+  let header: CID;
+  const bodyOf = (cid: CID): Uint8Array =>
+    clinic.network.everStored(decodeRecordHeader(clinic.network.everStored(cid)!).bodyCid)!;
+
+  async function rotate(keep = 2) {
+    const words = ['rotate', '--json', '--keep', String(keep), '--backup', daily];
+    const { out, ...rest } = await phr(['backup', ...words, '--config', files.config]);
+    const made = JSON.parse(out) as { directory: string; deleted: string[]; findings: { part: string }[] };
+    return { ...made, ...rest, isVerified: made.findings.some(({ part }) => part === 'state') };
+  }
+
+  beforeEach(async () => {
+    addPasskeys();
+    header = await write();
+    await storeAllBlocks();
+    await run('follow', '--once');
+    daily = `${directory}-daily`;
+  });
+
+  it('shares its packs, is verified before an older one is pruned, and loses erased records in turn', async () => {
+    const [first, second] = [await rotate(), await rotate()];
+    expect(statSync(packFiles(join(first.directory, 'blocks'))[0]!).nlink).toBe(3);
+    erase(header);
+    const [third, fourth, fifth] = [await rotate(), await rotate(), await rotate()];
+    expect([first, second, third, fourth, fifth].map(({ isVerified, deleted }) => [isVerified, ...deleted])).toEqual([
+      [false], [false], [true, first.directory], [false, second.directory], [true, third.directory],
+    ]);
+    for (const bytes of [clinic.network.everStored(header)!, bodyOf(header)])
+      expect([holdsBytes(daily, bytes), holdsBytes(directory, bytes)]).toEqual([false, false]);
+    expect([(await restore(fifth.directory)).problems, status()?.delaysErasure]).toEqual([[], undefined]);
+  });
+
+  it('keeps the last verified copy and raises an alarm while later ones fail', async () => {
+    await rotate(1);
+    const verified = await rotate(1);
+    const { network } = clinic;
+    network.commit([]);
+    const wrong = [sha256(utf8('key')), utf8('not in the state')] as const;
+    store.commit({ ...network.chain.at(-1)!, height: network.height, changes: [wrong] });
+    expect(await rotate(1)).toMatchObject({ code: 1, deleted: [] });
+    expect(status()).toMatchObject({ isDamaged: true, delaysErasure: true });
+    expect((await restore(verified.directory)).problems).toEqual([]);
+  });
+
+  it('finds damage in a linked pack, and repairs the continuous backup for an intact copy', async () => {
+    const first = await rotate();
+    flipBytesIn(packFiles(join(first.directory, 'blocks'))[0]!, bodyOf(header));
+    const second = await rotate();
+    expect(second).toMatchObject({ code: 0, isVerified: true, err: expect.stringContaining('may share') });
+    const problems = [await restore(first.directory), await restore(second.directory), await restore()];
+    expect(problems.map((one) => one.problems.length)).toEqual([1, 0, 0]);
+  });
+
+  it('is made from the node while the continuous backup is gone, and both kinds are pruned', async () => {
+    const copy = await rotate(1);
+    renameSync(directory, `${directory}-away`);
+    const own = await rotate(1);
+    expect(own).toMatchObject({ code: 0, isVerified: true, deleted: [copy.directory] });
+    renameSync(`${directory}-away`, directory);
+    expect(await rotate(1)).toMatchObject({ code: 0, isVerified: true, deleted: [own.directory] });
+  });
+
+  it('survives a kill at each step of the night', async () => {
+    await write();
+    erase(header);
+    const night = (disk: string, work: ProgressContext = {}) =>
+      copyContinuousBackup({ ...init(), directory: join(disk, 'backup') }, { directory: join(disk, 'copy'), earlier: undefined }, work);
+    const killed = new Map<string, string>();
+    await night(join(directory, '..'), {
+      show: (line) => {
+        const step = line().replaceAll(/^checksums.*|\d/g, '');
+        if (killed.has(step)) return;
+        killed.set(step, scratchDirectory());
+        cpSync(join(directory, '..'), killed.get(step)!, { recursive: true });
+      },
+    });
+    expect([...killed.keys()]).toContain('copying the indexes');
+    for (const disk of killed.values()) {
+      expect([existsSync(join(disk, 'copy')), (await restore(join(disk, 'backup'))).problems]).toEqual([false, []]);
+      expect(await night(disk)).toMatchObject({ list: { height: clinic.network.height, missing: NOTHING } });
+      expect(holdsBytes(disk, clinic.network.everStored(header)!)).toBe(false);
+    }
+  });
+
+  it('may pause the updates for an hour without an alarm', () => {
+    const isLate = (minutes: number) => readBackupStatus(files.dataDir, Date.now() + minutes * MINUTE_MS)?.isLate;
+    const pause = announceBackupPause(files.dataDir);
+    expect([isLate(30), isLate(90)]).toEqual([false, true]);
+    pause[Symbol.dispose]();
+    expect(isLate(30)).toBe(true);
+  });
+});
+
+it('a daily copy holds the records that the node has moved to a bucket', async () => {
+  await storeAllBlocks();
+  vi.mocked(fetch).mockRestore();
+  const { settings } = await createTestBucket(mockS3());
+  const id = new Uint8Array(32);
+  const remote = openBucket({ dataDir: files.dataDir, bucket: settings }, { chainId: id, nodeId: id });
+  await using blocks = await openBlockstore(join(files.dataDir, 'blocks'), { remote, packBytesMax: 1 });
+  for (const { name } of blocks.packs()) await blocks.offload(name);
+  expect(packFiles(join(files.dataDir, 'blocks'))).toEqual([]);
+  mkdirSync(directory);
+  const copy = { directory: `${directory}-copy`, earlier: undefined };
+  await copyContinuousBackup({ ...init(), remote, supply: () => Promise.resolve() }, copy, {});
+  expect((await restore(copy.directory)).problems).toEqual([]);
 });
