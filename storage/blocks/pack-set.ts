@@ -182,7 +182,8 @@ export class PackSet {
    */
   async append(writes: readonly Append[]): Promise<void> {
     const { isShortLived } = this.#options;
-    const separates = isShortLived && this.packs.values().some(({ bytes }) => bytes > SMALL_PACK_BYTES_MAX);
+    const separates =
+      isShortLived && [...this.packs.values()].some(({ bytes }) => bytes > SMALL_PACK_BYTES_MAX);
     const groups = Map.groupBy(writes, ({ block }) => separates === true && isShortLived(block.key));
     for (const [isSmall, group] of groups) await this.#append(group, isSmall);
   }

@@ -73,6 +73,8 @@ const LOCK_DIRECTORY = 'continuous';
 const ERASING = 'backup-erasing';
 const NONE = new Uint8Array(0);
 const LOCK_RETRY_MS = 200;
+/** A scrub works in short steps, and cannot finish while somebody reads the backup. */
+const SCRUB_STEPS_MAX = 8;
 
 export interface ContinuousBackupInit {
   readonly dataDir: string;
@@ -374,7 +376,7 @@ async function extendLedger(
       if (isDueForDeletion(copy, digest, keepsAttachments)) await store.delete(linkOfDigest('raw', digest));
       copy.writeSoon([[ERASING, digest, null]]);
     }
-    copy.scrub();
+    for (let step = 1; !copy.scrub() && step < SCRUB_STEPS_MAX;) step += 1;
   } finally {
     copy.close();
   }

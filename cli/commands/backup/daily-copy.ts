@@ -111,7 +111,12 @@ async function verifyChecksums(
   });
   const { state, text, blocks } = records;
   if (state === 'failed' || blocks === undefined) return { fault: text };
-  return { list, findings: [INTACT_FILES, records], blocks: blocks.count, bytes: blocks.bytes + databaseBytes(directory) };
+  return {
+    list,
+    findings: [INTACT_FILES, records],
+    blocks: blocks.count,
+    bytes: blocks.bytes + databaseBytes(directory),
+  };
 }
 
 /** The size of a copy's ledger and accounts. */

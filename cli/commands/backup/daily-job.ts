@@ -140,7 +140,8 @@ async function tryCopy(args: CommandArgs, directory: string, earlier: string | u
       const copy = await withProgress(io, options.flag('json'), (work) =>
         copyContinuousBackup({ ...node, directory: continuous, onDamage }, target, work),
       );
-      if (!('fault' in copy)) return { ...copy, ...reportNewBackup(args, node, copy), continuous, hasMetDamage };
+      if (!('fault' in copy))
+        return { ...copy, ...reportNewBackup(args, node, copy), continuous, hasMetDamage };
       warn(copy.fault);
     }
   } catch (error) {

@@ -31,7 +31,11 @@ export interface BackupFinding {
   missingIds?: string[];
 }
 
-export const INTACT_FILES: BackupFinding = { part: 'files', state: 'ok', text: 'the databases match their checksums' };
+export const INTACT_FILES: BackupFinding = {
+  part: 'files',
+  state: 'ok',
+  text: 'the databases match their checksums',
+};
 
 export const isGood = (findings: readonly BackupFinding[]): boolean =>
   findings.every(({ state }) => state !== 'failed');

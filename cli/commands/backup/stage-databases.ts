@@ -105,8 +105,7 @@ export async function stageDatabases(
       restore: 'repairs',
       text: `${pagesFault}. Nothing is lost, because a restore rebuilds the state from the chain`,
     });
-  if (files.length === 0)
-    files.push(INTACT_FILES);
+  if (files.length === 0) files.push(INTACT_FILES);
   return { files, ledger, height };
 }
 

@@ -126,8 +126,9 @@ async function restore(release: Release): Promise<number> {
   await until(status);
   const keys = seededPersonKeys(backend, plan.seed, 'patient 0');
   const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);
-  const { api } = new Connection({ baseUrl: apiUrl, genesis, nodeId, backend, keys });
-  const json = { patient: toHex(keys.id), lanes: [{ writer: toHex(keys.id), from: 0, to: 1 }] };
+  const { api, session } = new Connection({ baseUrl: apiUrl, genesis, nodeId, backend, keys });
+  await session.signIn();
+  const json = { patient: toHex(keys.id), lanes: [{ writer: toHex(keys.id), from: 0, to: 100 }] };
   await until(() => api.bytes({ method: 'POST', path: '/log', json }, LOG_ANSWER_BYTES_MAX, {}));
   const starting = cpuSeconds(node.child.pid!);
   node.child.kill();

@@ -22,7 +22,11 @@ import { findBackupManifest, readBackupManifest } from '../../../cli/commands/ba
 import type { BlockSupplier } from '../../../cli/commands/backup/records.ts';
 import { restoreBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
-import { announceBackupPause, readBackupStatus, readContinuousBackup } from '../../../node/backup/backup-log.ts';
+import {
+  announceBackupPause,
+  readBackupStatus,
+  readContinuousBackup,
+} from '../../../node/backup/backup-log.ts';
 import { answerBlockRequest, sealBlockRequest } from '../../../node/backup/block-request.ts';
 import { BlockReferences, REFERENCE_KIND } from '../../../node/retention/block-references.ts';
 import { withErasureStamps } from '../../../node/retention/erasure-stamps.ts';
@@ -76,7 +80,8 @@ async function write(bytes = 10): Promise<CID> {
   return readRecord((key) => network.state.get(key), saved!.recordId)!.header;
 }
 
-const erase = (cid: CID): void => store.write(withErasureStamps([new BlockReferences(store).erased({ cid, claim: 1 }, true)]));
+const erase = (cid: CID): void =>
+  store.write(withErasureStamps([new BlockReferences(store).erased({ cid, claim: 1 }, true)]));
 
 async function restore(from = directory, options: Parameters<typeof restoreBackup>[3] = {}) {
   const dataDir = scratchDirectory();
@@ -221,7 +226,10 @@ describe('a continuous backup', () => {
     };
     store.put('record-log', old, old);
     await update();
-    store.update('record-log', [[old, null], [fresh, fresh]]);
+    store.update('record-log', [
+      [old, null],
+      [fresh, fresh],
+    ]);
     await update();
     expect(await restoredRows()).toEqual([old]);
     await updateContinuousBackup({ ...init(), nowMs: DAY_MS });
@@ -237,8 +245,13 @@ describe('a continuous backup', () => {
     await update();
     const lines: string[] = [];
     const backup = { ...init(), backend, list: findBackupManifest(directory) };
-    const { height } = await restoreBackup(backup, scratchDirectory(), { show: (line) => lines.push(line()) });
-    expect([height, lines.filter((line) => /^(?:state|records):/.test(line))]).toEqual([clinic.network.height, []]);
+    const { height } = await restoreBackup(backup, scratchDirectory(), {
+      show: (line) => lines.push(line()),
+    });
+    expect([height, lines.filter((line) => /^(?:state|records):/.test(line))]).toEqual([
+      clinic.network.height,
+      [],
+    ]);
   });
 
   it('reads only the erasures near a new one', async () => {
@@ -248,7 +261,9 @@ describe('a continuous backup', () => {
     erase(cid);
     using copy = openLedgerReader(join(directory, 'ledger'));
     const range = vi.spyOn(copy, 'range');
-    const [first] = [...changedLocalRows({ ledger: store, directory: files.ledger, ignoresStamps: false }, copy)];
+    const [first] = [
+      ...changedLocalRows({ ledger: store, directory: files.ledger, ignoresStamps: false }, copy),
+    ];
     expect(first?.[1]).toEqual(cid.multihash.digest);
     const reads = range.mock.calls.filter(([namespace]) => namespace === 'erased-blocks');
     expect(reads.map(([, prefix]) => prefix.length)).toEqual([2]);
@@ -628,8 +643,14 @@ describe('a daily copy of the continuous backup', () => {
     expect(statSync(packFiles(join(first.directory, 'blocks'))[0]!).nlink).toBe(3);
     erase(header);
     const [third, fourth, fifth] = [await rotate(), await rotate(), await rotate()];
-    expect([first, second, third, fourth, fifth].map(({ isVerified, deleted }) => [isVerified, ...deleted])).toEqual([
-      [false], [false], [true, first.directory], [false, second.directory], [true, third.directory],
+    expect(
+      [first, second, third, fourth, fifth].map(({ isVerified, deleted }) => [isVerified, ...deleted]),
+    ).toEqual([
+      [false],
+      [false],
+      [true, first.directory],
+      [false, second.directory],
+      [true, third.directory],
     ]);
     for (const bytes of [clinic.network.everStored(header)!, bodyOf(header)])
       expect([holdsBytes(daily, bytes), holdsBytes(directory, bytes)]).toEqual([false, false]);
@@ -670,7 +691,11 @@ describe('a daily copy of the continuous backup', () => {
     await write();
     erase(header);
     const night = (disk: string, work: ProgressContext = {}) =>
-      copyContinuousBackup({ ...init(), directory: join(disk, 'backup') }, { directory: join(disk, 'copy'), earlier: undefined }, work);
+      copyContinuousBackup(
+        { ...init(), directory: join(disk, 'backup') },
+        { directory: join(disk, 'copy'), earlier: undefined },
+        work,
+      );
     const killed = new Map<string, string>();
     await night(join(directory, '..'), {
       show: (line) => {
@@ -682,14 +707,18 @@ describe('a daily copy of the continuous backup', () => {
     });
     expect([...killed.keys()]).toContain('copying the indexes');
     for (const disk of killed.values()) {
-      expect([existsSync(join(disk, 'copy')), (await restore(join(disk, 'backup'))).problems]).toEqual([false, []]);
+      expect([existsSync(join(disk, 'copy')), (await restore(join(disk, 'backup'))).problems]).toEqual([
+        false,
+        [],
+      ]);
       expect(await night(disk)).toMatchObject({ list: { height: clinic.network.height, missing: NOTHING } });
       expect(holdsBytes(disk, clinic.network.everStored(header)!)).toBe(false);
     }
   });
 
   it('may pause the updates for an hour without an alarm', () => {
-    const isLate = (minutes: number) => readBackupStatus(files.dataDir, Date.now() + minutes * MINUTE_MS)?.isLate;
+    const isLate = (minutes: number) =>
+      readBackupStatus(files.dataDir, Date.now() + minutes * MINUTE_MS)?.isLate;
     const pause = announceBackupPause(files.dataDir);
     expect([isLate(30), isLate(90)]).toEqual([false, true]);
     pause[Symbol.dispose]();
@@ -705,7 +734,7 @@ it('a daily copy holds the records that the node has moved to a bucket', async (
   const remote = openBucket({ dataDir: files.dataDir, bucket: settings }, { chainId: id, nodeId: id });
   await using blocks = await openBlockstore(join(files.dataDir, 'blocks'), { remote, packBytesMax: 1 });
   for (const { name } of blocks.packs()) await blocks.offload(name);
-  expect(packFiles(join(files.dataDir, 'blocks'))).toEqual([]);
+  expect(blocks.packs()).toMatchObject([{ place: 'remote' }]);
   mkdirSync(directory);
   const copy = { directory: `${directory}-copy`, earlier: undefined };
   await copyContinuousBackup({ ...init(), remote, supply: () => Promise.resolve() }, copy, {});

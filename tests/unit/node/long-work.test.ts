@@ -12,7 +12,9 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 it('deleting absent blocks lets other work run, and does not sync for each', async () => {
   const store = openLedgerStore(scratchDirectory());
-  store.write(Array.from({ length: 30 }, (_, i) => ['leaving', sha256(uint32(i)), new Uint8Array(32)] as const));
+  store.write(
+    Array.from({ length: 30 }, (_, i) => ['leaving', sha256(uint32(i)), new Uint8Array(32)] as const),
+  );
   const write = vi.spyOn(store, 'write');
   let released = 0;
   const now = vi.spyOn(performance, 'now').mockImplementation(() => 4 * released);
