@@ -3,8 +3,9 @@
  * to it, and whoever may read one of them may read it.
  */
 import { originOf } from './identity/origin.ts';
-import { parseReference } from './identity/reference.ts';
-import { createRecordContext } from './meaning/record-context.ts';
+import { mayCollide, parseReference } from './identity/reference.ts';
+import { ReferenceResolver } from './identity/resolver.ts';
+import { findVersions } from './identity/versions.ts';
 import { objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from './resource.ts';
 
 export const PART_TYPES: readonly string[] = ['Binary', 'Medication'];
@@ -15,6 +16,15 @@ export const isPart = (resource: unknown): boolean => PART_TYPES.includes(resour
 const DRUG_MEMBER = /^(medication|item|product)Reference$/;
 const ATTACHMENT_MEMBER = /attachment$|^(content|presentedForm|photo|image)$/i;
 
+/**
+ * The reference by which an attachment's address may lead to a Binary. Some servers give an address that merely ends in
+ * the Binary's id, but a short id there is as likely to be a viewer's number for a study.
+ */
+export function attachmentReferenceOf(url: string): string {
+  const id = url.slice(url.lastIndexOf('/') + 1);
+  return /^(urn:|data:|#)|Binary\//.test(url) || (id !== url && mayCollide(id)) ? url : `Binary/${id}`;
+}
+
 /** The references of an R4 resource that may lead to a part. */
 export function partReferencesOf(resource: JsonObject): string[] {
   // The entries of a Bundle refer to each other.
@@ -24,9 +34,7 @@ export function partReferencesOf(resource: JsonObject): string[] {
     const [reference, url] = [textOf(element['reference']), textOf(element['url'])];
     if (reference && (DRUG_MEMBER.test(member) || PART_TYPES.includes(parseReference(reference).type ?? '')))
       found.add(reference);
-    // Some servers give a full URL that merely ends in the Binary's id.
-    if (url && ATTACHMENT_MEMBER.test(member))
-      found.add(/^(urn:|data:|#)|Binary\//.test(url) ? url : `Binary/${url.split('/').at(-1)}`);
+    if (url && ATTACHMENT_MEMBER.test(member)) found.add(attachmentReferenceOf(url));
     for (const [name, value] of Object.entries(element))
       for (const inner of objectsOf(value)) pending.push([name, inner]);
   }
@@ -42,19 +50,27 @@ export function partIdsOf(resource: Resource): string[] {
 
 /**
  * Returns a function that finds an entry's parts among `parts`, with the ingredients of a compounded drug.
- * @param urls further names of the parts
+ * @param stored the parts by their record ids, if they are all that the chart has. Only then can a drug from another file
+ * be known to be the one that the entry's file repeated.
  */
 export function partFinder(
   parts: readonly Resource[],
-  urls: ReadonlyMap<string, Resource> = new Map(),
+  stored?: ReadonlyMap<string, Resource>,
 ): (entry: Resource) => { parts: Resource[]; missing: string[] } {
-  const context = createRecordContext(parts, { nowMs: 0, urls });
+  const { successors, corrections } = findVersions(parts);
+  const resolver = new ReferenceResolver(parts, new Map([...successors, ...corrections]));
+  for (const [url, part] of stored ?? []) resolver.add(url, part);
+  const targetsOf = (reference: string, from: Resource): readonly Resource[] => {
+    const { targets, isRepeated } = resolver.resolve(reference, from);
+    const isOnlyDrug = stored && targets.length === 1 && targets[0]?.resourceType === 'Medication';
+    return isRepeated && !isOnlyDrug ? [] : targets;
+  };
   return (entry) => {
     const found = new Set([entry]);
     const missing: string[] = [];
     for (const from of found)
       for (const reference of partReferencesOf(from)) {
-        const targets = context.candidatesFor(reference, from);
+        const targets = targetsOf(reference, from);
         if (targets.length === 0) missing.push(reference);
         for (const target of targets) found.add(target);
       }

@@ -91,8 +91,9 @@ export function selfContained(
       const entry = target && entryOf.get(target);
       if (entry && included.has(entry)) return { ...reference, reference: entry.fullUrl };
       const { reference: _, ...rest } = reference;
-      const names = context.candidatesFor(text, resource).map(nameOf).filter(Boolean);
-      const display = names.length > 1 ? `unclear: ${names.join(' or ')}` : names[0];
+      const [unsure = []] = context.doubtsAbout(withOrigin(reference, originOf(resource))).unsureTargets;
+      const names = (target ? [target] : unsure).map(nameOf).filter(Boolean);
+      const display = target || names.length === 0 ? names[0] : `unclear: ${names.join(' or ')}`;
       return { display: display ?? 'not included in this summary', ...rest };
     });
     return { fullUrl, resource: closed };

@@ -7,8 +7,15 @@ import { concatBytes, utf8 } from '#crypto';
 import { isListEntry } from '../filing.ts';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
-import { folderOf, type Origin } from '../identity/origin.ts';
-import { EXPORT_HOST, isGloballyUnique, parseReference, referencesIn } from '../identity/reference.ts';
+import { exportOf, folderOf, type Origin } from '../identity/origin.ts';
+import {
+  EXPORT_HOST,
+  isGloballyUnique,
+  mayCollide,
+  parseReference,
+  referencesIn,
+} from '../identity/reference.ts';
+import { partReferencesOf } from '../parts.ts';
 import { digest64, digestHex } from '../identity/digest-set.ts';
 import { isLimitsResource } from '../laboratory/urgent-limits.ts';
 import { parseResource } from '../parse-bundle.ts';
@@ -27,7 +34,9 @@ const isPerson = (key: string): boolean => ACCOUNT.test(key) || /^Patient\/[A-Za
 
 /** The source within which ids are unique. */
 const sourceOf = (origin: Origin): string =>
-  origin.server ?? folderOf(origin) ?? (origin.file === undefined ? '' : `${origin.fileId} ${origin.file}`);
+  origin.server ??
+  folderOf(origin) ??
+  ((origin.file ?? origin.fileId) === undefined ? '' : `${origin.fileId} ${origin.file}`);
 
 function keyOf({ resourceType, id }: Resource): string | undefined {
   return FHIR_ID.test(textOf(id) ?? '') ? `${resourceType}/${String(id)}` : undefined;
@@ -122,6 +131,7 @@ export class EntryLinker {
     const { origin, description = {} } = entry;
     const isApart =
       origin?.about === 'other' ||
+      (origin !== undefined && this.#refersToOtherSource(resource, origin)) ||
       description.isDerived === true ||
       isLimitsResource(resource) ||
       this.#isDisputed.get(keyOf(resource) ?? '') === true;
@@ -135,6 +145,16 @@ export class EntryLinker {
       entry: [{ extension, fullUrl }],
     });
     return { bytes: concatBytes(utf8(`${head.slice(0, -3)},"resource":`), bytes, utf8('}]}')) };
+  }
+
+  /** Whether a reference would find another source's resource of the same id, if both were lines of one file. */
+  #refersToOtherSource(resource: Resource, origin: Origin): boolean {
+    const { file, fileId, lacks } = origin;
+    if ((file ?? fileId) === undefined || exportOf(origin, resource.resourceType) === '') return false;
+    const keys = lacks?.split(' ') ?? partReferencesOf(resource).map((text) => parseReference(text).key);
+    return keys.some(
+      (key) => mayCollide(key) && this.#sources.get(key)?.includes(sourceOf(origin)) === false,
+    );
   }
 
   #isKnownByUrlOnly(fullUrl: string, resource: Resource): boolean {

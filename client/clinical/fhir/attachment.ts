@@ -21,6 +21,10 @@ const ATTACHMENTS: readonly (readonly [member: string, inner?: string])[] = [
   ['content'],
   ['presentedForm'],
   ['photo'],
+  ['image'],
+  ['sourceAttachment'],
+  ['payload', 'contentAttachment'],
+  ['valueAttachment'],
 ];
 
 /** The attachments that an entry's page shows. Each has its data or a URL. */

@@ -51,6 +51,13 @@ export function resourceKeyOf(resource: JsonObject): string | undefined {
 export const isGloballyUnique = (id: string): boolean =>
   /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=\d{0,15}[a-f])[0-9a-f]{16}/i.test(id);
 
+/** Whether two sources may use this id for different things. Servers that count upwards do, but not with a long random id. */
+export const mayCollide = (key: string): boolean =>
+  !isGloballyUnique(key) && !/(?:^|\/)(?=[\w.-]{20,64}$)(?:[\w.-]*?\d[a-z]){2}/i.test(key);
+
+/** Whether an id is one that the import of a table gives to a reading. */
+export const isRowId = (id: unknown): boolean => /^r-[\da-f]{16}$/.test(textOf(id) ?? '');
+
 /** Whether a reference names a patient by account id, as all resources written on this network do. */
 export const isAccountReference = (reference: unknown): boolean =>
   /^Patient\/[0-9a-f]{64}$/.test(referenceKeyOf(reference) ?? '');

@@ -1,13 +1,23 @@
 /** Resolves references within a record of many sources: http://hl7.org/fhir/R4/bundle.html#references. */
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { declaredHostOf, folderOf, isSameFile, originOf } from './origin.ts';
-import { isGloballyUnique, parseReference, referenceTextOf, resourceKeyOf } from './reference.ts';
+import {
+  at,
+  codingsOf,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../resource.ts';
+import { declaredHostOf, exportOf, isNamedAfter, isSameFile, originOf } from './origin.ts';
+import { isGloballyUnique, mayCollide, parseReference, referenceTextOf, resourceKeyOf } from './reference.ts';
 
 export interface Resolution {
   /** None if the target is not in the record, and several if the reference is ambiguous. */
   readonly targets: readonly Resource[];
-  /** Set if the reference names a server but the target is not known to come from that server. */
-  readonly isUnconfirmed?: boolean;
+  /** The resources that a warning should name, because the reference may or may not mean them. */
+  readonly doubted?: readonly Resource[];
+  /** Set if the targets were stored from another file, which the reference's own file is taken to have repeated. */
+  readonly isRepeated?: boolean;
 }
 
 export class ReferenceResolver {
@@ -15,10 +25,11 @@ export class ReferenceResolver {
   readonly #byName = new Map<string, Set<Resource>>();
   /** Maps each contained resource to its container. */
   readonly #containers = new Map<unknown, Resource>();
-  readonly #superseded: ReadonlySet<unknown>;
+  readonly #successors: ReadonlyMap<unknown, Resource>;
 
-  constructor(all: readonly Resource[], superseded: ReadonlySet<unknown>) {
-    this.#superseded = superseded;
+  /** @param successors the resource that references lead to instead of each outdated one */
+  constructor(all: readonly Resource[], successors: ReadonlyMap<unknown, Resource>) {
+    this.#successors = successors;
     for (const resource of all) {
       const id = textOf(resource['id']);
       const { fullUrl } = originOf(resource);
@@ -45,13 +56,38 @@ export class ReferenceResolver {
     }
     const { key, type, version, server = originOf(from).server } = parseReference(text);
     const named = [...(this.#byName.get(key) ?? [])];
+    if (named.length === 0) return { targets: [] };
     const pick = (candidates: readonly Resource[]): Resource[] => this.#pick(candidates, version, from);
-    if (server === undefined || type === undefined) return { targets: pick(named) };
-    const onServer = pick(named.filter((one) => originOf(one).server === server));
-    if (onServer.length > 0) return { targets: onServer };
+    const hasServer = server !== undefined && type !== undefined;
+    const onServer = named.filter((one) => hasServer && originOf(one).server === server);
+    if (onServer.length > 0) return { targets: pick(onServer) };
     if (isGloballyUnique(key)) return { targets: pick(named) };
-    const targets = pick(named.filter((one) => originOf(one).server === undefined));
-    return { targets, isUnconfirmed: targets.some((one) => !isSameFile(originOf(one), originOf(from))) };
+    const possible = named.filter((one) => !hasServer || originOf(one).server === undefined);
+    // `Subjects` compares a Patient's details itself, and must see a stranger from any source.
+    if (!mayCollide(key) || type === 'Patient' || from === undefined) return { targets: pick(possible) };
+
+    const drug = drugNameFor(text, within);
+    const own = possible.filter((one) => isSameSource(from, one, { server, drug }));
+    if (own.length > 0) {
+      const targets = pick(this.#withVersions(closest(own, from), possible));
+      return { targets, doubted: targets.filter((one) => hasServer && !isSameInput(one, from)) };
+    }
+
+    const { lacks } = originOf(from);
+    const fitting = possible.filter((one) => fitsDrug(one, drug));
+    if (lacks?.split(' ').includes(key) === false)
+      return { targets: pick(fitting.length > 0 ? fitting : possible), isRepeated: true };
+    // Releases up to 0.6.0 did not note what a file lacked.
+    const repeated = fitting.filter((one) => lacks === undefined && mayBeRepeated(one, from));
+    return { targets: pick(repeated), isRepeated: true, doubted: drug === undefined ? pick(possible) : [] };
+  }
+
+  /** Adds the other versions of some resources. Nothing but its id would link a Binary to one from another source. */
+  #withVersions(some: readonly Resource[], all: readonly Resource[]): Resource[] {
+    const newestOf = (one: Resource): Resource =>
+      one.resourceType === 'Binary' ? one : (this.#successors.get(one) ?? one);
+    const newest = new Set(some.map(newestOf));
+    return all.filter((one) => newest.has(one) || newest.has(newestOf(one)));
   }
 
   /**
@@ -62,28 +98,87 @@ export class ReferenceResolver {
     const asked = candidates.filter(
       (one) => version !== undefined && at(one, 'meta', 'versionId') === version,
     );
-    const current = candidates.filter((one) => !this.#superseded.has(one));
+    const current = candidates.filter((one) => !this.#successors.has(one));
     const usable = [asked, current, candidates].find(({ length }) => length > 0) ?? [];
     if (usable.length < 2) return [...usable];
-    const distinct = (some: readonly Resource[]): Resource[] => [
-      ...new Map(some.map((one) => [JSON.stringify(one), one])).values(),
-    ];
-    const tiers = CLOSENESS.map((isClose) => usable.filter((one) => isClose(one, from)));
-    return distinct(tiers.find(({ length }) => length > 0) ?? usable);
+    return [...new Map(closest(usable, from).map((one) => [JSON.stringify(one), one])).values()];
   }
 }
 
-const isSameFolder = (a: unknown, b: unknown): boolean =>
-  folderOf(originOf(a)) !== undefined && folderOf(originOf(a)) === folderOf(originOf(b));
+/** Whether a resource was written here or in a merged duplicate, or imported by a release that stored no origin. */
+function hasNoSource(resource: unknown): boolean {
+  const { server, file, fileId, duplicate } = originOf(resource);
+  return server === undefined && (fileId === undefined ? file === undefined : fileId === duplicate);
+}
 
-/**
- * Predicates for how closely two resources' sources match, closest first. The last one matches two records
- * from a release that stored no origin.
- */
+function isSameInput(a: unknown, b: unknown): boolean {
+  const [one, other] = [originOf(a), originOf(b)];
+  return (
+    isSameFile(one, other) ||
+    (one.fileId !== undefined && one.fileId === other.fileId && one.file === other.file)
+  );
+}
+
+function isSameExport(a: unknown, b: unknown): boolean {
+  const [one, other] = [a, b].map((resource) => exportOf(originOf(resource), resourceTypeOf(resource)));
+  return one !== undefined && one === other && originOf(a).server === originOf(b).server;
+}
+
+const isSameHost = (a: unknown, b: unknown): boolean =>
+  declaredHostOf(a) !== undefined && declaredHostOf(a) === declaredHostOf(b);
+
+const isOtherHost = (a: unknown, b: unknown): boolean =>
+  [a, b].every((one) => declaredHostOf(one) !== undefined) && !isSameHost(a, b);
+
+/** Whether a reference, with the server and the drug that it names, uses the ids of a target's source. */
+function isSameSource(
+  from: JsonObject,
+  target: Resource,
+  { server, drug }: { readonly server: string | undefined; readonly drug: string | undefined },
+): boolean {
+  if (isSameInput(from, target)) return true;
+  if (isOtherHost(from, target)) return false;
+  // An entry that was written here may refer to anything in the chart.
+  if (hasNoSource(from)) return hasNoSource(target) || (server === undefined && fitsDrug(target, drug));
+  if (!isSameExport(from, target)) return isSameHost(from, target) && fitsDrug(target, drug);
+  // A folder may also be a collection of files from several sources.
+  const isSplit = isNamedAfter(originOf(target).file ?? '', target.resourceType);
+  return isSplit || (server === undefined && fitsDrug(target, drug));
+}
+
+/** Whether a target may be from an earlier export of the same sender. Exports often leave out their Binaries. */
+const mayBeRepeated = (target: Resource, from: JsonObject): boolean =>
+  target.resourceType !== 'Binary' &&
+  !isOtherHost(from, target) &&
+  (hasNoSource(target) || originOf(target).server === originOf(from).server);
+
+/** Signs that two resources have one source, strongest first. */
 const CLOSENESS: readonly ((a: unknown, b: unknown) => boolean)[] = [
-  (a, b) => declaredHostOf(a) !== undefined && declaredHostOf(a) === declaredHostOf(b),
-  (a, b) => isSameFile(originOf(a), originOf(b)),
-  (a, b) => isSameFolder(a, b) && originOf(a).fileId === originOf(b).fileId,
-  isSameFolder,
-  (a, b) => [a, b].every((one) => originOf(one).file === undefined && originOf(one).server === undefined),
+  isSameInput,
+  isSameExport,
+  isSameHost,
+  (a, b) => hasNoSource(a) && hasNoSource(b),
 ];
+
+const closest = (candidates: readonly Resource[], from: unknown): readonly Resource[] =>
+  CLOSENESS.reduce((left, isClose) => {
+    const close = left.length > 1 ? left.filter((one) => isClose(one, from)) : left;
+    return close.length > 0 ? close : left;
+  }, candidates);
+
+/** The name that an entry itself gives the Medication behind a reference. */
+const drugNameFor = (text: string, entry: JsonObject | undefined): string | undefined =>
+  at(entry, 'medicationReference', 'reference') === text
+    ? textOf(at(entry, 'medicationReference', 'display'))
+    : undefined;
+
+const wordsOf = (name: string): string[] => name.toLowerCase().match(/\p{L}+|\d+/gu) ?? [];
+
+/** Whether a drug's name, if there is one, is a shorter or longer form of one of a Medication's names. */
+function fitsDrug({ code }: Resource, drug: string | undefined): boolean {
+  if (drug === undefined) return true;
+  const said = wordsOf(drug);
+  return [textOf(at(code, 'text')), ...codingsOf(code).map(({ display }) => display)]
+    .flatMap((name) => (name ? [wordsOf(name)] : []))
+    .some((words) => said.every((one) => words.includes(one)) || words.every((one) => said.includes(one)));
+}

@@ -87,16 +87,16 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
  */
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
   const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
-  const { superseded, clashing, corrections } = findVersions(all);
+  const { superseded, successors, clashing, corrections } = findVersions(all);
   // References resolve to the clinician's resource, never to an attached correction.
-  const resolver = new ReferenceResolver(all, new Set([...superseded, ...corrections.keys()]));
+  const resolver = new ReferenceResolver(all, new Map([...successors, ...corrections]));
   for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
   const subjects = new Subjects(all, resolver, init);
   const unsureTargetsOf = (resource: JsonObject): (readonly Resource[])[] =>
     [...new Set(referencesIn(resource))]
       .map((reference) => resolver.resolve(reference, resource))
-      .filter(({ targets, isUnconfirmed }) => targets.length > 1 || isUnconfirmed === true)
-      .map(({ targets }) => targets);
+      .map(({ targets, doubted = [] }) => (targets.length > 1 ? targets : doubted))
+      .filter(({ length }) => length > 0);
   return {
     patient: subjects.patient,
     resources: all,

@@ -74,7 +74,13 @@ it('finds the references to parts, and no others', () => {
     subject: { reference: 'urn:uuid:patient' },
     extension: [{ url: 'https://example.org/extension' }],
     contained: [{ medicationReference: { reference: 'urn:uuid:drug' } }],
-    presentedForm: ['Binary/a', 'https://example.org/files/b', '#inside'].map((url) => ({ url })),
+    presentedForm: ['Binary/a', 'https://example.org/files/0123456789abcdef', '#inside'].map((url) => ({
+      url,
+    })),
   });
-  expect(partReferencesOf(resource).toSorted()).toEqual(['Binary/a', 'Binary/b', 'urn:uuid:drug']);
+  expect(partReferencesOf(resource).toSorted()).toEqual([
+    'Binary/0123456789abcdef',
+    'Binary/a',
+    'urn:uuid:drug',
+  ]);
 });

@@ -2,8 +2,10 @@
 import { equalBytes } from '#crypto';
 import {
   isGloballyUnique,
+  mayCollide,
   parseReference,
   partFinder,
+  partIdsOf,
   partReferencesOf,
   PERIOD_ALL,
   type Resource,
@@ -66,17 +68,20 @@ export class StoredParts {
     );
     const mayTrim = isWhole && run.hasMarks && (await this.#mayHaveSurplus(share, exposed, hidden));
     const mayLack = movable.some((hit) => !visible.has(entryIdOf(hit)) && !run.isKeptOut(hit));
-    // A refiled document leaves its Binary behind, even a dated one.
-    const hits = uniqueBy(
+    const shared = uniqueBy(
       shown.flatMap((hit) => visible.get(entryIdOf(hit)) ?? []),
       idOf,
-    ).filter((hit) => mayTrim || (written ? written.has(idOf(hit)) : mayLack || hit.refiled !== undefined));
-    const entries = (await run.open(hits)).flatMap((record) => {
-      const resource = parseRecordResource(record);
-      return resource && partReferencesOf(resource).length > 0 ? { hit: record.hit, resource } : [];
-    });
+    );
+    // A refiled document leaves its Binary behind, even a dated one.
+    const entries = await this.#entriesOf(
+      shared.filter(
+        (hit) => mayTrim || (written ? written.has(idOf(hit)) : mayLack || hit.refiled !== undefined),
+      ),
+    );
     const needed = await this.#referredBy(entries, parts, visible);
     if (mayTrim) await run.mark(share, exposed.filter((hit) => !needed.has(entryIdOf(hit))).map(idOf), true);
+    else if (written === undefined && run.hasMarks && exposed.length > 0 && hidden.some(isClinical))
+      await run.mark(share, (await this.#misfiled(exposed, shared, parts, visible)).map(idOf), true);
     // A running study gets only the parts of a new entry.
     const owed = share.isFrozen
       ? await this.#referredBy(
@@ -99,6 +104,30 @@ export class StoredParts {
       owed,
       share,
     );
+  }
+
+  async #entriesOf(hits: readonly Hit[]): Promise<Entry[]> {
+    return (await this.#run.open(hits)).flatMap((record) => {
+      const resource = parseRecordResource(record);
+      return resource && partReferencesOf(resource).length > 0 ? { hit: record.hit, resource } : [];
+    });
+  }
+
+  /** Releases up to 0.6.0 also file a part with the entries of other sources that use the same id. */
+  async #misfiled(
+    exposed: readonly Hit[],
+    shared: readonly Hit[],
+    parts: readonly Hit[],
+    visible: ReadonlyMap<string, Hit>,
+  ): Promise<Hit[]> {
+    const entries = await this.#entriesOf(shared);
+    const unsure = entries.filter(({ resource }) => partIdsOf(resource).some(mayCollide));
+    if (unsure.length === 0) return [];
+    const anyOf = distinct(unsure.flatMap(({ resource }) => linkKeywords(resource)));
+    const linked = new Set((await this.#run.find({ keywords: [LINKED_PART_KEYWORD], anyOf })).map(entryIdOf));
+    const suspects = exposed.filter((hit) => linked.has(entryIdOf(hit)));
+    const needed = await this.#referredBy(suspects.length > 0 ? entries : [], parts, visible);
+    return suspects.filter((hit) => !needed.has(entryIdOf(hit)));
   }
 
   /** The parts whose place no writer chose: the undated ones, and those that were filed with their entries. */
@@ -124,8 +153,7 @@ export class StoredParts {
     const outside = hidden.filter(
       ({ compartment }) => !['administrative', 'emergency'].includes(compartment.category),
     );
-    if (outside.some(({ compartment }) => !['other', 'demographics'].includes(compartment.category)))
-      return true;
+    if (outside.some(isClinical)) return true;
     return (await run.open(outside)).some(
       (record) => partReferencesOf(parseRecordResource(record) ?? {}).length > 0,
     );
@@ -227,6 +255,9 @@ export class StoredParts {
     }
   }
 }
+
+const isClinical = ({ compartment }: Hit): boolean =>
+  !['administrative', 'emergency', 'other', 'demographics'].includes(compartment.category);
 
 /** A hit names `all` whenever that is one of its record's months. */
 const isUndated = ({ compartment }: Hit): boolean => compartment.period === PERIOD_ALL;

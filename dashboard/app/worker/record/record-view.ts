@@ -12,6 +12,7 @@ import {
 import {
   at,
   attachedText,
+  attachmentReferenceOf,
   attachmentsIn,
   clinicalMonthOf,
   compositionLetter,
@@ -233,9 +234,7 @@ async function attached(
   const months = [...new Set([period, PERIOD_ALL])];
   const query = { categories: [category], months, keywords: ['type:Binary'] };
   const from = parseRecordResource(opened);
-  // Some servers give a full URL that merely ends in the Binary's id.
-  const reference =
-    url.startsWith('urn:') || url.includes('Binary/') ? url : `Binary/${url.split('/').at(-1)}`;
+  const reference = attachmentReferenceOf(url);
   const among = (records: readonly OpenedRecord[]): AttachmentView[] =>
     buildDisplayContext(records, undefined)
       .candidatesFor(reference, from)
