@@ -120,7 +120,7 @@ export async function openCurrent(
   found: FoundRecords,
   options: CallOptions,
 ): Promise<Reading> {
-  const { type, text = '', months, limit } = query;
+  const { type, text = '', categories, months, limit } = query;
   const newest = found.hits.filter((hit) => !isReplaced(hit));
   const hits = newest.slice(0, limit);
   const { records, unavailable } = await chart.openAvailable(hits, options);
@@ -129,7 +129,7 @@ export async function openCurrent(
     parseRecordResource(record) ? 'readable' : 'unreadable',
   );
   const matches = readable.filter((record) => isInRangesOf(text, parseRecordResource(record)));
-  const isNarrowed = text !== '' || months !== undefined || hits.length < newest.length;
+  const isNarrowed = text !== '' || (categories ?? months) !== undefined || hits.length < newest.length;
   const versions = isNarrowed
     ? await findCurrent(chart, matches, options, { known: readable })
     : { current: currentRecords(matches, readable), unavailable: [] };
