@@ -18,6 +18,7 @@ import {
   type Conversions,
 } from './conversion.ts';
 import { MEDICATION_CONVERSIONS } from './medication.ts';
+import { withRealName } from './real-name.ts';
 
 const BY_TYPE = { ...CLINICAL_CONVERSIONS, ...MEDICATION_CONVERSIONS };
 
@@ -84,7 +85,7 @@ function convertResource(resource: JsonObject): JsonObject {
   const named = renaming === undefined ? resource : { ...resource, ...renaming(resource) };
   const converted = convert(convert(named, lookupOwn(BY_TYPE, resourceTypeOf(named)) ?? {}), ANY_TYPE);
   const flags = Object.keys(converted).filter((name) => converted[name] === true && NEGATING_FLAG.test(name));
-  return convert(converted, Object.fromEntries(flags.map((name) => [name, unread])));
+  return withRealName(convert(converted, Object.fromEntries(flags.map((name) => [name, unread]))));
 }
 
 const CONTAINED: Conversions = { contained: eachWith(convertResource) };

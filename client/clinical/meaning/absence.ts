@@ -1,5 +1,6 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../resource.ts';
+import { absenceCodesOf } from '../codes/absence-codes.ts';
 import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../wording/english.ts';
 import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
@@ -60,20 +61,6 @@ const BY_NAME = new Map(
 export const noneKnownIn = (section: string): AbsenceStatement | undefined =>
   Object.values(ABSENT).find((one) => one.section === section && one.kind === 'none' && one.isWhole);
 
-/** SNOMED CT situations with the same meaning. */
-const SNOMED: Readonly<Record<string, keyof typeof ABSENT>> = {
-  '716186003': 'no-known-allergies',
-  '160244002': 'no-known-allergies',
-  '409137002': 'no-known-medication-allergies',
-  '429625007': 'no-known-food-allergies',
-  '428607008': 'no-known-environmental-allergies',
-  '160245001': 'no-known-problems',
-  '787481004': 'no-known-medications',
-  '787480003': 'no-known-procedures',
-  '787482006': 'no-known-immunizations',
-  '787483001': 'no-known-devices',
-};
-
 /**
  * Free-text forms of the absence codes. Each pattern must match the whole text, because trailing words could
  * reverse the meaning.
@@ -133,15 +120,8 @@ const SECTIONS: Readonly<Record<string, Section | 'alerts'>> = {
 };
 
 const codedAbsence = (concept: unknown): AbsenceStatement | undefined =>
-  codingsOf(concept)
-    .map(({ system, code }) =>
-      /absent-unknown/.test(system)
-        ? code
-        : system.endsWith('snomed.info/sct')
-          ? lookupOwn(SNOMED, code)
-          : '',
-    )
-    .map((key) => lookupOwn(ABSENT, key ?? ''))
+  absenceCodesOf(concept)
+    .map((key) => lookupOwn(ABSENT, key))
     .find((absence) => absence !== undefined);
 
 /** Whether an allergy names a reaction or its substance. Converters add reactions that only say "not applicable". */
@@ -184,6 +164,8 @@ export function absenceStatement(resource: JsonObject): AbsenceStatement | undef
     const isCodeNarrower = coded !== undefined && (!coded.isWhole || coded.kind === 'no-information');
     const found =
       written === undefined ? (isCodeAlone ? coded : undefined) : isCodeNarrower ? coded : written;
+    // A high risk from an unknown substance is an allergy all the same.
+    if (!coded && found?.kind === 'no-information' && resource['criticality'] === 'high') return undefined;
     if (found !== undefined) return namesReaction(resource) ? undefined : found;
   }
   return undefined;

@@ -5,6 +5,7 @@
  */
 import { at, codingsOf, objectsOf, textOf, type Resource } from '../resource.ts';
 import { commonCodeName } from '../datatypes/code-names.ts';
+import { isPlaceholder } from '../datatypes/placeholder.ts';
 import { stripSemanticTag } from '../datatypes/codeable-concept.ts';
 
 /** Words in product and allergy names that are not substances. */
@@ -54,7 +55,7 @@ export function codedAllergens(concept: unknown, text: string): string[] {
   const said = new Set(substanceWords(text));
   return codingsOf(concept).flatMap(({ system, code, display }) => {
     const name = stripSemanticTag(display ?? commonCodeName(system, code) ?? '');
-    const words = /NullFlavor|absent/i.test(system) ? [] : substanceWords(name);
+    const words = /NullFlavor|absent/i.test(system) || isPlaceholder(name) ? [] : substanceWords(name);
     if (words.every((word) => said.has(word) || said.has(`${word}s`))) return [];
     for (const word of words) said.add(word);
     return name;

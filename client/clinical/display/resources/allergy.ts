@@ -11,6 +11,7 @@ import { asRecordedDate } from './condition.ts';
 import { displayTimeAt } from '../../meaning/element.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { plainText } from '../../datatypes/narrative.ts';
+import { isPlaceholder } from '../../datatypes/placeholder.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 import { notesPhrase } from '../../datatypes/value.ts';
 import type { DisplayRule } from './rule.ts';
@@ -78,7 +79,7 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
       ),
     ),
   );
-  return name === 'unknown' && !isEmptyPhrase(substances)
+  return typeof name === 'string' && isPlaceholder(name) && !isEmptyPhrase(substances)
     ? substances
     : joinPhrases([name, substances], ': ');
 }

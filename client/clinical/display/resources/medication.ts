@@ -31,6 +31,7 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } f
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { isDoNotPerform, NICTIZ_CYCLICAL_SCHEDULE } from '../../meaning/status.ts';
 import { plainText } from '../../datatypes/narrative.ts';
+import { isPlaceholder } from '../../datatypes/placeholder.ts';
 import { isSaidIn, notSaidIn } from '../../datatypes/repetition.ts';
 import { quantityText, quantityUnitText, ratioText } from '../../datatypes/value.ts';
 import { drugStanding, prescriptionStanding } from '../../meaning/standing.ts';
@@ -117,7 +118,9 @@ function productOf(
   const { code, form } = medication;
   const coded = conceptName(code, context.language);
   // A bare code may be a generic one that only means "substance".
-  const isNamed = [at(code, 'text'), ...displaysOf(code)].some((one) => nonEmptyText(one) !== undefined);
+  const isNamed = [at(code, 'text'), ...displaysOf(code)].some(
+    (one) => nonEmptyText(one) !== undefined && !isPlaceholder(String(one)),
+  );
   const given = isNamed ? coded : (nonEmptyText(alias) ?? '');
   const inside = joinPhrases(ingredientPhrases(medication, given, from, context), ' + ');
   const name = [given, inside, coded].find((one) => !isEmptyPhrase(one)) ?? '';

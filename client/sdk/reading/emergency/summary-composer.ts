@@ -26,6 +26,7 @@ import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 import {
   hasOtherFormat,
   jsonOf,
+  EARLIER_FORMAT_KEYWORDS,
   SUMMARY_FORMAT_KEYWORD,
   SUMMARY_SOURCE_CATEGORIES,
 } from './summary-document.ts';
@@ -100,7 +101,7 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
     resource,
     category: EMERGENCY_COMPARTMENT.category,
     month: EMERGENCY_COMPARTMENT.period,
-    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD],
+    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD, ...EARLIER_FORMAT_KEYWORDS],
     ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }

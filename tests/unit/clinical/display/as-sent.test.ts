@@ -224,7 +224,7 @@ describe('a summary', () => {
       letter(section('48765-2', 'Allergies, Adverse Reactions, Alerts', 'None')),
     ],
     [/#agent1 \(Amoxicillin\)/, allergy('#agent1')],
-    [/Unknown \(Amoxicillin\)/, allergy('Unknown')],
+    [/: Amoxicillin$/m, allergy('Unknown')],
     [/amoxicillin tablets$/m, allergy('amoxicillin tablets')],
     [/^Pregnancy.*14 weeks/m, letter(section('10162-6', 'Obstetrics', 'Pregnant, 14 weeks'))],
     [/^Pregnancy.*14 weeks/m, letter({ title: 'Current pregnancy', text: { div: '14 weeks' } })],
