@@ -2,16 +2,20 @@
 import {
   at,
   isObject,
+  lookupOwn,
   objectsOf,
   resourceTypeOf,
   textOf,
   type JsonObject,
   type Resource,
 } from '../resource.ts';
-import { conceptCodes, conceptName, nonEmptyText } from '../datatypes/codeable-concept.ts';
+import { conceptCodes, conceptName, firstConceptCode, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { currentNameOf } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from './record-context.ts';
+import { codedStatus, INTENT_LABELS, isDoNotPerform, statusRuleOf } from './status.ts';
+import { isEnteredInError } from '../identity/versions.ts';
+import { isPlaceholder } from '../datatypes/placeholder.ts';
 import { choiceText, fhirPeriodText, quantityText, ratioText } from '../datatypes/value.ts';
 
 /** The clinical time at its original precision; never the time at which the network recorded it. */
@@ -30,6 +34,7 @@ export interface DisplayTime {
 const DATE = /^\d{4}(-\d\d(-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d)?)?)?)?$/;
 const NAMES = [
   'code',
+  'codeCodeableConcept',
   'medicationCodeableConcept',
   'vaccineCode',
   'title',
@@ -38,14 +43,39 @@ const NAMES = [
   'deviceName',
 ];
 
+/** The types that are ongoing until they end, and the others whose status changes what a mention of them means. */
+const ONGOING_TYPE = /Request$|^(?:NutritionOrder|RequestGroup|MedicationStatement|CarePlan|Goal|Task|Flag)$/;
+const STATED_TYPE = /^(?:AllergyIntolerance|Appointment|Condition|Immunization|Medication\w+|Procedure)$/;
+
 /**
- * Describes a reference by its own display text, or else by the name of its target. Returns '' for a bare id.
+ * Describes a reference by its own display text, or else by the name of its target. A target that is forbidden, ended or
+ * refuted is labelled so. Returns '' for a bare id.
  */
 export function referenceText(reference: unknown, from: JsonObject, context: RecordContext): Phrase {
-  const display = isObject(reference) ? nonEmptyText(reference['display']) : undefined;
-  if (display !== undefined) return display;
+  const display = (isObject(reference) && nonEmptyText(reference['display'])) || '';
   const found = context.resolve(reference, from);
-  return found === undefined ? '' : resourceName(found, context);
+  if (found === undefined) return display;
+  const name = display === '' || isPlaceholder(display) ? resourceName(found, context) || display : display;
+  const labels = stateLabels(found);
+  return isEmptyPhrase(name) || labels.length === 0 ? name : [name, ' (', joinPhrases(labels), ')'];
+}
+
+function stateLabels(target: Resource): Phrase[] {
+  const isOngoing = ONGOING_TYPE.test(target.resourceType);
+  if (!isOngoing && !STATED_TYPE.test(target.resourceType)) return [];
+  if (isEnteredInError(target)) return [keyedPhrase('entered-in-error')];
+  const states = ['refuted', 'unconfirmed', 'provisional', 'differential', 'resolved', 'inactive'] as const;
+  const stated = ['verificationStatus', 'clinicalStatus'].map(
+    (one) => codedStatus(target[one], states, 'en').code,
+  );
+  const prohibition = target.resourceType === 'MedicationRequest' ? 'do-not-give' : 'do-not-perform';
+  const words = [
+    isDoNotPerform(target) ? prohibition : undefined,
+    statusRuleOf(target, isOngoing).word,
+    target['intent'] === 'plan' ? undefined : lookupOwn(INTENT_LABELS, firstConceptCode(target['intent'])),
+    ...states.filter((state) => stated.includes(state)),
+  ] as const;
+  return words.flatMap((word) => (word === undefined ? [] : [keyedPhrase(word)]));
 }
 
 /** The name shown for a resource when another resource refers to it. */
@@ -55,6 +85,12 @@ export function resourceName(found: Resource, context: RecordContext): Phrase {
   // Some systems record "no medication" as an Observation with the code ASSERTION.
   if (found.resourceType === 'Observation' && conceptCodes(found['code']).includes('ASSERTION'))
     return conceptName(found['valueCodeableConcept'], context.language);
+  const { medicationReference: drug } = found;
+  if (isObject(drug) && found['medicationCodeableConcept'] === undefined)
+    return (
+      conceptName(context.resolve(drug, found)?.['code'], context.language) ||
+      (nonEmptyText(drug['display']) ?? '')
+    );
   if (isObject(found['practitioner'])) return referenceText(found['practitioner'], found, context);
   return (
     NAMES.map((member) =>
@@ -98,18 +134,29 @@ function elementText(value: unknown, from: JsonObject, context: RecordContext): 
   );
 }
 
-/** Phrases for all elements at a path such as `activity.detail.code`; `value[x]` matches any type. */
-export function phrasesAt(resource: JsonObject, path: string, context: RecordContext): Phrase[] {
+/**
+ * Phrases for all elements at a path such as `activity.detail.code`; `value[x]` matches any type.
+ * @param from the resource that `element` is a part of, against which references are resolved
+ */
+export function phrasesAt(
+  element: JsonObject,
+  path: string,
+  context: RecordContext,
+  from = element,
+): Phrase[] {
   const steps = path.split('.');
   const last = steps.pop() ?? '';
-  let here = [resource];
+  let here = [element];
   for (const step of steps) here = here.flatMap((one) => objectsOf(one[step]));
   return here
     .flatMap((one) =>
       last.endsWith('[x]')
-        ? [choiceText(one, last.slice(0, -3), context.language)]
+        ? [
+            referenceText(one[last.replace('[x]', 'Reference')], from, context) ||
+              choiceText(one, last.slice(0, -3), context.language),
+          ]
         : (Array.isArray(one[last]) ? one[last] : [one[last]]).map((value: unknown) =>
-            elementText(value, resource, context),
+            elementText(value, from, context),
           ),
     )
     .filter((text) => !isEmptyPhrase(text));

@@ -74,6 +74,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'somebody-else': 'Somebody else',
   'recorded-for': 'recorded for {name}; check that this is the patient',
   'subject-unsure': 'may be about somebody else',
+  'relative-risk': 'relative risk {ratio}',
   'link-unsure': 'unclear link, may refer to {names}',
   'id-clash': 'another entry has the same ID and may be another version',
   'care-plan': 'Care plan',

@@ -155,7 +155,7 @@ const TYPES: Readonly<Record<string, Members>> = {
     details: 'payload.content[x]',
     times: 'sent received',
   },
-  List: { kind: 'document', names: 'title code', details: 'emptyReason entry.item', times: 'date' },
+  List: { kind: 'document', names: 'title code', details: 'emptyReason', times: 'date' },
   Coverage: {
     kind: 'other',
     label: 'coverage',

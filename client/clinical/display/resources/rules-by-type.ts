@@ -25,7 +25,8 @@ import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';
 import { currentNameOf, demographicPhrases } from '../../datatypes/person.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
+import { decimalText } from '../../datatypes/decimal.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
 import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
@@ -53,7 +54,7 @@ const appointmentRule: DisplayRule = (appointment, context) => {
   );
   const refusals = others
     .filter(isDeclined)
-    .flatMap((one) => phrasesAt(one, 'actor', context))
+    .flatMap((one) => phrasesAt(one, 'actor', context, appointment))
     .map((who) => [keyedPhrase('declined'), ': ', who]);
   const value = joinPhrases([draft.value, ...refusals]);
   return draft.standing === 'planned' && people.some((one) => isHers(one) && isDeclined(one))
@@ -77,11 +78,16 @@ const carePlanRule: DisplayRule = (plan, context) => {
   const activities = objectsOf(plan['activity']).map((activity) => {
     const detail = objectsOf(activity['detail'])[0] ?? {};
     const names = [...phrasesAt(detail, 'code', context), ...phrasesAt(detail, 'description', context)];
-    const name =
-      names.length > 0 ? joinPhrases(names) : joinPhrases(phrasesAt(activity, 'reference', context));
+    const [order] = phrasesAt(activity, 'reference', context, plan);
+    // Without the order, the reader cannot know whether it was revoked or is a prohibition.
+    const isUnknown = order !== undefined && context.resolve(activity['reference'], plan) === undefined;
+    const name = joinPhrases([
+      ...names,
+      isUnknown ? [order, ' (', keyedPhrase('status-unknown'), ')'] : order,
+    ]);
     const { standing, labels } = statusFields(detail, true);
     const details = notSaidIn(name, [
-      ...['product[x]', 'quantity'].flatMap((path) => phrasesAt(detail, path, context)),
+      ...['product[x]', 'quantity'].flatMap((path) => phrasesAt(detail, path, context, plan)),
       ...phrasesAt(detail, 'dailyAmount', context).map((amount) => [amount, ' ', keyedPhrase('per.d')]),
       ...timingPhrases(detail['scheduledTiming'], context.language),
       choiceText(detail, 'scheduled', context.language),
@@ -110,7 +116,12 @@ const riskRule: DisplayRule = (risk, context) => {
     name: conceptName(one['outcome'], language),
     value: joinPhrases([
       conceptName(one['qualitativeRisk'], language),
-      ...['probability', 'when'].map((member) => choiceText(one, member, language)),
+      choiceText(one, 'probability', language),
+      one['relativeRisk'] === undefined
+        ? ''
+        : keyedPhrase('relative-risk', { ratio: decimalText(one['relativeRisk']) }),
+      choiceText(one, 'when', language),
+      ...phrasesAt(one, 'rationale', context),
     ]),
     flags: [],
   }));
@@ -148,21 +159,21 @@ const recommendationRule: DisplayRule = (forecast, context) => {
   };
 };
 
-/** A list of changes also names the entries that were removed. */
+/** Shows each entry with its flag, such as "Ceased". A list of changes also names the entries that were removed. */
 const listRule: DisplayRule = (list, context) => {
+  const describe = (entry: JsonObject): Phrase[] => {
+    const flag = conceptName(entry['flag'], context.language);
+    return phrasesAt(entry, 'item', context, list).map((name) =>
+      isEmptyPhrase(flag) ? name : [name, ' (', flag, ')'],
+    );
+  };
   const entries = objectsOf(list['entry']);
-  const removed = phrasesAt(
-    { entry: entries.filter(({ deleted }) => deleted === true) },
-    'entry.item',
-    context,
-  );
-  const draft = genericRule({ ...list, entry: entries.filter(({ deleted }) => deleted !== true) }, context);
-  return removed.length === 0
-    ? draft
-    : {
-        ...draft,
-        value: joinPhrases([draft.value, [keyedPhrase('removed'), ': ', joinPhrases(removed)]], '; '),
-      };
+  const kept = uniquePhrases(entries.filter(({ deleted }) => deleted !== true).flatMap(describe));
+  const removed = entries.filter(({ deleted }) => deleted === true).flatMap(describe);
+  // The narrative is shown only in place of the entries.
+  const draft = genericRule(kept.length > 0 ? { ...list, text: undefined } : list, context);
+  const removals = removed.length === 0 ? '' : [keyedPhrase('removed'), ': ', joinPhrases(removed)];
+  return { ...draft, value: joinPhrases([joinPhrases([draft.value, ...kept]), removals], '; ') };
 };
 
 const patientRule: DisplayRule = (patient, context) => {

@@ -69,6 +69,7 @@ export const recordDisplayAr: DisplayMessages = {
   'somebody-else': 'شخص آخر',
   'recorded-for': 'مسجل باسم {name}؛ تحقق من أنه المريض نفسه',
   'subject-unsure': 'قد يخص شخصا آخر',
+  'relative-risk': 'الخطر النسبي {ratio}',
   'link-unsure': 'رابط غير واضح، قد يشير إلى {names}',
   'id-clash': 'يحمل إدخال آخر المعرف نفسه وقد يكون نسخة أخرى',
   'care-plan': 'خطة رعاية',
