@@ -2,7 +2,13 @@
  * Links each susceptibility to its isolate, as `derivedFrom` with the organism's name, so that it is never shown alone.
  * Senders express the link by OBR-26, by a shared OBX-4, or only by the order of the segments.
  */
-import { findingOf, isOrganism, isSusceptibility, testNameOf } from '../laboratory/microbiology.ts';
+import {
+  findingOf,
+  isOrganism,
+  isSusceptibility,
+  mayBeOrganism,
+  testNameOf,
+} from '../laboratory/microbiology.ts';
 import { at, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { keyOf, type ChartDraft } from './chart-draft.ts';
 import { orderKey, type Order, type Result } from './orders.ts';
@@ -51,6 +57,8 @@ export class IsolateFinder {
   readonly #tested: readonly Result[];
   /** The organisms and susceptibilities in the order of the message. */
   readonly #sequence: readonly Result[];
+  /** The results that follow a possible organism which we did not recognise, so that their position says nothing. */
+  readonly #unplaced = new Set<Result>();
   /** Whether OBX-4 only numbers the segments, and so does not identify isolates. */
   readonly #isCounted: boolean;
   #candidates: StoredResult[] | undefined;
@@ -70,6 +78,13 @@ export class IsolateFinder {
     this.#organisms = results.filter(({ elements }) => isOrganism(elements));
     this.#tested = results.filter(({ elements }) => isSusceptibility(elements));
     this.#sequence = results.filter((one) => this.#organisms.includes(one) || this.#tested.includes(one));
+    let [isolate, isUnsure] = ['', false];
+    for (const one of this.#organisms.length > 0 ? results : []) {
+      const name = nameOf(one.elements);
+      if (this.#organisms.includes(one)) [isolate, isUnsure] = [name, false];
+      else if (mayBeOrganism(one.elements) && !(isolate && name.includes(isolate))) isUnsure = true;
+      if (isUnsure) this.#unplaced.add(one);
+    }
     const labels = new Set(results.map(({ subId }) => groupOf(subId)));
     this.#isCounted =
       labels.size === results.length && new Set(this.#tested.map(({ test }) => test)).size > 2;
@@ -122,7 +137,8 @@ export class IsolateFinder {
     const isListed = sequence.some(
       (one, i) => organisms.includes(one) && organisms.includes(sequence[i + 1] as Result),
     );
-    const byPosition = isListed ? undefined : organisms.length === 1 ? organisms[0] : before;
+    const byPosition =
+      isListed || this.#unplaced.has(result) ? undefined : organisms.length === 1 ? organisms[0] : before;
     const labelled = this.#labelled(result);
     if (labelled.length === 1) return (byPosition ?? labelled[0]) === labelled[0] ? labelled[0] : 'unclear';
     const isOfAnother =

@@ -5,12 +5,25 @@ export const SUSCEPTIBILITY_TEXT =
   /^(?:[SRI]|SDD|NS|MS|VS|(?:non-?)?susceptible|sensitive|sensib(?:el|le)|r[eé]sist[ae]nt|interm[eé]di\p{L}+)$/iu;
 
 const ORGANISM_TEST = /organism|isolat|[ck]ultur|ba[ck]teri|fung|pathogen|erreger|keim|germe|\borg ?\d*\b/i;
-const OTHER_TEST =
-  /\[presence\]|count|colon[yi]|zahl|quantit|comment|note|stain|gram\b|microscop|status|source|site|specimen|suscept|sensitiv|date|\bid$|number/i;
+/** Tests that may mention an organism, but do not identify an isolate. */
+const REMARK_TEST = /\[presence\]|count|colon[yi]|zahl|quantit|comment|note|stain|gram\b|microscop/i;
+const DETAIL_TEST = /status|source|site|specimen|suscept|sensitiv|date|\bid$|number/i;
+const IDENTIFYING_TEST =
+  /^(?:micro-?)?(?:organism|isolate)\W*\d*$|\bidentified\b|(?:organism|bacteri\w+)\W*\d* id$/i;
 const ORGANISM =
-  /cocc[iu]|bacill|bacter(?!ia\b)|monas\b|[a-z]{3}ella\b|escherichia|\bcoli|proteus|candida|serratia|clostrid|ha?emophilus|neisseria|staph|strep|aspergillus|listeria|\bMRSA\b/i;
-const NO_ORGANISM =
-  /^(?:no|not|none|nil|kein\w*|negativ\w*|see|pending|final|prelim\w*)\b|\bnot (?:done|tested|isolated|detected)|^(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
+  /cocc[iu]|bacill|bacter(?!ia\b)|monas\b|[a-z]{3}ella\b|myces\b|escherichia|\bcoli|proteus|candida|serratia|clostrid|ha?emophilus|neisseria|staph|strep|aspergillus|listeria|providencia|yersinia|vibrio|hafnia|pantoea|burkholderia|nocardia|\bspp?\b|\bMRSA\b/i;
+const NO_FINDING =
+  /^\W*(?:see|pending|final|prelim\w*)\b|^\W*(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
+
+const TRAIT = String.raw`(?:MRSA|ESBL|VRE|C[PR][EO]|AmpC|PVL|mecA|PBP2a?|gram|indole|lactose|(?:beta.)?[a-z]{3,16}ase)`;
+const ABSENT = String.raw`(?:neg(?:ativ\w*)?|absent|undetected|not (?:\w+ed|done|seen|found|present|grown)|nicht nach\w+)`;
+/** The denial of an organism's trait, as in "ESBL not detected" or "coagulase-negative", which leaves the organism. */
+const DENIED_TRAIT = new RegExp(
+  String.raw`\b(?:(?:not?|non|negative for)[ -]${TRAIT}(?: detected| isolated)?(?=\s?(?:[,.;)]|$))|${TRAIT}(?: screen| test| PCR)?[ :-]{1,3}${ABSENT}\b)`,
+  'gi',
+);
+const DENIES_NEXT = /\b(?:no|none|nil|without|kein\w*|negative for)\b/i;
+const DENIES = new RegExp(String.raw`\b${ABSENT}\b|^\W*not\b|[:-]\s?(?:no growth|none|nil)\b`, 'i');
 /** Maximum length of an organism's name. A longer text is treated as a report. */
 const ORGANISM_LENGTH_MAX = 160;
 
@@ -20,13 +33,44 @@ export const testNameOf = ({ code }: JsonObject): string => textOf(at(code, 'tex
 export const findingOf = ({ valueString, valueCodeableConcept }: JsonObject): string =>
   textOf(valueString ?? at(valueCodeableConcept, 'text')) ?? '';
 
-export const namesOrganismTest = (name: string): boolean =>
-  ORGANISM_TEST.test(name) && !OTHER_TEST.test(name);
+const isOtherTest = (name: string): boolean =>
+  REMARK_TEST.test(name) || (DETAIL_TEST.test(name) && !IDENTIFYING_TEST.test(name));
+
+export const namesOrganismTest = (name: string): boolean => ORGANISM_TEST.test(name) && !isOtherTest(name);
+
+/** A finding without what it denies. */
+function affirmedIn(finding: string): string {
+  if (NO_FINDING.test(finding)) return '';
+  // "Gram-negative rods" have no other name.
+  const text = finding.replaceAll(DENIED_TRAIT, (trait) => (/^gram/i.test(trait) ? 'gram' : ''));
+  return text
+    .split(/;|(?<=[\w)]{3})(?<!\bspp|\bstaph|\bstrep)\.\s/i)
+    .map(affirmedInSentence)
+    .join(' ');
+}
+
+function affirmedInSentence(sentence: string): string {
+  const [start = ''] = sentence.split(DENIES_NEXT);
+  const denial = sentence.search(DENIES);
+  if (denial < 0 || denial >= start.length) return start;
+  const clauses = sentence.slice(0, denial).split(/[,(]| - /);
+  const subject = clauses.pop() ?? '';
+  // In "Salmonella, Shigella not isolated", the denial covers the whole list.
+  const isOwn =
+    /^[^)]*\w[^)]*$/.test(subject) &&
+    !ORGANISM.test(subject) &&
+    !/antigen|[DR]NA|PCR|culture|group|resistant/i.test(subject);
+  return isOwn ? clauses.join() : '';
+}
 
 export const namesOrganism = (text: string): boolean =>
-  text.length <= ORGANISM_LENGTH_MAX && ORGANISM.test(text) && !NO_ORGANISM.test(text);
+  text.length <= ORGANISM_LENGTH_MAX && ORGANISM.test(affirmedIn(text));
 
+/** Some laboratories flag a resistant organism itself with R. */
 export const isSusceptibility = (result: JsonObject): boolean =>
+  isMarkedAsSusceptibility(result) && !isOrganism(result);
+
+const isMarkedAsSusceptibility = (result: JsonObject): boolean =>
   /\[susceptibility\]|\bIslt (?:MIC|KB|Grad strip)\b/i.test(testNameOf(result)) ||
   [
     findingOf(result),
@@ -39,7 +83,28 @@ export const isSusceptibility = (result: JsonObject): boolean =>
 /** Whether a result names an organism that was found. */
 export function isOrganism(result: JsonObject): boolean {
   const [name, finding] = [testNameOf(result), findingOf(result)];
-  if (OTHER_TEST.test(name) || isSusceptibility(result)) return false;
-  const isName = /\p{L}{3}/u.test(finding) && finding.length <= ORGANISM_LENGTH_MAX;
-  return namesOrganism(finding) || (ORGANISM_TEST.test(name) && isName && !NO_ORGANISM.test(finding));
+  if (finding === '' || REMARK_TEST.test(name) || SUSCEPTIBILITY_TEXT.test(finding)) return false;
+  if (!ORGANISM_TEST.test(name))
+    return !isOtherTest(name) && !isMarkedAsSusceptibility(result) && namesOrganism(finding);
+  if (namesOrganism(finding)) return true;
+  const isIdentifying = IDENTIFYING_TEST.test(name);
+  if (isOtherTest(name) || (!isIdentifying && isMarkedAsSusceptibility(result))) return false;
+  const isReport = finding.length > ORGANISM_LENGTH_MAX && (!isIdentifying || finding.includes('\n'));
+  return !isReport && hasName(finding);
+}
+
+/** Whether a finding affirms any word. One that runs into a digit is the number of an isolate. */
+const hasName = (finding: string): boolean =>
+  /\p{L}{3}(?![\p{L}\d]|-\d)/u.test(affirmedIn(finding.slice(0, 4 * ORGANISM_LENGTH_MAX)));
+
+/** Whether a result that `isOrganism` does not recognise may still name one, such as a rare species under "Result 2". */
+export function mayBeOrganism(result: JsonObject): boolean {
+  const [name, finding] = [testNameOf(result), findingOf(result)];
+  if (isOtherTest(name) || !hasName(finding)) return false;
+  const isSpecies =
+    /\b[A-Z](?:[a-z]{2,24}(?:a|us|um|es|as|er|o)|\.) [a-z]{2,24}(?:a|ae|i|is|us|um|ns|es)\b/.test(finding);
+  return (
+    isSpecies ||
+    (finding.length > ORGANISM_LENGTH_MAX && namesOrganism(finding.slice(0, ORGANISM_LENGTH_MAX)))
+  );
 }

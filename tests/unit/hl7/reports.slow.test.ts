@@ -244,6 +244,43 @@ describe('a susceptibility', () => {
     expect(chart.timeline).toHaveLength(1);
   });
 
+  it.each([
+    ['Organism', 'Staphylococcus aureus, MRSA not detected'],
+    ['Organism', `${KLEBSIELLA} (OXA-48 not detected)`],
+    ['Organism', `${KLEBSIELLA} ESBL negative`],
+    ['Organism', `${KLEBSIELLA}. No anaerobes isolated`],
+    ['Organism', 'Staphylococcus, coagulase negative'],
+    ['Organism', 'Gram-negative rods'],
+    ['Organism', `${KLEBSIELLA}${', confirmed by the reference laboratory'.repeat(4)}`],
+    ['Organism', KLEBSIELLA, 'R'],
+    ['Organism ID', 'Rothia mucilaginosa'],
+    ['Bacteria identified in Specimen by Culture', KLEBSIELLA],
+    ['Culture and sensitivity', KLEBSIELLA],
+    ['Result 2', 'Providencia stuartii'],
+  ])('follows a second isolate under "%s": %s', (test, name, flag = '') => {
+    const second = organism(name, '', { 3: `O2^${test}`, 8: flag });
+    const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), second, drug('Mero', 'R')));
+    expect(at(chart.ofType('Observation').at(-1), 'derivedFrom', 'display')).toBe(name);
+  });
+
+  it.each([
+    'MRSA negative',
+    'Legionella antigen negative',
+    'Negative for Legionella',
+    'Salmonella, Shigella not isolated',
+    'No Salmonella, Shigella or E. coli O157 isolated',
+    'No MRSA or Candida isolated',
+    'Staphylococcus aureus (MRSA) not detected',
+    'Streptococcus, group B not isolated',
+    'Candida: no growth',
+  ])('takes "%s" for no organism', (finding) => {
+    const denial = organism(finding, '', { 3: 'SCR^Screen' });
+    const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), denial, drug('Mero', 'R')));
+    expect(chart.latest).toContain(`Mero (${COLI}): R`);
+    const sterile = filed(report(9, CULTURE, organism('No growth', '')), report(12, CULTURE, denial));
+    expect(sterile.latest.join()).toContain('No growth');
+  });
+
   it('is held until its culture arrives, and is updated when the organism is corrected', () => {
     const tested = report(12, { 4: 'MIC^Panel', 26: 'ORG^2' }, drug('Mero', 'R'));
     expect(() => filed(tested)).toThrow('which organism');
@@ -261,6 +298,12 @@ describe('a susceptibility', () => {
       [organism(KLEBSIELLA, ''), organism(COLI, ''), drug('Mero', 'R')],
       [...both, panel({}), drug('Mero', 'R')],
       [...both, drug('Mero', 'R', '3')],
+      [
+        organism(COLI, ''),
+        drug('Amp', 'S'),
+        organism('Rothia mucilaginosa', '', { 3: 'R2^Result 2' }),
+        drug('Mero', 'R'),
+      ],
       [organism(KLEBSIELLA, '1'), drug('Amp', 'R', '1'), drug('Mero', 'R', '2'), organism(COLI, '2')],
     ])
       expect(() => filed(report(9, CULTURE, ...segments))).toThrow('which organism');
