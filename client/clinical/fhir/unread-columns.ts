@@ -3,15 +3,14 @@
  * out of the reading, in a Basic with the reading's id that no share opens.
  */
 import { escapeMarkup } from '../escape-markup.ts';
+import { isRowId } from '../identity/reference.ts';
 import { textOf, type JsonObject, type Resource } from '../resource.ts';
 import { EVIDENCE_TAG } from '../withholding.ts';
-
-const ROW_ID = /^r-[\da-f]{16}$/;
 
 /** The keyword that finds a reading's unread columns. Undefined for a resource that no table produced. */
 export function rowKeywordOf(resource: JsonObject | undefined): string | undefined {
   const id = textOf(resource?.['id']) ?? '';
-  return ROW_ID.test(id) ? `row:${id}` : undefined;
+  return isRowId(id) ? `row:${id}` : undefined;
 }
 
 export const isUnreadColumns = (resource: JsonObject): boolean =>

@@ -5,6 +5,7 @@ import { notSaidIn } from '../datatypes/repetition.ts';
 import { notesPhrase } from '../datatypes/value.ts';
 import { isFromMessage } from '../codes/hl7-names.ts';
 import { analyteIn, namesBlood } from '../laboratory/analytes.ts';
+import { OTHER_SPECIMEN } from '../laboratory/specimen-names.ts';
 import { at, objectsOf, type JsonObject } from '../resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import type { RecordContext } from './record-context.ts';
@@ -12,22 +13,11 @@ import { parentsOf } from './result-parents.ts';
 
 const BLOOD =
   /^(?:(?:whole|venous|peripheral|blood|serum|plasma|specimen|sample|or|edta|blut|vollblut)\b\W*)+$/i;
-export const OTHER_SPECIMEN =
-  /\b(urin\w*|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/gi;
-/** The codes of HL7 tables 0070 and 0487 for the same specimens, which many senders give without a text. */
-export const OTHER_SPECIMEN_CODE = /^(?:UR|URC|URT|URNS|PLR|PRT|SNV|DIAF|DRN|FLU|STL|SWT|SAL|BLDCO)$/;
 /** With the code of HL7 table 0487. */
 export const VENOUS = /\b(venous|venös\w*|bldv)\b/gi;
 
 export const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
   typeof name === 'string' ? (name.toLowerCase().match(pattern) ?? []) : [];
-
-/**
- * Whether a label such as "Urine electrolytes" names a specimen other than blood and does not also name
- * blood.
- */
-export const namesOtherSpecimen = (label: string): boolean =>
-  wordsIn(label, OTHER_SPECIMEN).length > 0 && !namesBlood(label);
 
 /** Whether a label states a specimen that may not be blood. One with a digit is the number of a tube. */
 export const isUnknownSpecimen = (label: string): boolean =>

@@ -11,6 +11,14 @@ import type { Analyte } from '../laboratory/analyte-table.ts';
 import { analyteByCode, analyteByName, namesBlood } from '../laboratory/analytes.ts';
 import { isBloodPressurePanel, signCodeByName, testOfCode, type Test } from '../laboratory/known-tests.ts';
 import { mappingOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
+import {
+  bloodTestIn,
+  isNamedAsBloodTest,
+  OTHER_SPECIMEN,
+  OTHER_SPECIMEN_CODE,
+  titlesOtherSpecimen,
+} from '../laboratory/specimen-names.ts';
+import { isRowId } from '../identity/reference.ts';
 import { loincCodesOf } from '../codes/standard-codes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
@@ -21,8 +29,6 @@ import { confirmedElsewhere, isFromFeed, localCodesOf, senderKey } from './feed-
 import { parentsOf } from './result-parents.ts';
 import {
   isUnknownSpecimen,
-  OTHER_SPECIMEN,
-  OTHER_SPECIMEN_CODE,
   resultsOf,
   siteOf,
   specimenName,
@@ -85,13 +91,15 @@ export function identifyTest(
   const mapped = mappingOf(part['code'], local);
   const codes = mapped ? [mapped.loinc] : loincCodesOf(part['code']);
   const loinc = codes.find((code) => testOfCode(code).unit !== undefined) ?? codes[0] ?? confirmed;
-  const isUnmapped = loinc === undefined && needsMapping(part, resource, context);
+  const inRow = isRowId(part['id']) ? bloodTestIn(textOf(at(part, 'code', 'text')) ?? '') : undefined;
+  const isUnmapped =
+    loinc === undefined && (inRow?.isGuess === true || needsMapping(part, resource, context));
   const found = { loinc, isCoded: loinc !== undefined, isUnmapped, assumedUnit: mapped?.unit };
   const coded = loinc === undefined ? undefined : testOfCode(loinc);
   if (coded?.sign !== undefined && coded.analyte === undefined && !OXYGEN_TESTS.has(coded.code))
     return { ...found, test: coded, specimen: 'blood', specimenNames: [] };
 
-  const name = conceptName(part['code'], 'en');
+  const name = inRow?.name ?? conceptName(part['code'], 'en');
   const specimen = specimenName(resource, context);
   // A LOINC code implies the specimen. A name such as "Glucose" does not, but the enclosing panel or report
   // may name it.
@@ -99,19 +107,23 @@ export function identifyTest(
     (loinc === undefined || loinc === SATURATION_OF_ANY_BLOOD) && isEmptyPhrase(specimen)
       ? [resource, ...parentsOf(resource, context)].filter((one) => one !== part)
       : [];
-  const labels = [specimen, ...around.map((one) => conceptName(one['code'], 'en'))];
+  const titles = around.map((one) => textOf(conceptName(one['code'], 'en')) ?? '');
   const isSensor = [...codes, ...conceptCodes(part['code'])].some((code) => SENSOR_CODES.has(code));
   const specimenWords = (text: Phrase): string[] => [
     ...wordsIn(text, OTHER_SPECIMEN).filter((word) => !isSensor || word !== 'fluid'),
     ...(BLOOD_GASES.includes(coded?.code ?? '') && wordsIn(text, VENOUS).length > 0 ? ['venous'] : []),
   ];
-  const [words, inName] = [labels.flatMap(specimenWords), specimenWords(name)];
+  const [words, inName] = [[specimen, ...titles].flatMap(specimenWords), specimenWords(name)];
+  // A title such as "Fluid balance" keeps a result apart, but does not lift its limits.
+  const isBinding = (title: string): boolean =>
+    specimenWords(title).includes('venous') ||
+    (titlesOtherSpecimen(title) && !isNamedAsBloodTest(textOf(name) ?? ''));
   const label = typeof specimen === 'string' ? specimen : '?';
   const isOther =
     (!isSensor && OTHER_SPECIMEN_CODE.test(label)) ||
-    [...words, ...inName].some((word) =>
-      word === 'venous' ? OXYGEN_TESTS.has(coded?.code ?? '') : word !== 'arterial',
-    );
+    [specimen, name, ...titles.filter(isBinding)]
+      .flatMap(specimenWords)
+      .some((word) => (word === 'venous' ? OXYGEN_TESTS.has(coded?.code ?? '') : word !== 'arterial'));
   const isBlood = label === '' || namesBlood(label);
   // An analyser may name the test in its code and put something else in the text, as in `K+^M`.
   const names =

@@ -220,7 +220,7 @@ describe('a value that cannot be checked', () => {
     });
     const potassium = result('Potassium', [38, 'mmol/L'], { id: 'k' });
     expect(outcome(potassium, undefined, report('Electrolytes, urine'))).toBe('specimen, review');
-    expect(outcome(potassium, undefined, report('Fluid balance and electrolytes'))).toBe('specimen, review');
+    expect(outcome(potassium, undefined, report('Fluid balance and electrolytes'))).toBe('urgent');
     expect(outcome(potassium, undefined, report('Electrolytes'))).toBe('urgent');
   });
 

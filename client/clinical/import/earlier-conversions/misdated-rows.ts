@@ -11,6 +11,7 @@ import type { TableImportOptions } from '../table/table-reader.ts';
 import { TableRow } from '../table/table-row.ts';
 import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';
+import { EARLIER_CONTEXT_RULES } from './misread-context.ts';
 
 export class MisdatedRows {
   readonly #reader: RowTimeReader;
@@ -21,7 +22,7 @@ export class MisdatedRows {
 
   constructor(group: TimeGroup, layout: TableLayout, options: TableImportOptions, nowMs: number) {
     this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout, nowMs, undefined);
-    this.#values = new ValueReader(layout, options, new WarningCounter(), 0);
+    this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
   }
 
   /** Must be called for every row, in order. */
@@ -39,7 +40,10 @@ export class MisdatedRows {
   ): ParsedItem[] {
     const time = this.#times.get(row);
     const copy = new TableRow(row.line, row.cells, row.caption);
-    const earlier = time && 'iso' in time ? [...this.#values.read(copy, columns, time.iso, person)] : [];
+    const earlier =
+      time && 'iso' in time
+        ? [...this.#values.read(copy, columns, time.iso, person)].flatMap((one) => one.items)
+        : [];
     return items.map((item, i) => {
       if (item.kind !== 'record') return item;
       this.#claimed.add(...digest64(item.key ?? item.bytes));

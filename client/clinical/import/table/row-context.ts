@@ -1,5 +1,6 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
-import { namesOtherSpecimen } from '../../meaning/specimen.ts';
+import { namesBlood } from '../../laboratory/analytes.ts';
+import { isNamedAsBloodTest, isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -17,6 +18,44 @@ export interface RowContext {
   readonly hasUnreadWords: boolean;
 }
 
+interface ContextCell {
+  readonly column: ImportColumn;
+  readonly text: string;
+}
+
+/** What a table leaves to be inferred. Earlier releases inferred it differently. */
+export interface ContextRules {
+  /** Whether each of these repeated columns stands before the value that it describes, and not after it. */
+  precede(repeated: readonly ImportColumn[], layout: TableLayout): boolean;
+  /** The unread cell or title that names another specimen for a test. */
+  specimenOf(test: string, unread: readonly ContextCell[], titles: readonly string[]): string | undefined;
+}
+
+const SPECIMEN_HEADING =
+  /^$|^(?:body )?fluid$|\b(?:specimen|sample|source|matrix|panel|profile|order|group|category|type|proben?(?:art)?)(?: name)?$/;
+
+export const CONTEXT_RULES: ContextRules = {
+  precede(repeated, { values }) {
+    const [first = 0, last = 0] = [repeated[0]?.index, repeated.at(-1)?.index];
+    const before = values.findLast(({ index }) => index < first);
+    const between = values.filter(({ index }) => index > first && index < last);
+    const after = values.find(({ index }) => index > last);
+    if (between.length === 0 || after === undefined) return false;
+    // With values on both sides, the side that repeats a measure is the one that is described.
+    const repeats = ({ role }: ValueColumn): boolean => between.some((one) => one.role === role);
+    return before === undefined || (repeats(after) && !repeats(before));
+  },
+  specimenOf(test, unread, titles) {
+    const cells = unread.filter(({ column, text }) =>
+      SPECIMEN_HEADING.test(column.words) ? titlesOtherSpecimen(text) : isOtherSpecimen(text),
+    );
+    const found = [...cells.map(({ text }) => text), ...titles.filter(titlesOtherSpecimen)].find(
+      (text) => !namesBlood(text),
+    );
+    return found === undefined || isNamedAsBloodTest(test) ? undefined : found;
+  },
+};
+
 /**
  * Maximum notes per value. Every value repeats its row's notes, which would multiply in a table with hundreds
  * of columns.
@@ -31,12 +70,10 @@ const KEPT_ROLES: ReadonlySet<ColumnRole | undefined> = new Set([
 
 /**
  * Returns the columns that may describe a value. If several have the same heading, as for morning and
- * evening, the next one after the value is used.
+ * evening, the one beside the value is used.
  */
-export function contextColumns(
-  value: ValueColumn,
-  { columns, at, groups, format }: TableLayout,
-): ImportColumn[] {
+export function contextColumns(value: ValueColumn, layout: TableLayout, rules: ContextRules): ImportColumn[] {
+  const { columns, at, groups, format } = layout;
   const used = new Set(
     [at.name, at.event, ...groups.map(({ meridiem }) => meridiem)].map((one) => one?.index),
   );
@@ -49,18 +86,20 @@ export function contextColumns(
       !used.has(index) &&
       (person ?? value.person) === value.person,
   );
-  return [...Map.groupBy(kept, ({ text, index }) => text || index).values()].flatMap(
-    (same) => same.find(({ index }) => index > value.index) ?? same.slice(-1),
+  return [...Map.groupBy(kept, ({ text, index }) => text || index).values()].flatMap((same) =>
+    rules.precede(same, layout)
+      ? (same.findLast(({ index }) => index < value.index) ?? same.slice(0, 1))
+      : (same.find(({ index }) => index > value.index) ?? same.slice(-1)),
   );
 }
 
 const isUnread = ({ role }: ImportColumn): boolean => role === undefined || role === 'kind';
 
-/** @param titles the nearest first */
+/** @param inferSpecimen is asked if no column states the specimen */
 export function readRowContext(
   row: TableRow,
   columns: readonly ImportColumn[],
-  titles: readonly string[],
+  inferSpecimen: (unread: readonly ContextCell[]) => string | undefined,
 ): RowContext {
   const cells = columns
     .map((column) => ({ column, text: row.peek(column) }))
@@ -68,9 +107,9 @@ export function readRowContext(
   const kept = cells.slice(0, NOTES_MAX);
   const isValue = ({ role }: ImportColumn): boolean => !KEPT_ROLES.has(role);
   for (const { column } of kept) if (!isValue(column)) row.take(column);
-  const unread = cells.filter(({ column }) => isUnread(column)).map(({ text }) => text);
+  const unread = cells.filter(({ column }) => isUnread(column));
   const stated = cells.find(({ column }) => column.role === 'specimen')?.text;
-  const specimen = stated ?? [...unread, ...titles].find(namesOtherSpecimen) ?? '';
+  const specimen = stated ?? inferSpecimen(unread) ?? '';
   return {
     notes: kept.map(({ column, text }) => ({
       text: column.role === 'note' || column.text === '' ? text : `${column.text}: ${text}`,
@@ -78,6 +117,6 @@ export function readRowContext(
       isObsolete: isValue(column),
     })),
     specimen: isBloodSpecimen(specimen) ? '' : specimen,
-    hasUnreadWords: stated === undefined && unread.some((text) => /\p{L}/u.test(text)),
+    hasUnreadWords: stated === undefined && unread.some(({ text }) => /\p{L}/u.test(text)),
   };
 }

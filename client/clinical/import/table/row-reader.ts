@@ -5,6 +5,7 @@ import type { ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
 import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
+import { MisreadContext } from '../earlier-conversions/misread-context.ts';
 import type { TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isPlannedWord } from './qualifiers.ts';
@@ -70,6 +71,7 @@ export class RowReader {
   readonly #misdated: readonly (MisdatedRows | undefined)[];
   readonly #groups: readonly ValueGroup[];
   readonly #values: ValueReader;
+  readonly #misread: MisreadContext;
   readonly #isShifted: (cells: readonly string[]) => boolean;
   readonly #repeatedHour = new RepeatedHour<PreparedRow>();
   /** The row with the highest count for each day, for tables with several totals per day. */
@@ -110,6 +112,7 @@ export class RowReader {
       }));
     });
     this.#values = new ValueReader(layout, options, this.#warnings, line);
+    this.#misread = new MisreadContext(layout, options);
     this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
   }
 
@@ -196,9 +199,14 @@ export class RowReader {
       for (const column of group.columns) for (const part of [column, column.rest]) row.take(part);
       return false;
     }
-    const items = this.#values.read(row, group.columns, time.iso, person);
+    const values = [...this.#values.read(row, group.columns, time.iso, person)];
+    const items = this.#misread.withEarlierForms(values, row, {
+      columns: group.columns,
+      effective: time.iso,
+      person,
+    });
     const misdated = this.#misdated[group.time];
-    for (const item of misdated?.withEarlierForms([...items], row, group.columns, person) ?? items)
+    for (const item of misdated?.withEarlierForms(items, row, group.columns, person) ?? items)
       if (item.kind !== 'record') yield item;
       else if (format?.days) this.#sum(item, time.iso, row);
       else yield person === '' ? item : { ...item, person };

@@ -1,5 +1,6 @@
 /** Turns the value cells of a row into Observations or rejections. */
 import { analyteByName } from '../../laboratory/analytes.ts';
+import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { lookupOwn } from '../../resource.ts';
 import {
   measure,
@@ -42,7 +43,13 @@ import {
   type CellQuantity,
 } from '../../datatypes/parse-value.ts';
 import { contextQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
-import { contextColumns, readRowContext, type RowContext } from './row-context.ts';
+import {
+  CONTEXT_RULES,
+  contextColumns,
+  readRowContext,
+  type ContextRules,
+  type RowContext,
+} from './row-context.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { TableRow } from './table-row.ts';
 
@@ -79,6 +86,12 @@ interface HalfPressure extends ValueCell {
   readonly quantity: CellQuantity | undefined;
 }
 
+/** What was read from one value, which may stand in several columns. */
+export interface ReadValue {
+  readonly columns: readonly ValueColumn[];
+  readonly items: readonly ParsedItem[];
+}
+
 const reject = ({ row, column }: ValueCell, code: RejectCode, about: RejectDetails = {}): ParsedItem => ({
   kind: 'reject',
   line: row.line,
@@ -106,6 +119,7 @@ export class ValueReader {
   readonly #options: TableImportOptions;
   readonly #warnings: WarningCounter;
   readonly #headerLine: number;
+  readonly #rules: ContextRules;
   readonly #names = new Map<string, ColumnHeading>();
   readonly #halves = new Map<string, HalfPressure>();
   readonly #companions = new Map<string, ImportColumn | undefined>();
@@ -116,7 +130,9 @@ export class ValueReader {
     options: TableImportOptions,
     warnings: WarningCounter,
     headerLine: number,
+    rules = CONTEXT_RULES,
   ) {
+    this.#rules = rules;
     this.#layout = layout;
     this.#options = options;
     this.#warnings = warnings;
@@ -129,16 +145,18 @@ export class ValueReader {
     columns: readonly ValueColumn[],
     effective: string,
     person: string,
-  ): Generator<ParsedItem> {
+  ): Generator<ReadValue> {
     const [upper = [], lower = []] = [SYSTOLIC, DIASTOLIC].map((sign) =>
       columns.filter(({ role }) => role === sign),
     );
     for (let i = 0; i < Math.max(upper.length, lower.length); i += 1) {
-      const halves: HalfPressure[] = [];
-      for (const column of [upper[i], lower[i]])
-        if (column && hasValue(row, column, this.#layout))
-          halves.push(yield* this.#half({ row, column, effective, person }));
-      yield* this.#joined(halves[0], halves[1]);
+      const pair = [upper[i], lower[i]].flatMap((one) =>
+        one && hasValue(row, one, this.#layout) ? one : [],
+      );
+      yield {
+        columns: pair,
+        items: [...this.#pair(pair.map((column) => ({ row, column, effective, person })))],
+      };
     }
     const repeats = new Set<ValueColumn>();
     for (const column of columns) {
@@ -150,16 +168,19 @@ export class ValueReader {
       )
         continue;
       const cell = { row, column, effective, person };
-      if (column.role === 'value') yield* this.#named(cell);
+      if (column.role === 'value') yield { columns: [column], items: [...this.#named(cell)] };
       else if (column.role === 'laboratory' || this.#isOtherGlucose(cell, column.role))
-        yield this.#laboratory(cell, column);
+        yield { columns: [column], items: [this.#laboratory(cell, column)] };
       else {
         const twins = columns.flatMap((other) => this.#inOtherUnit(cell, other) ?? []);
         for (const twin of twins) {
           repeats.add(twin.column);
           row.take(twin.column);
         }
-        yield* this.#vital(cell, twins);
+        yield {
+          columns: [column, ...twins.map((twin) => twin.column)],
+          items: [...this.#vital(cell, twins)],
+        };
       }
     }
   }
@@ -172,7 +193,7 @@ export class ValueReader {
 
   /**
    * Finds the column with this role that belongs to a value: the only such column, or else the first one
-   * between this value and the next.
+   * between this value and its neighbour.
    */
   #companion(column: ValueColumn, role: ColumnRole): ImportColumn | undefined {
     const key = `${column.index} ${typeof role === 'object' ? role.code : role}`;
@@ -180,13 +201,14 @@ export class ValueReader {
       const { columns, values } = this.#layout;
       const all = columns.filter((other) => other.role === role);
       const next = values.find(({ index }) => index > column.index)?.index ?? Infinity;
+      const previous = values.findLast(({ index }) => index < column.index)?.index ?? -1;
+      const [from, to] = this.#rules.precede(all, this.#layout)
+        ? [previous, column.index]
+        : [column.index, next];
       const isShared =
         all.length === 1 &&
         (values.length === 1 || role === 'unit' || (column.date !== undefined && role !== 'flag'));
-      this.#companions.set(
-        key,
-        isShared ? all[0] : all.find(({ index }) => index > column.index && index < next),
-      );
+      this.#companions.set(key, isShared ? all[0] : all.find(({ index }) => index > from && index < to));
     }
     return this.#companions.get(key);
   }
@@ -196,10 +218,13 @@ export class ValueReader {
    * @param placed columns that already have a field in the value's record
    */
   #rowContext({ row, column }: ValueCell, placed: readonly (ImportColumn | undefined)[] = []): RowContext {
-    const columns = this.#contextColumns.get(column.index) ?? contextColumns(column, this.#layout);
+    const columns =
+      this.#contextColumns.get(column.index) ?? contextColumns(column, this.#layout, this.#rules);
     this.#contextColumns.set(column.index, columns);
     const unplaced = columns.filter((other) => !placed.includes(other));
-    return readRowContext(row, unplaced, [row.caption, this.#options.part ?? '']);
+    const test = row.peek(this.#layout.at.name) || column.name;
+    const titles = [row.caption, this.#options.part ?? ''];
+    return readRowContext(row, unplaced, (unread) => this.#rules.specimenOf(test, unread, titles));
   }
 
   /** Glucose in urine or spinal fluid is not a vital sign. */
@@ -400,7 +425,7 @@ export class ValueReader {
     const { format, mark } = this.#layout;
     const text = row.take(column);
     const written = withRest(parseQuantityCell(text, sign, mark), column, row);
-    const unit = written?.unit ?? this.#unitOf(cell, sign);
+    const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
     const choices = commonUnits(sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
     if (code === 'error') yield reject(cell, 'device-error');
@@ -419,6 +444,20 @@ export class ValueReader {
     else if (choices.length === 1) return written;
     else this.#warnings.add('unit-missing', this.#headerLine, { column: column.text, choices });
     return undefined;
+  }
+
+  /** Replaces a word that is no known unit with the unit that the user gave. A known unit is never overruled. */
+  #understood(
+    unit: string | undefined | null,
+    column: ValueColumn,
+    sign: VitalSign,
+  ): string | undefined | null {
+    if (!unit || fitsSign(unit, sign) || parseLabUnit(unit) || !/^[\p{L}°][^\s\d]*$/u.test(unit)) return unit;
+    return (
+      knownUnit(unit.replace(/\(s\)$|[?*!]+$/i, '')) ??
+      givenUnit(column, sign, this.#options, undefined) ??
+      unit
+    );
   }
 
   /**
@@ -441,6 +480,12 @@ export class ValueReader {
     }
     row.take(unitColumn);
     return unit;
+  }
+
+  *#pair(cells: readonly ValueCell[]): Generator<ParsedItem> {
+    const halves: HalfPressure[] = [];
+    for (const cell of cells) halves.push(yield* this.#half(cell));
+    yield* this.#joined(halves[0], halves[1]);
   }
 
   *#half(cell: ValueCell): Generator<ParsedItem, HalfPressure> {
@@ -476,7 +521,7 @@ export class ValueReader {
   *#bothPressures(cell: ValueCell): Generator<ParsedItem> {
     const text = cell.row.take(cell.column);
     const [, upper, lower, own] = BOTH_PRESSURES.exec(text) ?? [];
-    const unit = own || this.#unitOf(cell, SYSTOLIC);
+    const unit = this.#understood(own || this.#unitOf(cell, SYSTOLIC), cell.column, SYSTOLIC);
     if (unit === null) return yield reject(cell, 'ambiguous');
     if (upper === undefined)
       return yield reject(cell, deviceWord(text) === 'error' ? 'device-error' : 'bad-value');

@@ -48,6 +48,38 @@ describe('a table', () => {
     for (const line of lines.slice(1)) expect(line).toContain(other);
   });
 
+  it.each([
+    ['Symptoms', true, 'cold sweat|Sweat|frequent urination|dark urine'],
+    [
+      'Diagnosis',
+      true,
+      'fluid overload|urinary retention|Ascites|Pleural effusion|CSF leak|spinal cord injury',
+    ],
+    ['Source', true, 'Peritoneal dialysis'],
+    ['Specimen', true, 'Heparin plasma|Blood specimen|Plasma (Li-Hep)|Arterial blood|Gold top'],
+    ['Sample', true, 'S12345|2026-000123|7'],
+    ['Specimen', false, 'Urine|UR|Sweat|Knee fluid|JP drain|Urine (clean catch)|Sammelurin'],
+    ['Source', false, 'Ascites|Urine from a nephrostomy'],
+    ['Details', false, 'Spot urine|Pleural fluid|24h urine'],
+  ])('with a column "%s" applies the limits for blood: %s, for %s', async (heading, isCritical, cells) => {
+    for (const cell of cells.split('|'))
+      for (const result of ['Potassium,7.2', 'Glucose,2.1']) {
+        const [line] = await linesOf(
+          `Date,Test,Result,Unit,${heading}`,
+          `2026-07-14,${result},mmol/L,${cell}`,
+        );
+        expect.soft(line?.includes('critical'), line).toBe(isCritical);
+      }
+  });
+
+  it.each([
+    ['Fluid balance', 'Potassium'],
+    ['Urine', 'Serum potassium'],
+  ])('keeps the limits under the caption "%s" for %s', async (caption, test) => {
+    const [line] = await linesOf(caption, 'Date,Test,Result,Unit', `2026-07-14,${test},7.4,mmol/L`);
+    expect(line).toContain('critical');
+  });
+
   it('takes the specimen from a caption, until the next caption', async () => {
     const row = (value: number) => `2026-07-14,Potassium,${value},mmol/L`;
     const lines = await linesOf('Urine', 'Date,Test,Result,Unit', row(38), 'Chemistry', row(7.4));

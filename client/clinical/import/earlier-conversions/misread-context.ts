@@ -1,0 +1,68 @@
+/**
+ * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
+ * specimen, and gave a value the repeated column after it even if each stood before its value.
+ */
+import { equalBytes } from '#crypto';
+import { namesBlood } from '../../laboratory/analytes.ts';
+import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
+import { WarningCounter, type ParsedItem } from '../import-item.ts';
+import type { TableLayout, ValueColumn } from '../table/layout.ts';
+import { CONTEXT_RULES, type ContextRules } from '../table/row-context.ts';
+import type { TableImportOptions } from '../table/table-reader.ts';
+import { TableRow } from '../table/table-row.ts';
+import { ValueReader, type ReadValue } from '../table/value-reader.ts';
+
+const MENTION =
+  /\b(urin\w*|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/i;
+
+export const EARLIER_CONTEXT_RULES: ContextRules = {
+  precede: () => false,
+  specimenOf: (_test, unread, titles) =>
+    [...unread.map(({ text }) => text), ...titles].find((text) => MENTION.test(text) && !namesBlood(text)),
+};
+
+const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
+
+export class MisreadContext {
+  readonly #values: ValueReader;
+  readonly #affectsEveryRow: boolean;
+
+  constructor(layout: TableLayout, options: TableImportOptions) {
+    this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
+    const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
+    const repeated = [
+      ...Map.groupBy(others, ({ text }) => text).values(),
+      ...Map.groupBy(others, ({ role, index }) => role ?? index).values(),
+    ];
+    this.#affectsEveryRow =
+      mayNameSpecimen(options.part ?? '') || repeated.some((same) => CONTEXT_RULES.precede(same, layout));
+  }
+
+  /** Returns the items of a row's values, with the forms in which they may be stored. */
+  withEarlierForms(
+    values: readonly ReadValue[],
+    row: TableRow,
+    { columns, effective, person }: { columns: readonly ValueColumn[]; effective: string; person: string },
+  ): ParsedItem[] {
+    if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayNameSpecimen))
+      return values.flatMap(({ items }) => items);
+    const earlier = [
+      ...this.#values.read(new TableRow(row.line, row.cells, row.caption), columns, effective, person),
+    ];
+    return values.flatMap((value) => {
+      const stored = earlier
+        .filter((one) => one.columns.some((column) => value.columns.includes(column)))
+        .flatMap(({ items }) => items);
+      return value.items.map((item) => stored.reduce(withForm, item));
+    });
+  }
+}
+
+function withForm(item: ParsedItem, stored: ParsedItem): ParsedItem {
+  if (item.kind !== 'record' || stored.kind !== 'record') return item;
+  const known = item.earlierForms ?? [];
+  const added = [stored.bytes, ...(stored.earlierForms ?? [])].filter(
+    (form) => ![item.bytes, ...known].some((one) => equalBytes(one, form)),
+  );
+  return added.length === 0 ? item : { ...item, earlierForms: [...known, ...added] };
+}

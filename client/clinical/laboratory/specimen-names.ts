@@ -1,0 +1,67 @@
+/**
+ * Tells the name of a specimen from a mere mention of one, as in "cold sweat" or "fluid overload". Another specimen lifts
+ * the urgent limits for blood, so a mention is not enough.
+ */
+import { analyteByName, nameKey, namesBlood } from './analytes.ts';
+
+export const OTHER_SPECIMEN =
+  /\b(urin\w*|harn|orina|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/gi;
+/** The codes of HL7 tables 0070 and 0487 for the same specimens, which many senders give without a text. */
+export const OTHER_SPECIMEN_CODE = /^(?:UR|URC|URT|URNS|PLR|PRT|SNV|DIAF|DRN|FLU|STL|SWT|SAL|BLDCO)$/;
+
+/** Words that are a specimen in any title. */
+const PLAINLY_OTHER =
+  /\b(?:urin(?:es?|alysis|status)?|harn|orina|csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\biv) (?:fluid|drain)$)\b/i;
+/** Words that say how a specimen was taken or what was ordered. */
+const LABEL_WORD =
+  /^(?:\d*(?:h|hrs?|hours?)?|samples?|specimens?|spot|random|timed|first|morning|midstream|clean|catch|catheter|collection|body|tap|aspirate|effusion|tests?|results?|labs?|panel|profile|studies|analysis|(?:bio)?chemistry|electrolytes|dipstick|cell|count|gas(?:es)?|[ct]sv|xlsx)$/;
+const BLOOD_TUBE_WORD =
+  /^(?:samples?|specimens?|tube|peripheral|li|lithium|hep|heparin\w*|edta|citrated?|fluoride|gel|sst)$/;
+const TUBE_NUMBER = /^[\w#./-]*\d{3}[\d./-]*[A-Z]?$/;
+/** Words that make a name another test, such as "Calcium (free)". */
+const OTHER_FRACTION =
+  /ioni[sz]|\b(?:free|frei\w*|(?:in)?dire[ck]t|(?:un)?conjugated|rbc|clearance|ratio|24 ?h\w*|u)\b|urine?\b|%/i;
+
+const mentionsOtherSpecimen = (text: string): boolean =>
+  text.replace(/urinat\w*|arterial/gi, '').search(OTHER_SPECIMEN) >= 0;
+
+/** Whether a text says nothing but another specimen and what was ordered, as "Spot urine" and "Sweat chloride" do. */
+const isSpecimenLabel = (text: string): boolean =>
+  mentionsOtherSpecimen(text) &&
+  nameKey(text.replaceAll(OTHER_SPECIMEN, ' '))
+    .split(' ')
+    .every((word) => LABEL_WORD.test(word) || analyteByName(word) !== undefined);
+
+/** Whether the title of a panel, report or table says that all of its results are of another specimen. */
+export const titlesOtherSpecimen = (title: string): boolean =>
+  (isSpecimenLabel(title) || PLAINLY_OTHER.test(title)) &&
+  !/\b(?:serum|plasma)\b|(?:\b(?:and|und)|[&+]) (?:urin|csf|stool)|\b(?:output|leak)\b/i.test(title);
+
+/** Whether a text is another specimen wherever it stands. "Ascites" and "Sweat" may also be findings. */
+export const isOtherSpecimen = (text: string): boolean => PLAINLY_OTHER.test(text) && isSpecimenLabel(text);
+
+/** Whether a test's own name says that it was measured in blood. Blood cells are also counted in other fluids. */
+export const isNamedAsBloodTest = (name: string): boolean =>
+  /\b(?:serum|plasma|blood (?:glucose|sugar)|blutzucker)\b/i.test(name) ||
+  (namesBlood(name) && analyteByName(name) !== undefined && !/cell/i.test(name));
+
+/**
+ * Finds the blood test in a name such as "Potassium (Heparin plasma)", to which the import of a table added a cell.
+ * Undefined if that cell makes it another test, and a guess if the cell is not understood.
+ */
+export function bloodTestIn(whole: string): { readonly name: string; readonly isGuess: boolean } | undefined {
+  if (!whole.endsWith(')') || analyteByName(whole) !== undefined) return undefined;
+  for (const index of [whole.lastIndexOf(' ('), whole.indexOf(' (')]) {
+    const [name, cell] = [whole.slice(0, index), whole.slice(index + 2, -1)];
+    if (index < 0 || analyteByName(name, cell) === undefined) continue;
+    if (isNamedAsBloodTest(name) && cell.search(OTHER_SPECIMEN) >= 0 && !isOtherSpecimen(cell))
+      return { name, isGuess: false };
+    if (titlesOtherSpecimen(cell) || OTHER_SPECIMEN_CODE.test(cell) || OTHER_FRACTION.test(cell))
+      return undefined;
+    const isBlood = nameKey(cell)
+      .split(' ')
+      .every((word) => BLOOD_TUBE_WORD.test(word));
+    return { name, isGuess: !isBlood && !TUBE_NUMBER.test(cell) };
+  }
+  return undefined;
+}
