@@ -12,6 +12,9 @@ const IDENTIFYING_TEST =
   /^(?:micro-?)?(?:organism|isolate)\W*\d*$|\bidentified\b|(?:organism|bacteri\w+)\W*\d* id$/i;
 const ORGANISM =
   /cocc[iu]|bacill|bacter(?!ia\b)|monas\b|[a-z]{3}ella\b|myces\b|escherichia|\bcoli|proteus|candida|serratia|clostrid|ha?emophilus|neisseria|staph|strep|aspergillus|listeria|providencia|yersinia|vibrio|hafnia|pantoea|burkholderia|nocardia|\bspp?\b|\bMRSA\b/i;
+/** The shape of a Latin binomial, without the endings of English pairs such as "Numerous colonies". */
+const SPECIES =
+  /\b[A-Z](?:[a-z]{2,24}(?:a|(?<!o)us|um|es|as|o)|\.) [a-z]{2,24}(?:a|ae|i|is|us|um|[ae]ns|(?<!i)es)\b/;
 const NO_FINDING =
   /^\W*(?:see|pending|final|prelim\w*)\b|^\W*(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
 
@@ -101,10 +104,8 @@ const hasName = (finding: string): boolean =>
 export function mayBeOrganism(result: JsonObject): boolean {
   const [name, finding] = [testNameOf(result), findingOf(result)];
   if (isOtherTest(name) || !hasName(finding)) return false;
-  const isSpecies =
-    /\b[A-Z](?:[a-z]{2,24}(?:a|us|um|es|as|er|o)|\.) [a-z]{2,24}(?:a|ae|i|is|us|um|ns|es)\b/.test(finding);
   return (
-    isSpecies ||
+    SPECIES.test(finding) ||
     (finding.length > ORGANISM_LENGTH_MAX && namesOrganism(finding.slice(0, ORGANISM_LENGTH_MAX)))
   );
 }

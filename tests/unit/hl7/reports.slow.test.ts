@@ -273,6 +273,7 @@ describe('a susceptibility', () => {
     'Staphylococcus aureus (MRSA) not detected',
     'Streptococcus, group B not isolated',
     'Candida: no growth',
+    'Further studies to follow',
   ])('takes "%s" for no organism', (finding) => {
     const denial = organism(finding, '', { 3: 'SCR^Screen' });
     const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), denial, drug('Mero', 'R')));
