@@ -23,6 +23,7 @@ give --all. It also names the files that have no readable text, such as scans.`,
   arguments: { '<words...>': 'words, codes such as loinc:4548-4, dates or ranges' },
   options: {
     '--all': 'search the text of every record, however many must be opened',
+    '--exact': 'leave out the other forms of a word, such as "falls" for "fall"',
     ...SELECTION_OPTIONS,
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
@@ -39,6 +40,7 @@ async function searchChart(args: CommandArgs): Promise<ExitCode> {
     text: positionals.join(' '),
     ...when,
     fullText: options.flag('all') ? ('all' as const) : true,
+    wordForms: !options.flag('exact'),
   };
   const found = await withProgress(io, options.flag('json'), ({ show }) =>
     chart.search(query, {

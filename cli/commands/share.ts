@@ -212,7 +212,7 @@ async function listEntries(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals } = args;
   const query = {
     text: positionals.join(' '),
-    ...(options.flag('full-text') && { fullText: 'all' as const }),
+    ...(options.flag('full-text') && { fullText: 'all' as const, wordForms: true }),
     ...monthRangeOption(options, Date.now()),
   };
   const session = await openChart(args);

@@ -30,6 +30,32 @@ export function similarWords(typed: string, known: Iterable<string>): string[] {
     .slice(0, SIMILAR_MAX);
 }
 
+/** A shorter word lies inside too many others, as "stent" does in "persistent". */
+const COMPOUND_LETTERS_MIN = 7;
+/** Groups of endings that can replace each other. */
+const ENDINGS = [
+  ['', 'e', 's', 'es', 'ed', 'en', 'ing'],
+  ['y', 'ies'],
+  ['is', 'es'],
+];
+
+/** The known words that continue the input, have it as part of a compound, or differ from it by a regular ending. */
+export function otherForms(typed: string, known: Iterable<string>): string[] {
+  const part = stripAccents(typed);
+  if (part.length < PREFIX_LETTERS_MIN || !/^\p{L}+$/u.test(part)) return [];
+  const inflected = new Set([`${part}s`, part.replace(/(?<=...)s$/, '')]);
+  for (const group of ENDINGS)
+    for (const ending of group.filter((one) => part.endsWith(one))) {
+      const stem = part.slice(0, part.length - ending.length);
+      if (stem.length >= INFIX_LETTERS_MIN) for (const other of group) inflected.add(stem + other);
+    }
+  const isForm = (text: string): boolean =>
+    inflected.has(text) ||
+    (part.length >= INFIX_LETTERS_MIN && text.startsWith(part)) ||
+    (part.length >= COMPOUND_LETTERS_MIN && text.includes(part) && !negates(text, part));
+  return [...known].filter((word) => word !== typed && isForm(stripAccents(word)));
+}
+
 const NEGATING_PREFIX =
   /^(?:non|un|in|im|ir|ab|dis|anti|contra|a(?=febr|sym|typ|sept|syst|traum|vasc|menor)|an(?=aerob|icter|ovul))/;
 

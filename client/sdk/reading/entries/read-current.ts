@@ -43,6 +43,8 @@ export interface ChartQuery {
    * come last. `true` opens at most 64 further records, and reports the rest as `unsearched`. `all` opens the rest too.
    */
   readonly fullText?: boolean | 'all';
+  /** With `fullText`: also finds a word's regular plural, other endings and compounds, such as "falls" for "fall". */
+  readonly wordForms?: boolean;
 }
 
 /** Opened records, and any reasons why they may be incomplete. */
@@ -65,10 +67,13 @@ export function checkQuery({
   months,
   limit,
   fullText,
+  wordForms = false,
   ...unknown
 }: ChartQuery): void {
   if (Object.keys(unknown).length > 0)
-    throw invalid('a query has only type, text, categories, months, limit and fullText');
+    throw invalid('a query has only type, text, categories, months, limit, fullText and wordForms');
+  if (typeof wordForms !== 'boolean' || (wordForms && !fullText))
+    throw invalid('wordForms must be true or false, and needs fullText');
   if (fullText !== undefined && typeof fullText !== 'boolean' && fullText !== 'all')
     throw invalid("fullText must be true, false or 'all'");
   if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');

@@ -9,6 +9,7 @@ import {
   hasWord,
   keywordsOf,
   MORE_WORDS_KEYWORD,
+  otherForms,
   ownTextOf,
   readPdf,
   textOf,
@@ -57,6 +58,10 @@ export function textTermsOf({ keywords = [], anyOf = [] }: RecordQuery): SearchT
   const untaggable = anyOf.length === 0 ? untaggableTerms(keywords.join(' ')) : [];
   return untaggable.length > 0 ? untaggable : parseTerms({ keywords, anyOf });
 }
+
+/** Lets each term match the other forms of its typed word, which is its first keyword. */
+export const withWordForms = (terms: SearchTerms, known: ReadonlySet<string>): SearchTerms =>
+  terms.map((term) => [...new Set([...term, ...otherForms(term[0] ?? '', known)])]);
 
 export const matchesText = ({ folded, keywords }: EntryText, terms: SearchTerms): boolean =>
   terms.every((term) => term.some((keyword) => keywords.has(keyword) || hasWord(folded, keyword)));

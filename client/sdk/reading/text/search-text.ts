@@ -9,6 +9,7 @@ import {
   MATCH_MARK,
   renderPhrase,
   untaggableTerms,
+  wordsOf,
   type Phrase,
 } from '#client/clinical';
 import { uniqueBy } from '../../network/collections.ts';
@@ -22,7 +23,7 @@ import type { MatchedSentence } from '../entries/entry.ts';
 import { completenessOf, recordGaps, type UnreadFile } from '../entries/gaps.ts';
 import { openCurrent, tagQueryOf, type ChartQuery, type Reading } from '../entries/read-current.ts';
 import { ChartText } from './chart-text.ts';
-import { matchesText, readEntryText, shownResource, textTermsOf } from './entry-text.ts';
+import { matchesText, readEntryText, shownResource, textTermsOf, withWordForms } from './entry-text.ts';
 import { idOf } from './text-listing.ts';
 
 /** The matches by tags, followed by the matches in the text. */
@@ -32,12 +33,12 @@ export async function searchText(
   given: CallOptions,
 ): Promise<Reading> {
   const { text: words = '', fullText, categories, months } = query;
-  const terms = textTermsOf({ keywords: [words || '*'] });
+  const exact = textTermsOf({ keywords: [words || '*'] });
   const isTaggable = untaggableTerms(words).length === 0;
   const { tags, types } = tagQueryOf(isTaggable ? query : { ...query, text: '' });
   const options = withView(given);
   const tagged = await chart.source.search(tags, options);
-  if (!terms.flat().some(isWord)) return await openCurrent(chart, query, tagged, options);
+  if (!exact.flat().some(isWord)) return await openCurrent(chart, query, tagged, options);
 
   const scope = {
     ...(categories && { categories }),
@@ -46,6 +47,7 @@ export async function searchText(
   };
   const text = await ChartText.of(chart, scope, options);
   await text.read({ ...options, isWhole: fullText === 'all' });
+  const terms = query.wordForms ? withWordForms(exact, text.words()) : exact;
   const hits = uniqueBy([...(isTaggable ? tagged.hits : []), ...text.match(terms)], idOf);
   const reading = await openCurrent(chart, query, { ...tagged, hits }, options);
   return {
@@ -59,7 +61,7 @@ export async function searchText(
 /** An emergency has opened all of its records already. */
 export async function searchEmergencyText(reading: EmergencyReading, query: ChartQuery): Promise<Reading> {
   const context = buildDisplayContext(reading.records, undefined, { urls: reading.urls });
-  const terms = textTermsOf({ keywords: [query.text || '*'] });
+  const exact = textTermsOf({ keywords: [query.text || '*'] });
   const [found, unreadFiles] = [new Map<OpenedRecord, Phrase[]>(), [] as UnreadFile[]];
   for (const record of reading.records) {
     const resource = shownResource(record);
@@ -69,6 +71,7 @@ export async function searchEmergencyText(reading: EmergencyReading, query: Char
       month: clinicalMonthOf(resource),
     });
     const text = { ...(await readEntryText(record, context)), keywords: new Set(keywords) };
+    const terms = query.wordForms ? withWordForms(exact, new Set(wordsOf(text.folded))) : exact;
     if (matchesText(text, terms)) found.set(record, markedSentences(text.passages, terms));
     unreadFiles.push(...text.unread.map(({ title, isPartly }) => ({ entry: record.hit, title, isPartly })));
   }

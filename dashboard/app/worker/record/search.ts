@@ -3,7 +3,14 @@
  * then settles for some of the words. Both steps run on this device, and open no further record.
  */
 import { toHex } from '#crypto';
-import { ChartText, textTermsOf, type FoundRecords, type Hit, type RecordQuery } from '#client/sdk';
+import {
+  ChartText,
+  textTermsOf,
+  withWordForms,
+  type FoundRecords,
+  type Hit,
+  type RecordQuery,
+} from '#client/sdk';
 import {
   addedSearchNames,
   clinicalWords,
@@ -22,10 +29,12 @@ import { textMatches, type TextMatches } from './text-matches.ts';
 
 /** A longer query is searched only as a whole. */
 const PARTS_MAX = 8;
+/** The number of word forms that a result names. Its sentences mark all of them. */
+const NAMED_FORMS_MAX = 12;
 
 /** The ways in which a result differs from what was typed. */
 export interface SearchNotes {
-  /** Abbreviations, brands and synonyms that were searched for too. */
+  /** Abbreviations, brands, synonyms and word forms that were searched for too. */
   alsoSearched: string[];
   /** The words that replaced unknown ones; null if none was unknown. */
   similar: { words: string[] } | null;
@@ -47,7 +56,8 @@ interface SearchSteps {
   onTagHits?: ((found: ChartMatches) => Promise<void>) | undefined;
 }
 
-type Find = (lookups: readonly QueryLookup[]) => Promise<FoundRecords>;
+/** Unless `isExact`, a word also matches its other forms in the opened text. */
+type Find = (lookups: readonly QueryLookup[], isExact?: boolean) => Promise<FoundRecords>;
 
 export async function searchChart(
   chart: ChartWithGaps,
@@ -80,36 +90,45 @@ export async function searchChart(
   if (onTagHits && !isUntaggable && !isWhole && text.mayOpenRecords) await onTagHits(await findOnlyTagged());
   await text.read({ ...options, isWhole });
   const terms = new Map<string, readonly string[]>();
-  const findInText = async (lookup: RecordQuery): Promise<FoundRecords> => {
-    const asked = textTermsOf(lookup);
+  const [known, forms] = [text.words(), new Set<string>()];
+  const findInText = async (lookup: RecordQuery, isExact = false): Promise<FoundRecords> => {
+    const exact = textTermsOf(lookup);
+    const asked = isExact ? exact : withWordForms(exact, known);
     for (const term of asked) terms.set(term.join(' '), term);
+    for (const word of asked.flat()) if (!exact.some((term) => term.includes(word))) forms.add(word);
     const found = { ...text.listed, hits: text.match(asked) };
     return isUntaggable ? found : inEither(await findTagged(lookup), { ...found, complete: true });
   };
-  const find: Find = (lookups) => findAny(lookups, findInText);
+  const find: Find = (lookups, isExact) => findAny(lookups, (lookup) => findInText(lookup, isExact));
   const full = { ...(await findFullMatches(query, keywords, find)), ...notes };
-  const found = full.hits.length > 0 ? full : await findNearMatches(query, full, find, text);
+  const exact = await findFullMatches(query, keywords, (lookups) => find(lookups, true));
+  const found = exact.hits.length > 0 ? full : await findNearMatches(query, full, find, known);
+  const named = [...forms].filter((word) => !found.similar?.words.includes(word)).slice(0, NAMED_FORMS_MAX);
   const tagged = new Set([...byTags.values()].flatMap(({ hits }) => hits.map(idOf)));
   return {
     ...found,
+    alsoSearched: [...new Set([...notes.alsoSearched, ...named])],
     text: textMatches(chart, text, { hits: found.hits, tagged, terms: [...terms.values()] }),
   };
 }
 
-/** Tries similar words, and some of the words, after `full` has found nothing. */
+/** Tries similar words, and some of the words, if nothing matches exactly. Their tags reach unopened records too. */
 async function findNearMatches(
   query: LooseQuery,
   full: ChartMatches,
-  findExact: Find,
-  text: ChartText,
+  findAll: Find,
+  known: ReadonlySet<string>,
 ): Promise<ChartMatches> {
   const { required, parts } = query;
   const canRelax = parts.length > 1 || parts.some(({ mayBeMisspelt }) => mayBeMisspelt);
   if (!canRelax || parts.length > PARTS_MAX) return full;
   // A node matches the tags of streaming devices, so it is asked again only for a vital sign.
-  const find: Find = (lookups) =>
-    findExact(lookups.map((one) => ({ ...narrowed(one, required), isByPeople: !namesVitalSign(one) })));
-  const { matches, similar } = await matchParts(parts, find, text);
+  const find: Find = (lookups, isExact) =>
+    findAll(
+      lookups.map((one) => ({ ...narrowed(one, required), isByPeople: !namesVitalSign(one) })),
+      isExact,
+    );
+  const { matches, similar } = await matchParts(parts, find, known);
   const best = bestMatches(parts, matches).filter(({ lacks }) => lacks.length === 0 || !query.hasNegation);
   return {
     ...full,
@@ -166,27 +185,28 @@ const heaviest = (parts: readonly QueryPart[]): QueryPart[] =>
 async function matchParts(
   parts: readonly QueryPart[],
   find: Find,
-  text: ChartText,
+  known: ReadonlySet<string>,
 ): Promise<Pick<SearchNotes, 'similar'> & { matches: Map<QueryPart, FoundRecords> }> {
   const matches = new Map<QueryPart, FoundRecords>();
   const fruitful: QueryLookup[] = [];
   const words: string[] = [];
   let vocabulary: Iterable<string>[] | undefined;
   for (const part of heaviest(parts)) {
-    let found = await find(part.lookups);
-    if (found.hits.length > 0) fruitful.push(...part.lookups);
-    else if (part.mayBeMisspelt) {
-      vocabulary ??= [text.words(), clinicalWords()];
-      for (const word of new Set(vocabulary.flatMap((known) => similarWords(part.typed, known)))) {
-        const before = found.hits.length;
+    let found = await find(part.lookups, true);
+    if (found.hits.length === 0 && part.mayBeMisspelt) {
+      vocabulary ??= [known, clinicalWords()];
+      for (const word of new Set(vocabulary.flatMap((some) => similarWords(part.typed, some)))) {
+        const before: number = found.hits.length;
         const lookups = [{ keywords: [word] }];
-        found = inEither(found, await find(lookups));
+        found = inEither(found, await find(lookups, true));
         if (found.hits.length === before) continue;
         fruitful.push(...lookups);
         words.push(word);
       }
     }
-    matches.set(part, found);
+    const inAnyForm = await find(part.lookups);
+    if (inAnyForm.hits.length > 0) fruitful.push(...part.lookups);
+    matches.set(part, inEither(found, inAnyForm));
   }
   for (const part of parts) {
     const lookups = part.lookups.flatMap(({ keywords }) => fruitful.map((one) => narrowed(one, keywords)));

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, similarWords } from '#client/clinical';
+import { ENGLISH_DISPLAY_MESSAGES, otherForms, renderPhrase, similarWords } from '#client/clinical';
 import { readingContext } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { openedRecordCache } from '../../../../dashboard/app/worker/record/find-and-open.ts';
 import { requireReadAccess } from '../../../../dashboard/app/worker/record/resolve-access.ts';
 import { searchChart } from '../../../../dashboard/app/worker/record/search.ts';
 import { fetchUrl } from '../../sdk/support/fake-responses.ts';
-import { openScene, PART } from '../../sdk/treating/scene.ts';
+import { note, openScene, PART } from '../../sdk/treating/scene.ts';
 import { ago } from '../../sdk/worklist/support.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -24,7 +24,12 @@ beforeAll(async () => {
       effectiveDateTime: ago(0),
       valueString: 'as before',
     });
-  grant = toHex(await scene.share('bob', { categories: [...PART, 'laboratory'] }));
+  for (const [description, text] of [
+    ['Clinic', 'No seizure, no fall, no bleed and no biopsy. Kein Infarkt. Stent in place.'],
+    ['Ward', 'Seizures, falls, bleeding, biopsies and two UTIs. Myokardinfarkt. Persistent cough.'],
+  ])
+    await scene.doctor.create({ ...note(text), description });
+  grant = toHex(await scene.share('bob', { categories: [...PART, 'laboratory', 'document'] }));
 });
 afterAll(() => scene[Symbol.dispose]());
 
@@ -75,6 +80,22 @@ describe.each([
   });
 
   it.each([
+    ['seizure', 2, 'seizures'],
+    ['seizures', 2, 'seizure'],
+    ['bleeding', 2, 'bleed'],
+    ['biopsy', 2, 'biopsies'],
+    ['Infarkt', 2, 'myokardinfarkt'],
+    ['UTI', 1, 'utis'],
+    ['fall cough', 1, 'falls'],
+    ['fall or zebra', 2, 'falls'],
+    ['seizure frequency', 2, 'seizures'],
+  ])('finds “%s” in %i letters, and names the form “%s”', async (typed, count, form) => {
+    const { rows, alsoSearched } = await list(await scene.world.as(who), typed);
+    expect(rows).toHaveLength(count);
+    expect(alsoSearched).toContain(form);
+  });
+
+  it.each([
     ['renal function', 'Creatinine -function'],
     ['apixaban dose', 'Apixaban -dose'],
     ['apixiban dose', 'Apixaban -dose'],
@@ -108,11 +129,21 @@ it('leaves the SDK’s search exact', async () => {
   );
 });
 
+it('gives the SDK a word’s other forms on request', async () => {
+  const count = async (text, wordForms) =>
+    (await scene.doctor.search({ text, fullText: true, wordForms })).entries.length;
+  expect([await count('fall', false), await count('fall', true), await count('stent', true)]).toEqual([
+    1, 2, 1,
+  ]);
+  await expect(scene.doctor.search({ wordForms: true })).rejects.toMatchObject({ code: 'input-invalid' });
+});
+
 it.each([
   ['febrile', 'afebrile'],
   ['smoker', 'nonsmoker'],
   ['regular', 'irregular'],
   ['symptomatic', 'asymptomatic'],
 ])('never takes %s and %s for each other', (one, other) => {
-  expect([similarWords(one, [other]), similarWords(other, [one])]).toEqual([[], []]);
+  for (const find of [similarWords, otherForms])
+    expect([find(one, [other]), find(other, [one])]).toEqual([[], []]);
 });
