@@ -65,8 +65,8 @@ interface Row extends Pick<OutboxInit, 'share'> {
   readonly createdAtMs: number;
 }
 
-/** "outbox" in hex. */
-const TAG = '6f7574626f78';
+/** The prefix of the entries' names in a store: "outbox" in hex. */
+export const OUTBOX_TAG = '6f7574626f78';
 const ID_LENGTH = 32;
 /** Refusal codes caused by a concurrent ledger change, after which the write can be retried. */
 const RACE =
@@ -82,7 +82,7 @@ const loadTreating = () => import('./treating/upload.ts').catch(throwUnreachable
 
 /** Counts everybody's outbox entries in a store. It needs no keys. */
 export async function countOutboxEntries(store: OfflineStore): Promise<number> {
-  return (await store.list(TAG)).size;
+  return (await store.list(OUTBOX_TAG)).size;
 }
 
 /**
@@ -113,7 +113,7 @@ export class Outbox {
     this.#connection = connection;
     this.#limits = limits;
     this.#client = client;
-    this.#rows = new SealedTable(connection, { store, kind: 'outbox row', tag: TAG });
+    this.#rows = new SealedTable(connection, { store, kind: 'outbox row', tag: OUTBOX_TAG });
     this.#refusals = new SealedTable(connection, { store, kind: 'outbox refusal' });
   }
 
@@ -156,9 +156,10 @@ export class Outbox {
   async save(init: OutboxInit, options: CallOptions = {}): Promise<SaveResult> {
     throwIfAborted(options);
     const { id, ...fresh } = this.#rowOf(init);
-    const earlier = (await this.#rows.list(id)).get(id);
+    const known = await this.#rows.list(id).catch(() => undefined);
+    const earlier = known?.get(id);
     const row = earlier ?? fresh;
-    const isDurable = earlier !== undefined || (await this.#rows.put(id, row));
+    const isDurable = earlier !== undefined || (known !== undefined && (await this.#rows.put(id, row)));
     if (!isDurable) return { kind: 'stored', records: await this.#store(row, options) };
     try {
       if (!(await this.#isStopped(options))) {
@@ -176,7 +177,7 @@ export class Outbox {
     return await this.#entryOf(id, row, null, options);
   }
 
-  /** Lists the caller's entries, oldest first. It also works while the node is unreachable. */
+  /** Lists the caller's entries, oldest first. It also works while the node is unreachable, but rejects if the store does. */
   async list(options: CallOptions = {}): Promise<OutboxEntry[]> {
     const refusals = await this.#refusals.list();
     return await Promise.all(

@@ -4,7 +4,7 @@ import { Button, Dialog, ErrorMessage, Literal, Notice, Tag, Time } from '../des
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { hasTranslation, t, titleAndText } from '../i18n/translate.ts';
 import { currentPath } from '../router/location.ts';
-import { outbox, watchOutbox } from '../state/outbox.ts';
+import { isOutboxUnread, outbox, watchOutbox } from '../state/outbox.ts';
 import { useAction } from '../state/use-action.ts';
 import { useCall } from '../state/use-call.ts';
 import type { OutboxItem } from '../worker/record/outbox.ts';
@@ -20,13 +20,16 @@ const summaryText = ({ summary }: Content): string => summary.map(formatPhrase).
  */
 export function OutboxNotice() {
   useEffect(watchOutbox, []);
+  const unread = isOutboxUnread.value ? <Notice tone="wait" {...titleAndText('outbox.unread')} /> : null;
   return (
     <>
       <div role="status">
         <UnsavedNotice />
+        {unread}
         {outbox.value.length === 0 ? null : <Summary items={outbox.value} />}
       </div>
       <LeaveDialog>
+        {unread}
         {outbox.value.map(({ id, content }) => (
           <div key={id} class="outbox-entry stack">
             {content ? <EntryContent {...content} texts={[]} /> : t('outbox.unreadable')}

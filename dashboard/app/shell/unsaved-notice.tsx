@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts';
 import { t, titleAndText } from '../i18n/translate.ts';
 import { endSession } from '../state/end-session.ts';
-import { outbox } from '../state/outbox.ts';
+import { isOutboxUnread, outbox } from '../state/outbox.ts';
 import {
   askedExit,
   dismissWrite,
@@ -12,11 +12,12 @@ import {
   type ShownWrite,
 } from '../state/unsaved-writes.ts';
 
-const unsavedCount = (): number => unsavedWrites.value.length + outbox.value.length;
+const isAllSaved = (): boolean =>
+  unsavedWrites.value.length + outbox.value.length === 0 && !isOutboxUnread.value;
 
 /** Switches user or signs out, but asks first if something that the user submitted is not yet stored. */
 export function leave(exit: Exit): void {
-  if (unsavedCount() === 0) endSession(exit);
+  if (isAllSaved()) endSession(exit);
   else askedExit.value = exit;
 }
 
@@ -59,10 +60,10 @@ export function UnsavedNotice() {
 export function LeaveDialog({ children }: { children: ComponentChildren }) {
   const exit = askedExit.value;
   const close = (): void => void (askedExit.value = undefined);
-  const isSaved = unsavedCount() === 0;
+  const isSaved = isAllSaved();
   useEffect(() => close, []);
   useEffect(() => {
-    if (exit !== undefined && unsavedCount() === 0) endSession(exit);
+    if (exit !== undefined && isAllSaved()) endSession(exit);
   }, [exit, isSaved]);
   if (exit === undefined) return null;
   return (

@@ -8,6 +8,9 @@ const CHECK_MS = 2_000;
 /** The signed-in person's unconfirmed entries in this browser, including those of other tabs and earlier visits. */
 export const outbox = signal<readonly OutboxItem[]>([]);
 
+/** Whether the last attempt to read the outbox failed, so that `outbox` may lack entries. */
+export const isOutboxUnread = signal(false);
+
 /** Lists an entry as soon as a call has queued it, so that the user cannot sign out unwarned. */
 export function showIfQueued<Output>(output: Output): Output {
   const item = (output as Partial<PendingWrite> | undefined)?.pending;
@@ -26,11 +29,13 @@ export function watchOutbox(): () => void {
   const options = { signal: stop.signal };
   let timer = 0;
   const check = async (): Promise<void> => {
-    const items = await call('outbox.list', undefined, options);
-    if (!stop.signal.aborted && JSON.stringify(items) !== JSON.stringify(outbox.value)) outbox.value = items;
+    const items = await call('outbox.list', undefined, options).catch(() => undefined);
+    if (stop.signal.aborted) return;
+    isOutboxUnread.value = items === undefined;
+    if (items && JSON.stringify(items) !== JSON.stringify(outbox.value)) outbox.value = items;
   };
   const loop = async (): Promise<void> => {
-    await check().catch(() => undefined);
+    await check();
     if (!stop.signal.aborted) timer = window.setTimeout(() => void loop(), CHECK_MS);
   };
   void loop();
@@ -43,5 +48,6 @@ export function watchOutbox(): () => void {
     stop.abort();
     window.clearTimeout(timer);
     outbox.value = [];
+    isOutboxUnread.value = false;
   };
 }

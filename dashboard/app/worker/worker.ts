@@ -2,6 +2,7 @@ import './jitless.ts';
 import { ClientError } from '#client/sdk';
 import { AccountState } from './account/state.ts';
 import { loadFastGroup } from './account/worker-backend.ts';
+import { openStoreChannel } from './browser-store/store-channel.ts';
 import { deleteExpiredRows } from './cache/keyring-rows.ts';
 import { COMMON_HANDLERS, loadStaffHandlers, type CallName } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
@@ -16,6 +17,7 @@ const scope = globalThis as unknown as {
   postMessage(message: FromWorker): void;
   addEventListener(type: 'message', listener: (event: MessageEvent<ToWorker>) => void): void;
 };
+const receiveStored = openStoreChannel((question) => scope.postMessage(question));
 const running = new Map<number, AbortController>();
 /**
  * Calls that are aborted by a lock or a sign-out, because they would restore the keys or keep using them for
@@ -97,5 +99,6 @@ deleteExpiredRows().catch(() => undefined);
 
 scope.addEventListener('message', ({ data }) => {
   if (data.kind === 'abort') running.get(data.id)?.abort();
+  else if (data.kind === 'stored') receiveStored(data);
   else void answer(data.id, data.name, data.input);
 });

@@ -34,7 +34,7 @@ export function UnlockForm(props: UnlockFormProps) {
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
-  const [waiting, setWaiting] = useState(0);
+  const [waiting, setWaiting] = useState<number | 'unknown'>(0);
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
   const done = (next: UnlockFormResult | undefined): void => {
@@ -59,7 +59,7 @@ export function UnlockForm(props: UnlockFormProps) {
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void startWorker(), []);
   useEffect(loadFastCryptoIfCheap, []);
-  useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => undefined), []);
+  useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => setWaiting('unknown')), []);
   return (
     <Form onSubmit={submit} problems={problems}>
       <ProviderSignIn
@@ -99,7 +99,12 @@ export function UnlockForm(props: UnlockFormProps) {
           </Button>
         ) : null}
       </SubmitRow>
-      {waiting === 0 ? null : <Notice tone="wait" text={t('outbox.signed-out', { count: waiting })} />}
+      {waiting === 0 ? null : (
+        <Notice
+          tone="wait"
+          text={waiting === 'unknown' ? t('outbox.unread') : t('outbox.signed-out', { count: waiting })}
+        />
+      )}
     </Form>
   );
 }

@@ -1,4 +1,4 @@
-import { indexedDbRequests, type MemberTrust } from '#client/sdk';
+import type { MemberTrust, StoreRequest } from '#client/sdk';
 
 /**
  * The data that this browser stores between visits. It is either encrypted for an account or not sensitive.
@@ -29,20 +29,14 @@ export interface StoredHeightRow {
 export const SEALED_STORES = ['drafts', 'keyrings', 'marks'] as const;
 export type SealedStore = (typeof SEALED_STORES)[number];
 
-const NAME = 'phr-mesh';
-/** The database version. Version 2 added keyrings, version 3 read marks, and version 4 reports. */
-const VERSION = 4;
+export type StoreName = SealedStore | 'heights' | 'reports';
 
-export const storeRequest = indexedDbRequests<SealedStore | 'heights' | 'reports'>(
-  NAME,
-  VERSION,
-  (database) => {
-    for (const name of SEALED_STORES)
-      if (!database.objectStoreNames.contains(name))
-        database.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
-    if (!database.objectStoreNames.contains('heights'))
-      database.createObjectStore('heights', { keyPath: 'chain' });
-    if (!database.objectStoreNames.contains('reports'))
-      database.createObjectStore('reports', { keyPath: 'name' });
-  },
-);
+let connected: StoreRequest<StoreName> | undefined;
+
+/** Sets who runs the worker's requests; see `page-database.ts`. */
+export function connectDatabase(request: StoreRequest<StoreName> | undefined): void {
+  connected = request;
+}
+
+export const storeRequest: StoreRequest<StoreName> = (...request) =>
+  connected?.(...request) ?? Promise.reject(new Error('no storage'));

@@ -1,13 +1,18 @@
-import { offlineStoreIn, type OfflineStore } from '#client/sdk';
+import { offlineStoreIn, OUTBOX_TAG, type OfflineStore } from '#client/sdk';
 import { storeRequest } from './database.ts';
 
-const store = offlineStoreIn(storeRequest, 'reports');
+/** Like `browserOfflineStore`, but every list rejects if the storage fails. */
+export const strictOfflineStore = offlineStoreIn(storeRequest, 'reports');
 
 /**
  * Stores the outbox, queued audit entries and known accounts. They never expire, and they survive a sign-out.
  */
 export const browserOfflineStore: OfflineStore = {
-  ...store,
-  // If the browser has no storage, every `put` failed too, so the list is empty.
-  list: (prefix) => store.list(prefix).catch(() => new Map()),
+  ...strictOfflineStore,
+  // Signing in and saving must work without storage. But an outbox that cannot be read must not count as empty.
+  list: (prefix) =>
+    strictOfflineStore.list(prefix).catch((error: unknown) => {
+      if (prefix.startsWith(OUTBOX_TAG)) throw error;
+      return new Map();
+    }),
 };

@@ -11,16 +11,16 @@ export function sealRow(keys: DraftKeys, name: string, plaintext: Uint8Array): S
 }
 
 export const getRow = (store: SealedStore, slot: string): Promise<SealedRow | undefined> =>
-  storeRequest<SealedRow | undefined>(store, 'readonly', (rows) => rows.get(slot));
+  storeRequest<SealedRow | undefined>(store, [{ kind: 'get', key: slot }]);
 
 export const putRow = (store: SealedStore, row: SealedRow): Promise<unknown> =>
-  storeRequest(store, 'readwrite', (rows) => rows.put(row));
+  storeRequest(store, [{ kind: 'put', row }]);
 
 export const removeRow = (store: SealedStore, slot: string): Promise<unknown> =>
-  storeRequest(store, 'readwrite', (rows) => rows.delete(slot));
+  storeRequest(store, [{ kind: 'delete', key: slot }]);
 
 export const rowsOf = (store: SealedStore, owner: string): Promise<SealedRow[]> =>
-  storeRequest<SealedRow[]>(store, 'readonly', (rows) => rows.index('owner').getAll(owner));
+  storeRequest<SealedRow[]>(store, [{ kind: 'range', index: 'owner', first: owner, last: owner }]);
 
 /** Undefined when there is no such row. Rejects when these keys do not open it. */
 export async function openRowBytes(

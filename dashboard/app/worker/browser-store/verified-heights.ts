@@ -4,7 +4,7 @@ import { storeRequest, type StoredHeightRow } from './database.ts';
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
 export async function loadVault(chain: string): Promise<Vault> {
   try {
-    const stored = await storeRequest<unknown>('heights', 'readonly', (heights) => heights.get(chain));
+    const stored = await storeRequest<unknown>('heights', [{ kind: 'get', key: chain }]);
     const { height, term, trust } = (stored ?? {}) as Partial<StoredHeightRow>;
     return {
       ...emptyVault(),
@@ -25,9 +25,9 @@ export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<v
   const { newestHeight: height, term = 0, trust } = vault;
   try {
     if (!isNewerPosition(vault, await loadVault(chain))) return;
-    await storeRequest('heights', 'readwrite', (heights) =>
-      heights.put({ chain, height, term, trust } satisfies StoredHeightRow),
-    );
+    await storeRequest('heights', [
+      { kind: 'put', row: { chain, height, term, trust } satisfies StoredHeightRow },
+    ]);
   } catch {
     // A browser without storage still verifies everything within this visit.
   }

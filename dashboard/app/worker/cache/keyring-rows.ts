@@ -3,6 +3,7 @@
  * keys that their holder still needs (`renew-keys.ts`); other rows, such as logs, are not renewed.
  */
 import { DAY_MS } from '#base';
+import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow } from '../browser-store/database.ts';
 
 const KEPT_MS = 30 * DAY_MS;
@@ -16,20 +17,19 @@ export const isExpired = ({ savedAtMs }: SealedRow): boolean => Date.now() - sav
 /** Stores and deletes rows in one transaction. */
 export async function changeRows(stored: readonly SealedRow[], deleted: readonly string[]): Promise<void> {
   if (stored.length + deleted.length === 0) return;
-  await storeRequest('keyrings', 'readwrite', (rows) => {
-    for (const row of stored) rows.put(row);
-    for (const slot of deleted) for (const one of [slot, apartSlot(slot)]) rows.delete(one);
-    return rows.get('');
-  });
+  await storeRequest('keyrings', [
+    ...stored.map((row): StoreStep => ({ kind: 'put', row })),
+    ...deleted.flatMap((slot) => [slot, apartSlot(slot)]).map((key): StoreStep => ({ kind: 'delete', key })),
+  ]);
 }
 
 /** Deletes everybody's expired rows, and boxes whose row is gone. It needs no keys, so it reaches people who have left. */
 export async function deleteExpiredRows(): Promise<void> {
-  const slots = (await storeRequest('keyrings', 'readonly', (rows) => rows.getAllKeys())).map(String);
-  const owned = await storeRequest<SealedRow[]>('keyrings', 'readonly', (rows) =>
+  const slots = await storeRequest<string[]>('keyrings', [{ kind: 'keys' }]);
+  const owned = await storeRequest<SealedRow[]>('keyrings', [
     // Owners are hex.
-    rows.index('owner').getAll(IDBKeyRange.bound('0', 'g')),
-  );
+    { kind: 'range', index: 'owner', first: '0', last: 'g' },
+  ]);
   const current = new Set(owned.flatMap((row) => (isExpired(row) ? [] : row.slot)));
   await changeRows(
     [],

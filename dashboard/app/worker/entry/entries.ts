@@ -100,8 +100,9 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
     buildDisplayContext(records, await patientIdentity(chart, records), { calendar: 'reader' }),
   );
   // Include allergies that are still queued in the outbox.
+  const queued = await pendingResources(chart).catch(() => undefined);
   const pending = buildKeyInformation(
-    createRecordContext(await pendingResources(chart), { nowMs: Date.now(), calendar: 'reader' }),
+    createRecordContext(queued ?? [], { nowMs: Date.now(), calendar: 'reader' }),
   );
   const found = [...groups, ...pending].filter(
     ({ section }) => section === 'allergies' || section === 'alerts',
@@ -125,6 +126,7 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
       ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
     ]),
     isComplete:
+      queued !== undefined &&
       (share ? hasSafetyLists(share, groups) : complete) &&
       found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
   };

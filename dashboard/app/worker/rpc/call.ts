@@ -1,5 +1,6 @@
 import { session } from '../../state/session.ts';
 import { trustedScriptUrl } from '../../trusted-types.ts';
+import { answerStoreQuestion } from '../browser-store/page-database.ts';
 import { CallError } from './call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../calls.ts';
 import type { FromWorker, ProgressStep, ToWorker } from './protocol.ts';
@@ -71,7 +72,7 @@ function start(): Worker {
     type: 'module',
     name: 'phr-keys',
   });
-  started.addEventListener('message', ({ data }: MessageEvent<FromWorker>) => receive(data));
+  started.addEventListener('message', ({ data }: MessageEvent<FromWorker>) => receive(data, started));
   started.addEventListener('error', () => {
     for (const each of pendingCalls.values())
       each.reject(new CallError({ code: 'worker-failed', facts: {} }));
@@ -90,7 +91,11 @@ function start(): Worker {
   return started;
 }
 
-function receive(message: FromWorker): void {
+function receive(message: FromWorker, sender: Worker): void {
+  if (message.kind === 'store') {
+    void answerStoreQuestion(message).then((answer) => sender.postMessage(answer));
+    return;
+  }
   if (message.kind === 'session') {
     session.value = message.session;
     return;

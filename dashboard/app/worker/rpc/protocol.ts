@@ -1,5 +1,6 @@
 import type { PersonRole } from '#consensus/ledger';
 import type { ClientErrorReason } from '#client/sdk';
+import type { StoreAnswer, StoreQuestion } from '../browser-store/store-channel.ts';
 
 /** The session state that is exposed to the page. No key ever leaves the worker. */
 export type SessionView =
@@ -52,10 +53,12 @@ export interface SerializedError {
 }
 
 export type ToWorker =
+  | StoreAnswer
   | { kind: 'call'; id: number; name: string; input: unknown }
   | { kind: 'abort'; id: number };
 
 export type FromWorker =
+  | StoreQuestion
   | { kind: 'done'; id: number; output: unknown }
   | { kind: 'failed'; id: number; error: SerializedError }
   /** A partial result. */

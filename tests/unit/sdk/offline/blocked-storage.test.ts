@@ -1,6 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { indexedDbRequests } from '#client/sdk';
 
+const GET = [{ kind: 'get', key: 'a' }] as const;
+const objectStore = () => ({ get: () => ({ result: 'row' }) });
+
 afterEach(() => {
   vi.useRealTimers();
   vi.unstubAllGlobals();
@@ -10,7 +13,7 @@ it('fails the requests to a blocked store instead of waiting forever, until it a
   vi.useFakeTimers();
   const waiting: EventTarget[] = [];
   const transaction = (store) => {
-    const one = Object.assign(new EventTarget(), { objectStore: () => ({}), commit() {} });
+    const one = Object.assign(new EventTarget(), { objectStore, commit() {} });
     if (store === 'blocked' && waiting.length === 0) waiting.push(one);
     else queueMicrotask(() => one.dispatchEvent(new Event('complete')));
     return one;
@@ -24,8 +27,7 @@ it('fails the requests to a blocked store instead of waiting forever, until it a
     },
   });
   const request = indexedDbRequests('test', 1, () => undefined);
-  const read = (store) =>
-    request(store, 'readonly', () => ({ result: 'row' })).catch(({ message }) => message);
+  const read = (store) => request(store, GET).catch(({ message }) => message);
 
   const first = read('blocked');
   await vi.advanceTimersByTimeAsync(15_000);
@@ -38,3 +40,33 @@ it('fails the requests to a blocked store instead of waiting forever, until it a
   await vi.advanceTimersByTimeAsync(0);
   expect([await read('blocked'), vi.getTimerCount()]).toEqual(['row', 0]);
 });
+
+it.each([
+  ['InvalidStateError', 1, 'row', 2],
+  ['UnknownError', 1, 'row', 2],
+  ['UnknownError', Infinity, 'UnknownError', 2],
+  ['QuotaExceededError', 1, 'QuotaExceededError', 1],
+])(
+  'after %s on %d connections, answers “%s” from connection %d',
+  async (name, broken, answer, connections) => {
+    let opened = 0;
+    const firing = (event, fields) => {
+      const target = Object.assign(new EventTarget(), fields);
+      queueMicrotask(() => target.dispatchEvent(new Event(event)));
+      return target;
+    };
+    vi.stubGlobal('indexedDB', {
+      open() {
+        const error = ++opened <= broken ? new DOMException('', name) : null;
+        const transaction = () => {
+          if (error?.name === 'InvalidStateError') throw error;
+          return firing(error ? 'abort' : 'complete', { objectStore, commit() {}, error });
+        };
+        return firing('success', { result: Object.assign(new EventTarget(), { transaction, close() {} }) });
+      },
+    });
+    const request = indexedDbRequests('test', 1, () => undefined);
+    const read = () => request('rows', GET).catch((error) => error.name);
+    expect([await Promise.all([read(), read()]), opened]).toEqual([[answer, answer], connections]);
+  },
+);

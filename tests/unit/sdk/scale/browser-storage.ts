@@ -1,4 +1,7 @@
-/** An in-memory version of the parts of IndexedDB that the worker uses. */
+/** An in-memory version of the parts of IndexedDB that the pages use. */
+import { connectDatabase } from '../../../../dashboard/app/worker/browser-store/database.ts';
+import { answerStoreQuestion } from '../../../../dashboard/app/worker/browser-store/page-database.ts';
+import { openStoreChannel } from '../../../../dashboard/app/worker/browser-store/store-channel.ts';
 
 type Row = Record<string, unknown>;
 
@@ -51,9 +54,11 @@ export function useBrowserStorage(storage: BrowserStorage): Disposable {
     IDBKeyRange: { bound: (lower: string, upper: string) => ({ lower, upper }) },
   };
   Object.assign(globalThis, globals);
+  const receive = openStoreChannel((question) => void answerStoreQuestion(question).then(receive));
   return {
     [Symbol.dispose]() {
-      // The worker then forgets this database.
+      connectDatabase(undefined);
+      // The page then forgets this database.
       database.dispatchEvent(new Event('versionchange'));
       for (const name of Object.keys(globals)) Reflect.deleteProperty(globalThis, name);
     },

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { beforeAll, expect, it, vi } from 'vitest';
 import { draftKeys, toHex, utf8, wipe, type PersonKeys } from '#crypto';
 import { createClient, type OpenedRecord, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -7,25 +7,15 @@ import { draftCalls } from '../../../../dashboard/app/worker/browser-store/draft
 import type { KeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
-import type { SealedRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
+import { SEALED_STORES, type SealedRow } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
+import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { NETWORK_START_MS, type FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { until } from '../../../until.ts';
 
-const rows = vi.hoisted(() => new Map<string, SealedRow>());
-vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', async (original) => ({
-  ...(await original<object>()),
-  storeRequest: (_store: string, _mode: string, request: (objects: object) => unknown) =>
-    Promise.resolve(
-      request({
-        get: (slot: string) => rows.get(slot),
-        put: (one: SealedRow) => rows.set(one.slot, one),
-        delete: (slot: string) => void rows.delete(slot),
-        index: () => ({ getAll: (owner: string) => [...rows.values()].filter((one) => one.owner === owner) }),
-      }),
-    ),
-}));
+const rows = new Map<string, SealedRow>();
+beforeAll(() => useBrowserStorage(new Map(SEALED_STORES.map((name) => [name, rows])))[Symbol.dispose]);
 
 const dropKeyrings = ({ root, id }: PersonKeys) =>
   draftCalls['draft.dropAll']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
@@ -164,7 +154,7 @@ it("a doctor's home page loads pending tasks first, and shows the cached list on
   await until(async () => expect(await visit()).toEqual(whole));
   // A damaged view is treated as missing.
   rows.clear();
-  for (const [view, box] of atNode) atNode.set(view, `A${box.slice(1)}`.replace(/^AA/, 'BA'));
+  for (const [view, box] of atNode) atNode.set(view, (box.startsWith('A') ? 'B' : 'A') + box.slice(1));
   expect((await visit())[0]).toEqual([0, true]);
 });
 
