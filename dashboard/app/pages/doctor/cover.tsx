@@ -1,4 +1,5 @@
 import { calendarDay } from '#base';
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import {
   Button,
@@ -28,6 +29,7 @@ import { useDraft } from '../../state/use-draft.ts';
 import { CallError } from '../../worker/rpc/call-error.ts';
 import type { Arrangement, LeftOut } from '../../worker/team/cover.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { patientNameText, personNameText, personOptions } from '../common/name-text.ts';
 import { shortId } from '../common/person-name.tsx';
 import { useOfferedPeople } from '../common/person-finder.tsx';
@@ -41,10 +43,13 @@ const DAYS_MAX = 90;
 
 type Terms = Pick<Arrangement, 'doctor' | 'untilMs'>;
 
+/** Whether somebody chose to leave this patient out. */
+const isChosen = ({ why }: LeftOut): boolean => why === 'removed' || why === 'ended';
+
 /** Lets a doctor arrange, resume and end cover for all patients at once. */
 export function Page() {
   const state = useCall('team.getCoverOverview', undefined);
-  const arrange = useAction('team.arrangeCover', { isComplete: ({ leftOut }) => leftOut.length === 0 });
+  const arrange = useAction('team.arrangeCover', { isComplete: ({ leftOut }) => leftOut.every(isChosen) });
   const end = useAction('team.endAllCover', { isComplete: (leftOut) => leftOut.length === 0 });
   /** Keep the result of the last run: it says why a patient was skipped, which the ledger does not record. */
   const [result, setResult] = useState<Arrangement>();
@@ -62,6 +67,10 @@ export function Page() {
     setEnded(leftOut && { doctor, leftOut });
     state.reload();
   };
+  const refresh = (): void => {
+    setResult(undefined);
+    state.reload();
+  };
   return (
     <PageLayout title={t('doctor.cover.title')} lead={t('doctor.cover.lead')}>
       <Progress of={arrange} />
@@ -70,7 +79,7 @@ export function Page() {
       <CallResult state={state}>
         {({ patients, arrangements }) => {
           if (isBusy) return null;
-          const actions = { onResume: start, onEnd: stop };
+          const actions = { onResume: start, onEnd: stop, onRestored: refresh };
           const isEnded = (one: Terms): boolean => one.doctor === ended?.doctor && ended.leftOut.length === 0;
           const others = arrangements.filter((one) => one.doctor !== result?.doctor && !isEnded(one));
           return (
@@ -180,11 +189,21 @@ function ArrangementPanel(props: {
   arrangement: Arrangement;
   onResume: (terms: Terms) => Promise<void>;
   onEnd: (terms: Terms) => Promise<void>;
+  onRestored: () => void;
 }) {
   const { arrangement } = props;
   const { doctor, isActive, untilMs, covered, inTeam, leftOut, isNamed } = arrangement;
   const name = personNameText(arrangement.name, doctor);
-  const canResume = isActive && leftOut.some(({ why }) => why !== 'rules' && why !== 'keys');
+  const canResume = isActive && leftOut.some(({ why }) => why === 'pending' || typeof why !== 'string');
+  const [asked, setAsked] = useState<LeftOut>();
+  const titleOf = ({ person, id }: LeftOut): string =>
+    `${t('doctor.cover.restore')}: ${patientNameText(person, id)}`;
+  const restoreButton = (row: LeftOut) =>
+    isChosen(row) ? (
+      <Button kind="quiet" label={titleOf(row)} onClick={() => setAsked(row)}>
+        {t('doctor.cover.restore')}
+      </Button>
+    ) : null;
   return (
     <Panel title={name}>
       <div class="stack">
@@ -205,7 +224,20 @@ function ArrangementPanel(props: {
             {inTeam === 0 ? null : <p>{t('doctor.cover.in-team', { patients: inTeam, name })}</p>}
           </Notice>
         )}
-        {isActive && leftOut.length > 0 ? <LeftOutTable rows={leftOut} /> : null}
+        {isActive && leftOut.length > 0 ? <LeftOutTable rows={leftOut} actionOf={restoreButton} /> : null}
+        {asked === undefined ? null : (
+          <ConfirmDialog
+            title={titleOf(asked)}
+            action={t('doctor.cover.restore')}
+            call="team.restoreCover"
+            input={{ patient: asked.id, doctor, untilMs }}
+            onClose={() => setAsked(undefined)}
+            onDone={props.onRestored}
+          >
+            {asked.why === 'removed' ? <Notice tone="halt" text={t('doctor.cover.restore.removed')} /> : null}
+            <p>{t('doctor.cover.restore.text', { name })}</p>
+          </ConfirmDialog>
+        )}
         <div class="actions">
           {canResume ? (
             <Button onClick={() => void props.onResume(arrangement)}>{t('doctor.cover.resume')}</Button>
@@ -240,7 +272,13 @@ function Ended({ leftOut }: { leftOut: readonly LeftOut[] }) {
   );
 }
 
-function LeftOutTable({ rows }: { rows: readonly LeftOut[] }) {
+function LeftOutTable({
+  rows,
+  actionOf,
+}: {
+  rows: readonly LeftOut[];
+  actionOf?: (row: LeftOut) => ComponentChildren;
+}) {
   return (
     <Table
       caption={t('doctor.cover.left-out')}
@@ -255,8 +293,12 @@ function LeftOutTable({ rows }: { rows: readonly LeftOut[] }) {
         },
         {
           label: t('doctor.cover.why'),
-          cell: ({ why }) =>
-            typeof why === 'string' ? t(`doctor.cover.why.${why}`) : new CallError(why).what,
+          cell: (row) => (
+            <>
+              {typeof row.why === 'string' ? t(`doctor.cover.why.${row.why}`) : new CallError(row.why).what}{' '}
+              {actionOf?.(row)}
+            </>
+          ),
         },
       ]}
     />

@@ -1,7 +1,7 @@
 import { parseHexId } from '../directory.ts';
 import { callerOf, departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
-import { arrangeCover, endAllCover, endCover, getCoverOverview, listCover } from './cover.ts';
+import { arrangeCover, endAllCover, endCover, getCoverOverview, listCover, restoreCover } from './cover.ts';
 import { getLatestObservations } from './latest-observations.ts';
 import { getMembers } from './members.ts';
 import { approveAct, listPendingActs } from './pending-acts.ts';
@@ -37,6 +37,7 @@ export const teamCalls = {
   'team.getCoverOverview': getCoverOverview,
   'team.arrangeCover': arrangeCover,
   'team.endAllCover': endAllCover,
+  'team.restoreCover': restoreCover,
   'team.endCover': endCover,
   'team.admit': admit,
   'team.refer': refer,

@@ -23,6 +23,7 @@ import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/pati
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import type { SerializedError } from '../rpc/protocol.ts';
 import { serializeError } from '../rpc/serialize-error.ts';
+import { findEndings, type Ending } from './ended-cover.ts';
 import { requireOtherCarer, type DoctorDeparture } from './ending-care.ts';
 
 /** Each patient needs one transaction in flight, and a node accepts at most 64 from one sender. */
@@ -39,7 +40,7 @@ export interface LeftOut {
    * `rules`: home doctors cannot name cover yet. `keys`: the doctor lacks the patient's keys. `pending`: the
    * change was not tried or did not finish.
    */
-  why: 'rules' | 'keys' | 'pending' | SerializedError;
+  why: 'rules' | 'keys' | 'pending' | Ending | SerializedError;
 }
 
 /** One colleague's cover, as recorded on the ledger. */
@@ -78,22 +79,39 @@ export async function getCoverOverview(context: WorkerContext): Promise<CoverOve
   };
 }
 
-/** Names a colleague as cover for every patient who lacks that cover. Call it again to resume or to change the end. */
+/**
+ * Names a colleague as cover for every patient who lacks that cover, unless somebody has ended it for her. Call it again to
+ * resume or to change the end.
+ */
 export async function arrangeCover(context: WorkerContext, terms: Terms): Promise<Arrangement> {
   const { client } = context.signedIn();
   const index = await careIndex(context);
   const statusOf = await readStatus(context, index, terms);
   const pending = index.patients.filter((one) => needsCover(one) && statusOf(one) === 'pending');
   const init = { doctors: [parseHexId(terms.doctor)], untilMs: terms.untilMs };
-  const failures = await forEachPatient(context, pending, (patient) =>
-    client.guardians.cover({ ...init, patient }, { signal: context.signal }),
-  );
+  const named = new Set(coveredBy(index, terms.doctor).map(({ id }) => id));
+  const options = { signal: context.signal };
+  const failures = await forEachPatient(context, pending, async (patient) => {
+    // A large practice takes minutes, in which a patient may end the cover that is being changed.
+    const hasEnded =
+      named.has(toHex(patient)) &&
+      !(await client.guardians.covers(patient, options)).some(({ doctor }) => toHex(doctor) === terms.doctor);
+    if (!hasEnded) await client.guardians.cover({ ...init, patient }, options);
+  });
   const result = await describe(context, await careIndex(context), terms);
   return {
     ...result,
     leftOut: result.leftOut.map((one) => ({ ...one, why: failures.get(one.id) ?? one.why })),
   };
 }
+
+/** Names the colleague again for one patient, for whom somebody had ended his access. */
+export const restoreCover = transaction(({ client, options }, input: Terms & { patient: string }) =>
+  client.guardians.cover(
+    { patient: parseHexId(input.patient), doctors: [parseHexId(input.doctor)], untilMs: input.untilMs },
+    options,
+  ),
+);
 
 /** Ends all cover that this doctor gave the colleague, and returns the patients for whom that failed. */
 export async function endAllCover(context: WorkerContext, input: { doctor: string }): Promise<LeftOut[]> {
@@ -127,7 +145,7 @@ const isOwnPatient = ({ facts: { own } }: CarePatient): boolean =>
 const needsCover = (one: CarePatient): boolean =>
   !one.facts.isClosed && (isOwnPatient(one) || homeTeamOf(one) !== undefined);
 
-type Status = 'covered' | 'in-team' | 'rules' | 'keys' | 'pending';
+type Status = 'covered' | 'in-team' | 'rules' | 'keys' | 'pending' | Ending;
 
 async function readStatus(
   context: WorkerContext,
@@ -148,7 +166,7 @@ async function readStatus(
     ),
   );
   const mayHomeDoctor = rules >= (rightOf('home-doctor', 'name-cover')?.since ?? 1);
-  return (patient) => {
+  const statusOf = (patient: CarePatient): Status => {
     const cover = runningCovers(patient).find((one) => one.doctor === doctor);
     if (cover?.hasKeys && cover.untilMs === untilMs) return 'covered';
     const homeTeam = homeTeamOf(patient);
@@ -156,6 +174,15 @@ async function readStatus(
     if (homeTeam === undefined) return isInCharge(patient) ? 'pending' : 'keys';
     return mayHomeDoctor || isOwnPatient(patient) ? 'pending' : 'rules';
   };
+  const covered = new Set(coveredBy(index, doctor).map(({ id }) => id));
+  const uncovered = index.patients.flatMap((one) =>
+    needsCover(one) && !covered.has(one.id) && statusOf(one) === 'pending' ? one.id : [],
+  );
+  const endings = await findEndings({ client, options }, parseHexId(doctor), {
+    covered: [...covered],
+    uncovered,
+  });
+  return (patient) => endings.get(patient.id) ?? statusOf(patient);
 }
 
 async function describe(context: WorkerContext, index: CareIndex, terms: Terms): Promise<Arrangement> {

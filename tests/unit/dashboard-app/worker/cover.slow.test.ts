@@ -4,7 +4,12 @@ import { HEART_RATE, measure } from '#client/clinical';
 import { ClientError } from '#client/sdk';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { listPatients } from '../../../../dashboard/app/worker/doctor/patients.ts';
-import { arrangeCover, endAllCover, getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
+import {
+  arrangeCover,
+  endAllCover,
+  getCoverOverview,
+  restoreCover,
+} from '../../../../dashboard/app/worker/team/cover.ts';
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { createNetworkKey } from '../../sdk/support/network-key.ts';
 import { administratorsAt, createTeam, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
@@ -42,6 +47,44 @@ it("cover includes the doctor's own and practice patients and their urgent value
   expect(await endAllCover(page, terms)).toEqual([]);
   expect(await getCoverOverview(page)).toMatchObject({ arrangements: [] });
   expect(await listPatients(colleague)).toEqual([]);
+});
+
+it.each([
+  ['olga', 'removed', 1],
+  ['gp', 'ended', 2],
+  ['consultant', 'ended', 2],
+])(
+  'cover that %s ended for one patient stays %s, and the next arrangement covers %i',
+  async (who, why, next) => {
+    const practice = await openPractice();
+    const { network, page, terms, gp, olga, consultant } = practice;
+    const patient = toHex(olga.keys.id);
+    await arrangeCover(page, terms);
+    await practice[who].guardians.endCover(olga.keys.id, consultant.keys.id);
+    for (const days of [0, 1, 2]) {
+      const device = fakeWorkerContext(network.client(gp.keys), 'doctor');
+      const changed = await arrangeCover(device, { ...terms, untilMs: terms.untilMs - days * DAY_MS });
+      expect(changed).toMatchObject({ covered: 1, leftOut: [{ id: patient, why }] });
+    }
+    expect(await gp.guardians.covers(olga.keys.id)).toEqual([]);
+
+    await endAllCover(page, terms);
+    expect(await arrangeCover(page, terms)).toMatchObject({ covered: next });
+    await restoreCover(page, { ...terms, patient });
+    await endAllCover(page, terms);
+    vi.spyOn(gp.guardians, 'cover').mockRejectedValueOnce(new ClientError('no-access'));
+    expect(await arrangeCover(page, terms)).toMatchObject({ covered: 1 });
+    expect(await arrangeCover(page, terms)).toMatchObject({ covered: 2 });
+  },
+);
+
+it('does not bring back a doctor in charge whom the patient removed', async () => {
+  const { network, page, terms, olga, partner } = await openPractice();
+  await administratorsAt(network, 0)[0].care.assign(olga.keys.id, partner.keys.id);
+  await olga.care.acceptAssignment(partner.keys.id);
+  await olga.care.endAssignment(olga.keys.id, partner.keys.id);
+  const { leftOut } = await arrangeCover(page, { ...terms, doctor: toHex(partner.keys.id) });
+  expect(leftOut).toMatchObject([{ id: toHex(olga.keys.id), why: 'removed' }]);
 });
 
 it('reports a patient whose keys did not reach the covering doctor, even on another device, and retries only that patient', async () => {

@@ -309,7 +309,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.endSessions auditor.applyEmergencyAction replace-keys recover`,
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `
     team.addMember team.removeMember team.refer team.writeReferral team.acceptReferral team.endCover
-    team.declineReferral team.dismissReferral
+    team.declineReferral team.dismissReferral team.restoreCover
     team.proposeTeam team.approveAct team.barTeam team.blockCard desk.enrol desk.issueCard desk.blockCard
     desk.barTeam desk.setEmergency desk.admitArrival desk.wakeDormantTeam desk.endEmergency
     desk.setChartName desk.closeRecord desk.disconnectDevices desk.requestClaim desk.consent desk.claimKeys`,
