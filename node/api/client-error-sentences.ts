@@ -165,7 +165,7 @@ const SENTENCES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'range-code': 'This code cannot be searched by range.',
     'range-number': 'One end of the range is not a number.',
     'range-reversed': 'The range ends before it starts.',
-    card: "This is not a patient's card.",
+    card: "This cannot be read as a patient's card. A scanner must use the computer's keyboard layout.",
     'card of another network': 'The card belongs to another network.',
     'card of another patient': 'The card belongs to another patient.',
     'same record': 'A record cannot be a duplicate of itself.',
