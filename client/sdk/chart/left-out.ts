@@ -33,7 +33,7 @@ import type { ShareInit } from '../records/sharing/share-init.ts';
 import { isNotesCompartment } from '../records/sharing/treating-scope.ts';
 import { entryIdOf } from '../records/store/refiled.ts';
 import { parseRecordResource } from '../records/store/versions.ts';
-import { checkScope, planScope, type ShareScope } from './share-scope.ts';
+import { checkScope, isResearch, planScope, type ShareScope } from './share-scope.ts';
 
 /** The category and month that would bring an entry into a share. */
 export interface NeededPlace {
@@ -78,7 +78,11 @@ export async function findLeftOut(
     months,
     further = [],
     surplus,
-  } = await planScope(context, { ...chosen, expiresAtMs: nowMs }, unlogged(options));
+  } = await planScope(
+    context,
+    { ...chosen, isStudy: isResearch(purpose), expiresAtMs: nowMs },
+    unlogged(options),
+  );
   const scope = [{ categories, months }, ...further];
   const trimmed = new Set(marks.isInForce ? surplus : []);
   const inside = new Set<string>();

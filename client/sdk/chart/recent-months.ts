@@ -10,6 +10,19 @@ const EARLIER_MONTHS = 5;
 /** The categories that least need an empty month, because their current entries are undated or filed on arrival. */
 const SELDOM_LATE = ['allergy', 'demographics', 'condition', 'medication'];
 
+/** A visit or an operation is filed under the month for which it is booked. */
+const BOOKED_CATEGORIES = new Set(['encounter', 'procedure']);
+const BOOKED_MONTHS = 6;
+
+/** The months after a share's end in which it sees bookings. Its end renews the keys, so later records stay closed. */
+export const bookedMonths = (chosen: readonly string[], expiresAtMs: number): CategoryMonth[] =>
+  expandScope([
+    {
+      categories: chosen.filter((name) => BOOKED_CATEGORIES.has(name)),
+      months: Array.from({ length: BOOKED_MONTHS }, (_, ahead) => monthBefore(expiresAtMs, -1 - ahead)),
+    },
+  ]);
+
 export function monthBefore(nowMs: number, count: number): string {
   const now = new Date(nowMs);
   return monthAt(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count));

@@ -1,5 +1,14 @@
 /** The entries that a share with `includeCurrent` must have, and those that no share may lose by being trimmed. */
-import { buildKeyInformation, isCurrentEntry, LIST_CATEGORIES, versionKeyOf } from '#client/clinical';
+import {
+  buildKeyInformation,
+  findEnded,
+  isCurrentEntry,
+  isListEntry,
+  LIST_CATEGORIES,
+  versionKeyOf,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
 import { KEY_INFORMATION_QUERY } from '../checkpoint/key-records.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
@@ -25,10 +34,14 @@ export interface CurrentEntries {
   readonly complete: boolean;
 }
 
-/** Opens all lists, not only the shared ones, so that the downloads do not tell the node which are shared. */
+/**
+ * Opens all lists, not only the shared ones, so that the downloads do not tell the node which are shared.
+ * @param isStudy leaves out what has ended. A doctor needs the reason for an old stop, but a study does not.
+ */
 export async function readCurrentEntries(
   { records: chart, now }: Pick<ChartContext, 'records' | 'now'>,
   options: CallOptions,
+  isStudy = false,
 ): Promise<CurrentEntries> {
   const nowMs = now();
   const found = await chart.find(
@@ -41,14 +54,17 @@ export async function readCurrentEntries(
   );
   const records = currentRecords(opened.records);
   const display = buildDisplayContext(records, undefined, { nowMs, calendar: 'everywhere' });
-  const shown = buildKeyInformation(display).flatMap(({ items }) => items.flatMap(({ entries }) => entries));
-  const entries = [
-    ...shown.map(({ resource }) => resource),
+  const shown = buildKeyInformation(display)
+    .filter(({ section }) => !isStudy || section !== 'drugs-ended')
+    .flatMap(({ items }) => items.flatMap(({ entries }) => entries.map(({ resource }) => resource)));
+  const listed = [
+    ...shown,
     // The list shows only the last dose of a vaccine, but a colleague needs the whole course.
     ...display.resources.filter(
       (resource) => isCurrentEntry(resource, nowMs) || resource.resourceType === 'Immunization',
     ),
   ];
+  const entries = isStudy ? withoutEnded(listed, new Set(shown), display) : listed;
   const drugs = entries.flatMap((entry) => display.candidatesFor(entry['medicationReference'], entry));
   const needed = new Set<unknown>([...entries, ...drugs]);
   const kept = records.filter((record) => needed.has(parseRecordResource(record)));
@@ -57,6 +73,22 @@ export async function readCurrentEntries(
     opened: opened.records,
     complete: found.complete && opened.unavailable.length === 0,
   };
+}
+
+/** A prescription and its stop leave together, and stay together if the lists still show the medicine. */
+function withoutEnded(
+  entries: readonly Resource[],
+  shown: ReadonlySet<Resource>,
+  context: RecordContext,
+): Resource[] {
+  const isClosed = (one: Resource): boolean => isListEntry(one) && !isCurrentEntry(one, context.nowMs);
+  const leaving = new Set(
+    context.resources.filter(isClosed).flatMap((closed) => {
+      const ended = findEnded(closed, context);
+      return ended.some((one) => shown.has(one) && !isClosed(one)) ? [] : [closed, ...ended];
+    }),
+  );
+  return entries.filter((one) => !leaving.has(one));
 }
 
 /**

@@ -133,7 +133,7 @@ export async function withholdMisdated(run: RepairRun, share: RepairedShare): Pr
     .map(({ record }) => record.hit);
   if (surplus.length === 0 || !(await run.isLimited(share))) return;
   const hasLists = surplus.some(({ compartment }) => LASTING_CATEGORIES.includes(compartment.category));
-  const current = hasLists ? await readCurrentEntries(run.context, run.options) : undefined;
+  const current = hasLists ? await readCurrentEntries(run.context, run.options, share.isStudy) : undefined;
   if (share.includeCurrent !== false) surplus = surplus.filter((hit) => !current?.records.has(idOf(hit)));
   for (const hit of surplus) visible.delete(idOf(hit));
   const withheld = withoutVersionsOf([...visible.values()], surplus, [...opened, ...(current?.opened ?? [])]);

@@ -34,6 +34,8 @@ export interface RepairedShare {
   readonly treatedBy?: Uint8Array | undefined;
   /** A running study, which gains nothing from a repair. */
   readonly isFrozen: boolean;
+  /** A study that is about to be given, whose current entries include no ended ones. */
+  readonly isStudy?: boolean;
   /** Whether its issuer left months out, and whether she added current entries. A given share says only if it left none out. */
   readonly isLimited?: boolean;
   readonly includeCurrent?: boolean;

@@ -167,6 +167,7 @@ function NothingFound({
     <>
       <EmptyState title={t(chart.reader === 'colleague' ? 'record.list.unshared' : none)}>
         {isSearch ? <p>{t('record.list.no-words.text')}</p> : null}
+        {isSearch && chart.reader === 'colleague' ? <p>{t('sharing.late.limit')}</p> : null}
       </EmptyState>
       <ProofStatus {...list.proof} />
     </>

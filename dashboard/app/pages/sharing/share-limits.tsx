@@ -21,6 +21,7 @@ export function ShareLimits({
     patient,
     categories,
     ...(months && { months }),
+    ...(isStudy && { purpose: 'HRESCH' }),
     includeEarlier,
     includeCurrent,
   });

@@ -91,7 +91,9 @@ export function ShareScopeFields(props: {
                 {
                   value: 'includeCurrent',
                   label: t('sharing.new.current'),
-                  hint: t('sharing.new.current.hint'),
+                  hint: t(
+                    values.purpose === 'HRESCH' ? 'sharing.new.current.study' : 'sharing.new.current.hint',
+                  ),
                 },
                 {
                   value: 'includeNew',
@@ -123,11 +125,18 @@ export function ShareSummary(props: { values: ShareValues; nowMs: number; isName
   const shared = [...(isNamed ? [identity] : []), ...categories.map(sharedCategoryName)];
   const withheld = [...SHAREABLE_CATEGORIES, ...WITHHELD].filter((name) => !categories.includes(name));
   const isFollowing = includeNew && includesCurrentMonth(values, nowMs);
+  const hasBookings =
+    values.from === FIRST_RECORD &&
+    values.withUndated &&
+    purpose === 'TREAT' &&
+    isNamed &&
+    categories.some((name) => name === 'encounter' || name === 'procedure');
+  const later = hasBookings ? 'sharing.later.bookings' : 'sharing.later.yes';
   const rows = [
     ...(values.mayTreat ? [[t('sharing.access'), t('sharing.access.treat')]] : []),
     [t('sharing.new.shared'), listText(shared) || t('sharing.new.nothing')],
     [t('sharing.new.months'), periodText(values, nowMs)],
-    [t('sharing.new.later.label'), t(isFollowing ? 'sharing.later.yes' : 'sharing.later.no')],
+    [t('sharing.new.later.label'), t(isFollowing ? later : 'sharing.later.no')],
     [t('sharing.new.withheld'), listText(withheld.map(sharedCategoryName))],
     ...(purpose === 'TREAT' ? [] : [[t('sharing.new.purpose'), purposeName(purpose)]]),
   ];

@@ -98,7 +98,8 @@ export async function previewShare(
   {
     patient,
     ...scope
-  }: WriteTarget & Pick<ShareInput, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'>,
+  }: WriteTarget &
+    Pick<ShareInput, 'categories' | 'months' | 'includeEarlier' | 'includeCurrent'> & { purpose?: string },
 ) {
   const chart = await requireWriteAccess(context, patient);
   return await chartOf(chart).previewShare(scope, chart.options);

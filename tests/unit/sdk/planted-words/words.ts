@@ -9,7 +9,7 @@ export interface Place {
   readonly day?: string;
   /** A current allergy, medicine, condition, alert or directive. */
   readonly isCurrent?: boolean;
-  /** A medicine that ended on `day`. The form's current entries are "what Key information lists, including stopped medicines". */
+  /** A medicine that ended on `day`. A doctor's current entries are "what Key information lists, including stopped medicines". */
   readonly isEnded?: boolean;
   /** Stated only by a document, so that just a share for treatment with current entries must have it. */
   readonly isQuoted?: boolean;
@@ -57,7 +57,8 @@ function covers(
   nowMs: number,
 ): boolean {
   if (!form.categories.includes(category) || (isQuoted && form.purpose !== 'TREAT')) return false;
-  const isListed = isCurrent || (isEnded && nowMs - Date.parse(day!) < ENDED_LISTED_MS);
+  const isListed =
+    isCurrent || (isEnded && form.purpose === 'TREAT' && nowMs - Date.parse(day!) < ENDED_LISTED_MS);
   if (isQuoted || (isListed && form.includeCurrent)) return true;
   if (day === undefined) return form.withUndated;
   return form.from <= day.slice(0, 7) && day.slice(0, 7) <= form.to;

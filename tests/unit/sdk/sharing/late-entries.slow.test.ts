@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { decodeRecordHeader } from '#crypto';
 import { withPurpose } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { DAY_MS, outcomeOf } from '../../../sim/lifetimes/world.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
+import { drug, linesOf, statusesOf } from '../treating/scene.ts';
 import { ago, bundleOf, openLateScene, result, statement, textIn } from './late-scene.ts';
 
 const namesOf = ({ entries }): string[] => entries.map(({ resource }) => resource.code.text);
@@ -30,6 +32,27 @@ describe('a running treatment share of the whole history', () => {
     }
     expect(namesOf(await alice.search({ months: [ago(70).slice(0, 7)] }))).toEqual(['Troponin']);
     expect((await alice.lateEntries()).shares).toEqual([]);
+  });
+
+  it('shows what is booked for the months after its end', async () => {
+    using scene = await openLateScene();
+    const { world, patient, alice, share } = scene;
+    const { chart, grant } = await share('cover');
+    const older = (await releasedClient('0.6.0', world, 'alice')).chart({ patient });
+    await older.create({
+      resourceType: 'Appointment',
+      status: 'booked',
+      start: ago(-25),
+      description: 'Hip',
+    });
+    await alice.create({
+      resourceType: 'Procedure',
+      status: 'preparation',
+      code: { text: 'Knee' },
+      performedDateTime: ago(-170),
+    });
+    for (const reader of [chart, (await releasedClient('0.6.0', world, 'bob')).chart({ grant })])
+      expect((await textIn(reader)).match(/Hip|Knee/g)).toHaveLength(2);
   });
 
   it('gives a backdated result no further slot', async () => {
@@ -164,4 +187,38 @@ describe('a second opinion', () => {
     expect(text).toContain('Warfarin');
     expect(text).not.toMatch(/Methadone|Heroin|Pregnant|Blood group/);
   });
+});
+
+it('gives old stops to a second opinion, but to a study only those of the medicines that it sees', async () => {
+  using scene = await openLateScene();
+  const { world, maria, alice, share } = scene;
+  const stop = (name, days) => ({
+    ...statement(name, 'stopped', ago(3000), ago(days)),
+    dateAsserted: ago(days),
+    statusReason: [{ text: 'Finished' }],
+  });
+  await maria.import(
+    bundleOf(
+      stop('Methadone', 2900),
+      statement('Lithium', 'active', ago(3000)),
+      stop('Lithium', 2800),
+      statement('Ramipril', 'active', ago(3000)),
+    ),
+  );
+  await alice.stopMedication(await alice.create(drug('Digoxin', 'daily')), { reason: 'Toxicity' });
+  world.wait(100);
+  const categories = ['medication'];
+  const { chart } = await share('research', { to: 'rosa', by: maria, categories });
+  await (await releasedClient('0.6.0', world, 'pat')).chart().repairShares();
+  expect(linesOf(await maria.keyInformation())).toMatch(/Lithium.*disagree|disagree.*Lithium/i);
+  const names = (await textIn(chart)).match(/Methadone|Digoxin|Lithium|Ramipril/g);
+  expect(names.toSorted()).toEqual(['Lithium', 'Lithium', 'Ramipril']);
+  expect(await textIn((await share('opinion', { categories })).chart)).toContain('Methadone');
+  await maria.import(bundleOf(stop('Ramipril', 200)));
+  expect(
+    statusesOf(
+      (await chart.search()).entries.map(({ resource }) => resource),
+      'Ramipril',
+    ),
+  ).toContain('stopped');
 });
