@@ -13,6 +13,7 @@ const ONCE = new Set<CallName>([
   // What the user is about to confirm, which must not change unseen.
   'doctor.openResultsToReview',
   'patient.lastImport',
+  'share.listOtherShares',
   'team.getDischarge',
   // Verdicts on one save.
   'entry.isSummaryOutdated',

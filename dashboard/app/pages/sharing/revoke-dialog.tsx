@@ -1,26 +1,74 @@
-import type { ConfirmationState } from '../../state/use-confirmation.ts';
-import type { InputOf } from '../../worker/calls.ts';
-import type { ShareRow } from '../../worker/sharing/share-calls.ts';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { CheckboxesField } from '../../design/index.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { dateText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { ConfirmationState } from '../../state/use-confirmation.ts';
+import type { OtherShare } from '../../worker/sharing/other-shares.ts';
+import type { ShareRow } from '../../worker/sharing/share-calls.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { recordedPeriodLines } from './share-period.ts';
 
-/** Lets the patient or a doctor end a share. `name` is the recipient's name. */
-export function RevokeDialog<N extends 'patient.revokeShare' | 'doctor.revokeShare'>({
-  name,
-  ...question
-}: Pick<ConfirmationState<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
+interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone'> {
+  /** The recipient's name. */
+  name: string;
+  call: 'patient.revokeShare' | 'doctor.revokeShare';
+  input: { patient: string; grant: string };
+  /** Any further consequences. */
+  children?: ComponentChildren;
+}
+
+/** Lets the patient or a doctor end a share, and offers to end the recipient's other shares too. */
+export function RevokeDialog({ name, input, children, ...question }: RevokeProps) {
+  const state = useCall('share.listOtherShares', input);
+  const [others, setOthers] = useState<string[]>([]);
   return (
-    <ConfirmDialog<'patient.revokeShare' | 'doctor.revokeShare'>
+    <ConfirmDialog
       title={t('sharing.revoke.title', { name })}
       action={t('sharing.revoke')}
+      input={{ ...input, others }}
       {...question}
     >
       <p>{t('sharing.revoke.does')}</p>
       <p>
         <strong>{t('sharing.revoke.not')}</strong>
       </p>
+      {children}
+      <CallResult state={state}>
+        {(shares) =>
+          shares.length === 0 ? null : (
+            <CheckboxesField
+              name="others"
+              label={t('sharing.revoke.others')}
+              hint={t('sharing.revoke.others.hint', { name })}
+              values={others}
+              onChange={setOthers}
+              choices={shares.map(choiceOf)}
+            />
+          )
+        }
+      </CallResult>
     </ConfirmDialog>
   );
+}
+
+function choiceOf(share: OtherShare) {
+  const { id, categories, scope, createdMs, expiresAtMs, canStop } = share;
+  const facts = [
+    ...(scope.length === 0 ? [] : recordedPeriodLines(share)),
+    t('sharing.revoke.others.dates', { first: dateText(createdMs), last: dateText(expiresAtMs) }),
+    ...(canStop ? [] : [t('sharing.revoke.others.barred')]),
+  ];
+  return {
+    value: id,
+    label: categoryNames(categories) || t('sharing.what.unknown'),
+    hint: listText(facts, ' · '),
+    disabled: !canStop,
+  };
 }
 
 /**

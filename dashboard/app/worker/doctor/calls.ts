@@ -13,7 +13,7 @@ import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientChartAccess, readingContext, requireInCharge } from '../record/chart-access.ts';
-import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
+import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
 
 /** The worker calls for a doctor's pages. */
 export const doctorCalls = {
@@ -36,8 +36,8 @@ export const doctorCalls = {
   'doctor.listDelegations': delegations.listDelegations,
   'doctor.share': async (context: WorkerContext, { patient, ...input }: ShareInput & { patient: string }) =>
     giveShare(await requireInCharge(readingContext(context), patient, 'share'), input),
-  'doctor.revokeShare': async (context: WorkerContext, input: { patient: string; grant: string }) =>
-    revokeShare(patientChartAccess(context, input.patient), input.grant),
+  'doctor.revokeShare': async (context: WorkerContext, input: RevokeInput & { patient: string }) =>
+    revokeShares(patientChartAccess(context, input.patient), input),
   'doctor.findPatient': knownPatients.findPatient,
   'doctor.listSharedWithMe': sharedWithMe.listSharedWithMe,
   'doctor.getSharedGrant': sharedWithMe.getSharedGrant,

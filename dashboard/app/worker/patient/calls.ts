@@ -11,7 +11,7 @@ import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
+import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
 import { claimKeys, getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
@@ -23,6 +23,7 @@ const auditLog = () => import('./audit-log.ts');
 const institution = () => import('./institution.ts');
 const invitations = () => import('../sharing/invitations.ts');
 const withholding = () => import('../sharing/withholding.ts');
+const otherShares = () => import('../sharing/other-shares.ts');
 const lateEntries = () => import('../sharing/late-entries.ts');
 const devices = () => import('./devices.ts');
 
@@ -50,6 +51,7 @@ export const patientCalls = {
     () => import('../sharing/left-out.ts'),
     (module) => module.listLeftOut,
   ),
+  'share.listOtherShares': lazyCall(otherShares, (module) => module.listOtherShares),
   'share.listLateEntries': lazyCall(lateEntries, (module) => module.listLateEntries),
   'share.shareLateEntries': lazyCall(lateEntries, (module) => module.shareLateEntries),
   'share.listWithheldCategories': lazyCall(withholding, (module) => module.listWithheldCategories),
@@ -65,10 +67,8 @@ export const patientCalls = {
   ),
   'patient.share': async (context: WorkerContext, { patient, ...input }: ShareInput & WriteTarget) =>
     giveShare(await requireWriteAccess(context, patient), input),
-  'patient.revokeShare': async (
-    context: WorkerContext,
-    { grant, patient }: WriteTarget & { grant: string },
-  ) => revokeShare(await requireWriteAccess(context, patient), grant),
+  'patient.revokeShare': async (context: WorkerContext, { patient, ...shares }: WriteTarget & RevokeInput) =>
+    revokeShares(await requireWriteAccess(context, patient), shares),
   'patient.listPatientRequests': sharing.listPatientRequests,
   'patient.getPatientRequest': sharing.getPatientRequest,
   'patient.refuseRequest': refuseRequest,

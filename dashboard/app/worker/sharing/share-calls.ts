@@ -81,8 +81,23 @@ export function shareRow(share: GivenShare, who: Directory): ShareRow {
   };
 }
 
+export interface RevokeInput {
+  grant: string;
+  /** The delegate's other shares that the user chose to stop too. */
+  others?: readonly string[];
+}
+
+/** The named share goes last, so that its row stays on the page until all have ended. */
+export async function revokeShares(
+  chart: ChartAccess,
+  { grant, others = [] }: RevokeInput,
+): Promise<{ height: number }> {
+  for (const other of others) await revokeShare(chart, other);
+  return await revokeShare(chart, grant);
+}
+
 /** Succeeds too if the share has ended before, as it has when a lost answer makes the user try again. */
-export async function revokeShare(chart: ChartAccess, grant: string): Promise<{ height: number }> {
+async function revokeShare(chart: ChartAccess, grant: string): Promise<{ height: number }> {
   const { height } = await chartOf(chart)
     .revoke(parseHexId(grant), chart.options)
     .catch(async (error: unknown) => {

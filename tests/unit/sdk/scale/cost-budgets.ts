@@ -184,6 +184,7 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'share.listWithheldCategories', OWN, 10, 70],
   ['then', 'share.setWithheld', { ...OWN, record: '$record', isWithheld: false }, 40 + REPAIR, 260],
   ['then', 'patient.share', SHARE, 50, 390],
+  ['then', 'share.listOtherShares', { grant: '$grant' }, 20, 110],
   ['then', 'patient.revokeShare', { grant: '$grant' }, 30, 210],
   ['then', 'patient.disableEmergencyAccess', NONE, 10, 70],
   ['dora', 'doctor.addNote', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 150],

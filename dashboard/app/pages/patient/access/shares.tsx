@@ -1,10 +1,10 @@
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { listText } from '../../../i18n/locale.ts';
 import { patientBase } from '../../../router/profile-paths.ts';
 import { taskCounts } from '../../../state/tasks.ts';
 import { refreshTaskCounts } from '../../../state/watch-tasks.ts';
 import { call } from '../../../worker/rpc/call.ts';
-import { Panel, SummaryList, Tag } from '../../../design/index.ts';
+import { Button, Panel, SummaryList, Tag } from '../../../design/index.ts';
 import { categoryNames, purposeName } from '../../../i18n/clinical-names.ts';
 import { dateText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -15,6 +15,7 @@ import { personNameText } from '../../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../../messaging/consult.tsx';
 import { PreviewButton } from '../../sharing/preview-button.tsx';
 import { studyRow } from '../../sharing/request-details.tsx';
+import { RevokeDialog } from '../../sharing/revoke-dialog.tsx';
 import { ShareAgainNotice } from '../../sharing/share-again-notice.tsx';
 import { recordedPeriodLines } from '../../sharing/share-period.ts';
 import { AccessRow, AskFirst, ReadsTag, RemainingAccess, type SectionProps } from './access-row.tsx';
@@ -43,24 +44,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
               }
               actions={<PreviewButton patient={ward} share={row} name={nameOf(row)} />}
               whoCanEnd={row.whoCanEnd}
-              end={
-                <AskFirst
-                  action={t(row.invitation ? 'study.withdraw' : 'sharing.revoke')}
-                  name={nameOf(row)}
-                  title={
-                    row.invitation
-                      ? t('study.withdraw.title', { title: row.study?.title ?? '' })
-                      : t('sharing.revoke.title', { name: nameOf(row) })
-                  }
-                  call="patient.revokeShare"
-                  input={{ grant: row.id, patient: ward }}
-                  onDone={onDone}
-                >
-                  <p>{t(row.invitation ? 'study.withdraw.does' : 'sharing.revoke.does')}</p>
-                  <p>{t(row.invitation ? 'study.withdraw.not' : 'sharing.revoke.not')}</p>
-                  <RemainingAccess list={list} row={row} />
-                </AskFirst>
-              }
+              end={<EndShare {...{ ward, list, row, onDone }} />}
             >
               <Terms row={row} unread={unread} />
             </AccessRow>
@@ -68,6 +52,45 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
         </ul>
       </Panel>
       <EndedShares key={height} ward={ward} unread={unread} isOpen={height !== undefined} />
+    </>
+  );
+}
+
+function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow }) {
+  const [isAsking, setAsking] = useState(false);
+  const question = {
+    name: nameOf(row),
+    call: 'patient.revokeShare',
+    input: { grant: row.id, patient: ward },
+    onDone,
+  } as const;
+  if (row.invitation)
+    return (
+      <AskFirst
+        {...question}
+        action={t('study.withdraw')}
+        title={t('study.withdraw.title', { title: row.study?.title ?? '' })}
+      >
+        <p>{t('study.withdraw.does')}</p>
+        <p>{t('study.withdraw.not')}</p>
+        <RemainingAccess list={list} row={row} />
+      </AskFirst>
+    );
+  return (
+    <>
+      <Button
+        kind="secondary"
+        label={`${t('sharing.revoke')}: ${question.name}`}
+        onClick={() => setAsking(true)}
+      >
+        {t('sharing.revoke')}
+      </Button>
+      {isAsking ? (
+        <RevokeDialog {...question} onClose={() => setAsking(false)}>
+          {/* The dialog lists the other shares itself. */}
+          <RemainingAccess list={{ ...list, shares: list.shares.filter((one) => one === row) }} row={row} />
+        </RevokeDialog>
+      ) : null}
     </>
   );
 }
