@@ -25,3 +25,13 @@ export function formatLateEntries(late: LateEntries, patient: string | undefined
     `  phr share add-late ${toHex(grant)}${patient === undefined ? '' : ` --patient ${patient}`}\n`,
   ].join('\n');
 }
+
+/** Asks for a decision on an entry that may be a new pregnancy. */
+export function formatNewPregnancy(id: string, patient: string | undefined): string {
+  const entry = `${id}${patient === undefined ? '' : ` --patient ${patient}`}`;
+  return [
+    'not shared  an entry that may be a new pregnancy is kept out, because an earlier one is',
+    `  To share it: phr share allow ${entry}`,
+    `  To keep it out: phr share withhold ${entry}\n`,
+  ].join('\n');
+}

@@ -7,11 +7,11 @@ import {
   parseRecordResource,
   type CallOptions,
   type Chart,
-  type ChartEntries,
   type ChartEntry,
   type Completeness,
   type PhrClient,
   type ShareInit,
+  type WithholdResult,
 } from '#client/sdk';
 import {
   displayResource,
@@ -32,7 +32,7 @@ import {
 } from '../command.ts';
 import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { gapWarning, MONTH_OPTIONS, monthRangeOption, PATIENT_OPTION } from '../filter-options.ts';
-import { formatLateEntries, lateEntriesJson } from './late-entries.ts';
+import { formatLateEntries, formatNewPregnancy, lateEntriesJson } from './late-entries.ts';
 
 const OPTIONS = { ...PATIENT_OPTION, ...JSON_OPTION, ...PERSON_OPTIONS };
 const ENTRY = { '<entry>': 'an id from "phr share entries"' };
@@ -66,6 +66,9 @@ prints what such a share would open, including current entries from other months
     {
       name: 'late',
       summary: 'list older entries that arrived after a share of the whole history began, and lie outside it',
+      description: `
+Lists the older entries that a running share of the whole history lacks. It also asks about an entry that may be a new
+pregnancy, and is kept out only because an earlier one is.`,
       options: OPTIONS,
       run: listLate,
     },
@@ -96,7 +99,8 @@ time, and that must be stopped by itself. Entries that are kept out stay out.`,
       summary: 'keep an entry out of running and future shares',
       description: `
 Keeps an entry out of every share, with its versions and files. Recipients can see that a list is incomplete, and keep what
-they have opened. Other entries may still mention it. Doctors in charge, care teams and emergencies see it as before.`,
+they have opened. Doctors in charge, care teams and emergencies see it as before. The command lists the other entries in
+which it finds the name, which stay shared.`,
       arguments: ENTRY,
       options: {
         '--yes': 'proceed even for an allergy, medicine, directive or alert, or if other readings go too',
@@ -177,8 +181,11 @@ async function listLate(args: CommandArgs): Promise<ExitCode> {
     shares.push({ ...lateEntriesJson(late), entries });
     texts.push(formatLateEntries(late, args.options.text('patient')) + rowsText(entries));
   }
+  const pregnancies = await entryRows(session, found.pregnancies);
+  for (const row of pregnancies)
+    texts.push(formatNewPregnancy(row.id, args.options.text('patient')) + rowsText([row]));
   const text = texts.join('\n') || 'No late entries found.\n';
-  return printResult(args, { shares, gaps: warnAboutGaps(args, found) }, text);
+  return printResult(args, { shares, pregnancies, gaps: warnAboutGaps(args, found) }, text);
 }
 
 async function addLate(args: CommandArgs): Promise<ExitCode> {
@@ -239,7 +246,7 @@ async function withhold(args: CommandArgs): Promise<ExitCode> {
         'a doctor who cannot see an allergy, medicine, directive or alert may give harmful or unwanted treatment; add --yes to keep it out anyway',
       );
   }
-  return await reportChange(args, session, await chart.withhold(entry, call));
+  return await reportChange(args, session, await chart.withhold(entry, { ...call, withMentions: true }));
 }
 
 async function allow(args: CommandArgs): Promise<ExitCode> {
@@ -248,9 +255,15 @@ async function allow(args: CommandArgs): Promise<ExitCode> {
   return await reportChange(args, session, await session.chart.stopWithholding(entry, session.call));
 }
 
-async function reportChange(args: CommandArgs, session: Session, changed: ChartEntries): Promise<ExitCode> {
+async function reportChange(args: CommandArgs, session: Session, changed: WithholdResult): Promise<ExitCode> {
   const entries = await entryRows(session, changed.entries);
-  printResult(args, { entries, gaps: warnAboutGaps(args, changed) }, rowsText(entries));
+  const mentions = changed.mentions && (await entryRows(session, changed.mentions.entries));
+  const named = mentions?.length
+    ? `\nThese entries name it too, and stay shared:\n${rowsText(mentions)}`
+    : '';
+  if (changed.mentions?.complete === false)
+    args.io.err('Some records were not searched for its name. Use "phr share entries --full-text".\n');
+  printResult(args, { entries, mentions, gaps: warnAboutGaps(args, changed) }, rowsText(entries) + named);
   return changed.complete ? EXIT.ok : EXIT.degraded;
 }
 

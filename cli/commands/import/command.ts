@@ -5,7 +5,7 @@ import {
   knownPatients,
   type Chart,
   type ImportReport,
-  type LateEntries,
+  type LateEntriesResult,
   type PhrClient,
 } from '#client/sdk';
 import {
@@ -43,7 +43,7 @@ import {
 } from './preview.ts';
 import { checkpointPath, readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { formatImportProgress, formatImportReport, reportJson } from './report.ts';
-import { formatLateEntries, lateEntriesJson } from '../late-entries.ts';
+import { formatLateEntries, formatNewPregnancy, lateEntriesJson } from '../late-entries.ts';
 import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { LOCAL_CODES_OPTION, localCodesOption } from '../../local-codes.ts';
@@ -262,15 +262,15 @@ async function resolveFileOptions(
 }
 
 /** The records are stored whatever happens here, so a failure only gets a warning. */
-async function findLateEntries({ io }: CommandArgs, chart: Chart): Promise<readonly LateEntries[]> {
+async function findLateEntries({ io }: CommandArgs, chart: Chart): Promise<Partial<LateEntriesResult>> {
   try {
-    return (await chart.lateEntries({ limit: 0, signal: io.signal })).shares;
+    return await chart.lateEntries({ limit: 0, signal: io.signal });
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     io.err(
       'Warning: running shares were not checked for older entries that they lack. Run "phr share late".\n',
     );
-    return [];
+    return {};
   }
 }
 
@@ -310,7 +310,8 @@ async function importOne(
     display.end();
     if (report !== undefined) {
       const [json, ms] = [reportJson(report), Math.round(performance.now() - begun)];
-      const late = report.isDone ? await findLateEntries(args, chart) : [];
+      const { shares: late = [], pregnancies = [] } = report.isDone ? await findLateEntries(args, chart) : {};
+      for (const { id } of pregnancies) io.err(formatNewPregnancy(toHex(id), options.text('patient')));
       const outside = late.length > 0 && { lateEntries: late.map(lateEntriesJson) };
       const notes = late.map((share) => formatLateEntries(share, options.text('patient')));
       const heading = file.rest ? `${file.name}: documents and other files\n` : '';

@@ -5,7 +5,7 @@ import { fhirDateStartMs } from '../datatypes/date.ts';
 import { at, codingsOf, textOf, type Resource } from '../resource.ts';
 import { isCoded, isNamed } from './directive.ts';
 import { resourceSubject, type RecordContext } from './record-context.ts';
-import { PREGNANCY_MS } from './sections.ts';
+import { keyInformationSectionFor, PREGNANCY_MS, PREGNANT } from './sections.ts';
 import { standingOf } from './standing.ts';
 
 const PREGNANT_CODES = ['77386006', '72892002', '47200007', 'la15173-0'];
@@ -23,17 +23,37 @@ export function isKnownPregnant(context: RecordContext): boolean {
     const isHers =
       !context.isSuperseded(resource) && !context.isSomebodyElse(resourceSubject(resource), resource);
     const isPregnant = isHers ? statementIn(resource, context.nowMs) : undefined;
-    const [date] = [
-      ...DATE_MEMBERS.map((name) => resource[name]),
-      at(resource, 'effectivePeriod', 'start'),
-    ].filter(Boolean);
-    const timeMs = fhirDateStartMs(textOf(date)) ?? 0;
+    const timeMs = timeOf(resource) ?? 0;
     return isPregnant === undefined || context.nowMs - timeMs >= PREGNANCY_MS ? [] : { isPregnant, timeMs };
   });
   const newestMs = Math.max(...statements.map(({ timeMs }) => timeMs));
   return (
     statements.length > 0 && statements.every(({ isPregnant, timeMs }) => isPregnant || timeMs < newestMs)
   );
+}
+
+/** Whether an entry may be about a pregnancy that goes on. This only prompts a question, so any mention counts. */
+export function mayBeCurrentPregnancy(resource: Resource, nowMs: number): boolean {
+  const { code } = resource;
+  const isNamedSo =
+    keyInformationSectionFor(resource) === 'pregnancy' || namesPregnancy(code) || isNamed([code], PREGNANT);
+  return (
+    isNamedSo &&
+    standingOf(resource, nowMs) === 'current' &&
+    nowMs - (timeOf(resource) ?? nowMs) < PREGNANCY_MS
+  );
+}
+
+/** Whether `known` plainly states a pregnancy that can still last, and the entry does not say that another began after it. */
+export function isSamePregnancy(known: Resource, entry: Resource, nowMs: number): boolean {
+  const knownMs = timeOf(known) ?? 0;
+  const onsetMs = fhirDateStartMs(textOf(entry['onsetDateTime'])) ?? knownMs;
+  return statementIn(known, nowMs) === true && nowMs - knownMs < PREGNANCY_MS && onsetMs <= knownMs + DAY_MS;
+}
+
+function timeOf(resource: Resource): number | undefined {
+  const dates = [...DATE_MEMBERS.map((name) => resource[name]), at(resource, 'effectivePeriod', 'start')];
+  return fhirDateStartMs(textOf(dates.find(Boolean)));
 }
 
 const namesPregnancy = (concept: unknown): boolean =>

@@ -31,6 +31,7 @@ import { entryIdOf } from '../records/store/refiled.ts';
 import { isId } from '../records/store/resources.ts';
 import { isReplaced } from '../records/store/versions.ts';
 import { repairChart } from '../writing/repair/repair.ts';
+import { findNewPregnancies } from '../writing/withholding/new-pregnancies.ts';
 import type { ChartClient } from './chart-client.ts';
 import { shareChart } from './share.ts';
 
@@ -51,6 +52,11 @@ export interface LateEntries extends Pick<GivenShare, 'grant' | 'delegate'> {
 export interface LateEntriesResult extends Completeness {
   /** The shares that lack entries, newest first. */
   readonly shares: readonly LateEntries[];
+  /**
+   * While a treatment share runs: the entries that may be a new pregnancy, and are withheld only because an earlier one is.
+   * Ask the patient or her doctor, and pass each to `stopWithholding` or `withhold`, without `withLine`.
+   */
+  readonly pregnancies: readonly ChartEntry[];
 }
 
 /** The options of `chart.lateEntries`. */
@@ -85,7 +91,18 @@ export async function listLateEntries(
       entries: [...(await entriesOf(context, records, options)).values()],
     });
   }
-  return { shares, ...completenessOf(gaps) };
+  const { records = [], missing = [] } =
+    all.length === 0 ? {} : await findNewPregnancies(context, unlogged(options));
+  // Unlike the search for them, showing them is an opening.
+  const shown =
+    records.length === 0
+      ? []
+      : await context.records.open(
+          records.map(({ hit }) => hit),
+          options,
+        );
+  const pregnancies = shown.length === 0 ? [] : [...(await entriesOf(context, shown, options)).values()];
+  return { shares, pregnancies, ...completenessOf(gaps, missing) };
 }
 
 /** See `Chart.shareLateEntries`. */

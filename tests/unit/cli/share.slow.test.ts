@@ -93,3 +93,21 @@ it('phr search prints the sentence of a word in a note, which phr share entries 
   expect((await run('entries stridor')).out).toBe('No entries found.\n');
   expect((await run('entries stridor --full-text')).out).toContain(toHex(recordId));
 });
+
+it('phr asks about a new pregnancy, and names the entries that still mention a withheld one', async () => {
+  const { network, maria, bob, cwd, command, run } = await openTerminal();
+  const chart = maria.chart();
+  const pregnancy = { resourceType: 'Condition', code: { text: 'Pregnancy' } };
+  await chart.withhold(await chart.create({ ...pregnancy, onsetDateTime: '2015-03-04' }), { withLine: true });
+  await chart.create({ ...allergy('zqlatex'), note: [{ text: 'In both pregnancies' }] });
+  await chart.share({
+    delegate: bob.keys.id,
+    categories: ['condition'],
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+  writeFileSync(join(cwd, 'new.json'), JSON.stringify(bundleOf(pregnancy)));
+  const [, id] = /phr share allow (\w+)/.exec((await command('import new.json')).err);
+  expect((await run('late')).out).toContain(`${id}  kept out`);
+  expect((await run(`withhold ${id}`)).out).toMatch(/stay shared:\n.*zqlatex/);
+  expect((await run('late')).out).toBe('No late entries found.\n');
+});

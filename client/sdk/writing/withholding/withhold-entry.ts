@@ -39,6 +39,8 @@ export interface WithholdOptions extends Omit<CallOptions, 'known'> {
    * lists nothing withheld. An entry that its source restricts does not return with the line.
    */
   readonly withLine?: boolean;
+  /** Makes `withhold` search the chart's text for `mentions`, as `fullText: true` does. */
+  readonly withMentions?: boolean;
 }
 
 /** What `chart.withhold` or `chart.stopWithholding` applied to. Unless it is `complete`, a copy may have been missed. */
@@ -51,6 +53,11 @@ export interface WithholdResult extends Completeness {
   readonly documents?: readonly ChartEntry[];
   /** With `withLine`: the summaries and letters that stay withheld although the line returns. */
   readonly kept?: readonly ChartEntry[];
+  /**
+   * With `withMentions`: up to 64 other entries that have the entry's name or code and stay shared, such as a medicine with
+   * its reason. Unless the list is `complete`, some records were not searched. A synonym can be missed in any case.
+   */
+  readonly mentions?: Completeness & { readonly entries: readonly ChartEntry[] };
   /** The ids of all their versions and files. @internal */
   readonly records: readonly Uint8Array[];
 }

@@ -10,6 +10,7 @@ import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import type { WithholdingPlan } from '../../worker/sharing/withholding.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { EntryLinks } from '../sharing/entry-links.tsx';
 import type { ChartLocation } from './chart-location.ts';
 import { OtherReadings } from './other-readings.tsx';
 import { resourceTitleText } from './resource-row.tsx';
@@ -18,22 +19,42 @@ type Change = WithholdingPlan & { isWithheld: boolean };
 
 /** Keeps an entry out of shares, or allows it in again, after saying what that means. */
 export function WithholdRecord({ chart, view }: { chart: ChartLocation; view: RecordView }) {
+  const { isWithheld, canChange } = view.withholding;
+  return !canChange || view.category === 'emergency' ? null : (
+    <WithholdButtons chart={chart} record={view.id} choices={[isWithheld ? 'allow' : 'withhold']} />
+  );
+}
+
+export function WithholdButtons(props: {
+  chart: ChartLocation;
+  record: string;
+  choices: readonly ('allow' | 'withhold')[];
+  /** Leaves the other entries of its line as they are. */
+  isAlone?: boolean;
+  onDone?: () => void;
+}) {
+  const { chart, record, choices, isAlone = false, onDone } = props;
   const check = useAction('share.planWithholding');
   const [asked, setAsked] = useState<Change>();
   const [isPartial, setPartial] = useState(false);
-  const { isWithheld, canChange } = view.withholding;
-  if (!canChange || view.category === 'emergency') return null;
-  const entry = { patient: chart.chartRef.patient, record: view.id };
-  const ask = async (): Promise<void> => {
-    const plan = await check.run({ ...entry, isWithheld: !isWithheld });
-    setAsked(plan && { ...plan, isWithheld: !isWithheld });
+  const entry = { patient: chart.chartRef.patient, record, isAlone };
+  const ask = async (isWithheld: boolean): Promise<void> => {
+    const plan = await check.run({ ...entry, isWithheld });
+    setAsked(plan && { ...plan, isWithheld });
   };
   const action = t(asked?.isWithheld ? 'sharing.withhold' : 'sharing.allow');
   return (
     <div class="actions no-print">
-      <Button kind="quiet" isBusy={check.isRunning} onClick={() => void ask()}>
-        {t(isWithheld ? 'sharing.allow' : 'sharing.withhold')}
-      </Button>
+      {choices.map((choice, i) => (
+        <Button
+          key={i}
+          kind={isAlone ? 'secondary' : 'quiet'}
+          isBusy={check.isRunning}
+          onClick={() => void ask(choice === 'withhold')}
+        >
+          {t(`sharing.${choice}`)}
+        </Button>
+      ))}
       <ActionStatus of={check} />
       {isPartial ? <Notice tone="wait" text={t('sharing.withhold.partial')} /> : null}
       {asked === undefined ? null : (
@@ -44,16 +65,19 @@ export function WithholdRecord({ chart, view }: { chart: ChartLocation; view: Re
           call="share.setWithheld"
           input={{ ...entry, isWithheld: asked.isWithheld }}
           onClose={() => setAsked(undefined)}
-          onDone={({ isComplete }) => setPartial(!isComplete)}
+          onDone={({ isComplete }) => {
+            setPartial(!isComplete);
+            onDone?.();
+          }}
         >
-          <Consequences {...asked} />
+          <Consequences {...asked} base={chart.base} />
         </ConfirmDialog>
       )}
     </div>
   );
 }
 
-function Consequences(change: Change) {
+function Consequences(change: Change & { base: string }) {
   const { others, documents, kept, textOnly, hasLine, isSafetyRelevant, isComplete, isWithheld } = change;
   const rows = new Set(textOnly.flatMap((text) => formatPhrase(text).split(/;?\n/)));
   return (
@@ -73,6 +97,12 @@ function Consequences(change: Change) {
       <Bullets lead={t('sharing.allow.kept')} lines={namesOf(kept)} />
       {isWithheld && hasLine ? <p>{t('sharing.withhold.later')}</p> : null}
       <OtherReadings count={change.otherReadings} />
+      {change.mentions.length === 0 ? null : (
+        <Notice tone="wait" text={t('sharing.withhold.mentions')}>
+          <EntryLinks base={change.base} rows={change.mentions} />
+        </Notice>
+      )}
+      {change.hasUnsearched ? <p>{t('sharing.withhold.unsearched')}</p> : null}
       {isWithheld ? <p>{t('sharing.withhold.limits')}</p> : null}
       {isComplete ? null : <Notice tone="wait" text={t('sharing.withhold.partial')} />}
     </>

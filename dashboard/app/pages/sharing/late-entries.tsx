@@ -1,10 +1,8 @@
-/** Tells whoever may share that older entries lie outside a share of the whole history, and shares them in one step. */
-import '../common/common.css';
+/** Tells whoever may share that a running share lacks older entries or a new pregnancy, and offers to share them. */
 import { useState } from 'preact/hooks';
-import { Button, Literal, Notice } from '../../design/index.ts';
+import { Button, Notice } from '../../design/index.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { monthText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { LateEntriesView } from '../../worker/sharing/late-entries.ts';
@@ -12,7 +10,8 @@ import { ActionStatus } from '../common/action-status.tsx';
 import { LoadFailure } from '../common/load-failure.tsx';
 import { personNameText } from '../common/name-text.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
-import { ResourceTitle } from '../record/resource-row.tsx';
+import { WithholdButtons } from '../record/withhold-record.tsx';
+import { EntryLinks } from './entry-links.tsx';
 import { monthRangeText } from './share-period.ts';
 
 const LISTED_AT_FIRST = 5;
@@ -26,6 +25,7 @@ export function LateEntriesNotice({ chart }: { chart: ChartLocation }) {
   // The page around this notice reports a lost connection or missing keys.
   if (state.kind === 'failed')
     return ['unreachable', 'no-access'].includes(state.error.code) ? null : <LoadFailure of={state} />;
+  const { shares = [], pregnancies = [] } = state.kind === 'ready' ? state.value : {};
   return (
     <>
       {sharedWith === undefined ? null : (
@@ -33,7 +33,25 @@ export function LateEntriesNotice({ chart }: { chart: ChartLocation }) {
           <Notice tone="good" text={t('sharing.late.done', { name: sharedWith })} />
         </div>
       )}
-      {(state.kind === 'ready' ? state.value : []).map((late) => (
+      {pregnancies.length === 0 ? null : (
+        <div class="no-print">
+          <Notice tone="wait" {...titleAndText('sharing.pregnancy')}>
+            {pregnancies.map((row) => (
+              <div key={row.id} class="stack">
+                <EntryLinks base={chart.base} rows={[row]} />
+                <WithholdButtons
+                  chart={chart}
+                  record={row.id}
+                  choices={['allow', 'withhold']}
+                  isAlone
+                  onDone={state.reload}
+                />
+              </div>
+            ))}
+          </Notice>
+        </div>
+      )}
+      {shares.map((late) => (
         <LateShare
           key={late.grant}
           {...{ chart, late }}
@@ -70,20 +88,7 @@ function LateShare(props: {
   return (
     <div class="no-print">
       <Notice tone="wait" title={t('sharing.late', { count, name })} text={t('sharing.late.text', extent)}>
-        <ul class="bullets">
-          {rows.map(({ id, period, read }) => (
-            <li key={id}>
-              <a href={`${chart.base}/records/${id}`}>
-                <Literal>
-                  <ResourceTitle read={read} />
-                </Literal>
-              </a>{' '}
-              <span class="soft">
-                <Literal>{monthText(period)}</Literal>
-              </span>
-            </li>
-          ))}
-        </ul>
+        <EntryLinks base={chart.base} rows={rows} />
         {late.isIssuer ? null : <p>{t('sharing.late.separate')}</p>}
         <div class="actions">
           <Button kind="secondary" icon="share" isBusy={action.isRunning} onClick={() => void share()}>

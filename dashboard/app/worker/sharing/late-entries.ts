@@ -1,8 +1,8 @@
 /** The older entries that a running share of the whole history lacks; see `Chart.lateEntries`. */
 import { toHex } from '#crypto';
-import type { LateEntries } from '#client/sdk';
+import type { ChartEntry, LateEntries } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import { chartOf } from '../record/chart-access.ts';
+import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { openHits } from '../record/find-and-open.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -13,31 +13,29 @@ export interface LateEntriesView extends Pick<LateEntries, 'isIssuer' | 'count' 
   grant: string;
   delegate: string;
   delegateName: string;
-  rows: { id: string; period: string; read: ResourceDisplayView }[];
+  rows: EntryRow[];
+}
+
+export interface EntryRow {
+  id: string;
+  period: string;
+  read: ResourceDisplayView;
 }
 
 export async function listLateEntries(
   context: WorkerContext,
   { patient, limit }: WriteTarget & { limit: number },
-): Promise<LateEntriesView[]> {
+): Promise<{ shares: LateEntriesView[]; pregnancies: EntryRow[] }> {
   const chart = await requireWriteAccess(context, patient);
   const { client, options } = chart;
-  const { shares } = await chartOf(chart).lateEntries({ ...options, limit });
-  const views: LateEntriesView[] = [];
-  for (const { grant, delegate, entries, ...share } of shares) {
-    const records = await openHits(
-      chart,
-      entries.map(({ hit }) => hit),
-    );
-    const [who, display] = await Promise.all([
+  const found = await chartOf(chart).lateEntries({ ...options, limit });
+  const shares: LateEntriesView[] = [];
+  for (const { grant, delegate, entries, ...share } of found.shares) {
+    const [who, rows] = await Promise.all([
       lookUpPeople(client, [delegate], options),
-      loadDisplayContext(chart, records),
+      entryRows(chart, entries),
     ]);
-    const rows = records.flatMap((record) => {
-      const { id, period, read } = recordFacts(client, record, display);
-      return read === null ? [] : { id, period, read };
-    });
-    views.push({
+    shares.push({
       ...share,
       grant: toHex(grant),
       delegate: toHex(delegate),
@@ -45,7 +43,20 @@ export async function listLateEntries(
       rows,
     });
   }
-  return views;
+  return { shares, pregnancies: await entryRows(chart, found.pregnancies) };
+}
+
+export async function entryRows(chart: ChartAccess, entries: readonly ChartEntry[]): Promise<EntryRow[]> {
+  if (entries.length === 0) return [];
+  const records = await openHits(
+    chart,
+    entries.map(({ hit }) => hit),
+  );
+  const display = await loadDisplayContext(chart, records);
+  return records.flatMap((record) => {
+    const { id, period, read } = recordFacts(chart.client, record, display);
+    return read === null ? [] : { id, period, read };
+  });
 }
 
 export async function shareLateEntries(

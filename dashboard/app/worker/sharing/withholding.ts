@@ -17,6 +17,7 @@ import { readListContext } from '../record/key-information.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { recordFacts, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { entryRows, type EntryRow } from './late-entries.ts';
 import type { ShareInput } from './share-calls.ts';
 
 export interface WithholdingPlan {
@@ -24,6 +25,10 @@ export interface WithholdingPlan {
   others: ResourceDisplayView[];
   /** See `WithholdResult.otherReadings`. */
   otherReadings: number;
+  /** The entries that name it and stay shared. */
+  mentions: EntryRow[];
+  /** Whether the text of some records was not searched for its name. */
+  hasUnsearched: boolean;
   /** The summaries and letters that go with them. */
   documents: ResourceDisplayView[];
   /** Those that stay withheld although the entry returns. */
@@ -38,16 +43,17 @@ export interface WithholdingPlan {
   isComplete: boolean;
 }
 
-type EntryInput = WriteTarget & { record: string; isWithheld: boolean };
+/** With `isAlone`, the other entries of its line stay as they are. */
+type EntryInput = WriteTarget & { record: string; isWithheld: boolean; isAlone?: boolean };
 
 /** Says what `setWithheld` would do. */
 export async function planWithholding(
   context: WorkerContext,
-  { patient, record, isWithheld }: EntryInput,
+  { patient, record, isWithheld, isAlone }: EntryInput,
 ): Promise<WithholdingPlan> {
   const chart = await requireWriteAccess(context, patient);
   const action = isWithheld ? 'withhold' : 'stopWithholding';
-  const options = { ...chart.options, withLine: true, dryRun: true };
+  const options = { ...chart.options, withLine: !isAlone, withMentions: true, dryRun: true };
   const plan = await chartOf(chart)[action](parseHexId(record), options);
   const { entries, documents = [], kept = [] } = plan;
   const records = await openHits(
@@ -69,6 +75,8 @@ export async function planWithholding(
     .flatMap((resource) => (isDocument(resource) ? statedOnlyIn(resource, display) : []));
   return {
     others: viewsOf(own),
+    mentions: await entryRows(chart, plan.mentions?.entries ?? []),
+    hasUnsearched: plan.mentions?.complete === false,
     documents: viewsOf(documents),
     kept: viewsOf(kept),
     textOnly,
@@ -88,7 +96,7 @@ export async function setWithheld(
   const action = input.isWithheld ? 'withhold' : 'stopWithholding';
   const { complete } = await chartOf(chart)[action](parseHexId(input.record), {
     ...chart.options,
-    withLine: true,
+    withLine: !input.isAlone,
   });
   return { isComplete: complete };
 }
