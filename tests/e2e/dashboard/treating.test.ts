@@ -2,6 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ago, bundleOf, result, statement } from '../../unit/sdk/sharing/late-scene.ts';
+import { until } from '../../until.ts';
 import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, openWindow, signInToHome } from './support/journey-steps.ts';
 import { axeViolations } from './support/page-checks.ts';
@@ -114,4 +115,38 @@ it('the form names the key information that it leaves out, and includes it in on
   await page.getByText(/^Added for treatment: Personal details/).waitFor();
   await page.locator('.left-out', { hasText: 'Abacavir' }).waitFor();
   expect(await bloodGroup.count()).toBe(0);
+});
+
+it('the patient allows a new pregnancy without the old one, and stops both of a colleague’s shares', async () => {
+  const { page, maria, bob } = all;
+  const chart = maria.chart();
+  const pregnancy = (days: number) => ({
+    resourceType: 'Condition',
+    code: { text: 'Pregnancy' },
+    onsetDateTime: ago(days),
+  });
+  await chart.withhold(await chart.create(pregnancy(3000)), { withLine: true });
+  const { grant } = await chart.share({
+    delegate: bob.keys.id,
+    categories: ['condition'],
+    expiresAtMs: Date.parse(ago(-7)),
+  });
+  const { recordId } = await chart.create(pregnancy(40));
+  await navigateAndWait(page, '/patient/records');
+  const notice = page.locator('.notice', { hasText: uiText('sharing.pregnancy') });
+  const dialog = page.locator('dialog[open]');
+  await click(notice, 'sharing.allow');
+  await click(dialog, 'sharing.allow');
+  await notice.waitFor({ state: 'detached' });
+  await until(async () =>
+    expect((await bob.chart({ grant }).search()).entries).toMatchObject([{ id: recordId }]),
+  );
+
+  await navigateAndWait(page, '/patient/sharing');
+  const stop = page.getByRole('button', { name: /^Stop sharing: Bob/ });
+  await stop.first().click();
+  await dialog.getByRole('checkbox').check();
+  expect.soft(await axeViolations(page)).toEqual([]);
+  await click(dialog, 'sharing.revoke');
+  await page.getByText(uiText('access.shares.none')).waitFor();
 });
