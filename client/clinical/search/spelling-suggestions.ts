@@ -37,6 +37,7 @@ const ENDINGS = [
   ['', 'e', 's', 'es', 'ed', 'en', 'ing'],
   ['y', 'ies'],
   ['is', 'es'],
+  ['t', 'cy'],
 ];
 
 /** The known words that continue the input, have it as part of a compound, or differ from it by a regular ending. */

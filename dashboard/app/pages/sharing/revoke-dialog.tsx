@@ -9,8 +9,8 @@ import { useCall } from '../../state/use-call.ts';
 import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { OtherShare } from '../../worker/sharing/other-shares.ts';
 import type { ShareRow } from '../../worker/sharing/share-calls.ts';
-import { CallResult } from '../common/call-result.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { LoadFailure } from '../common/load-failure.tsx';
 import { recordedPeriodLines } from './share-period.ts';
 
 interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone'> {
@@ -25,6 +25,7 @@ interface RevokeProps extends Pick<ConfirmationState<never>, 'onClose' | 'onDone
 /** Lets the patient or a doctor end a share, and offers to end the recipient's other shares too. */
 export function RevokeDialog({ name, input, children, ...question }: RevokeProps) {
   const state = useCall('share.listOtherShares', input);
+  const shares = state.kind === 'ready' ? state.value : [];
   const [others, setOthers] = useState<string[]>([]);
   return (
     <ConfirmDialog
@@ -38,20 +39,17 @@ export function RevokeDialog({ name, input, children, ...question }: RevokeProps
         <strong>{t('sharing.revoke.not')}</strong>
       </p>
       {children}
-      <CallResult state={state}>
-        {(shares) =>
-          shares.length === 0 ? null : (
-            <CheckboxesField
-              name="others"
-              label={t('sharing.revoke.others')}
-              hint={t('sharing.revoke.others.hint', { name })}
-              values={others}
-              onChange={setOthers}
-              choices={shares.map(choiceOf)}
-            />
-          )
-        }
-      </CallResult>
+      {state.kind === 'failed' ? <LoadFailure of={state} /> : null}
+      {shares.length === 0 ? null : (
+        <CheckboxesField
+          name="others"
+          label={t('sharing.revoke.others')}
+          hint={t('sharing.revoke.others.hint', { name })}
+          values={others}
+          onChange={setOthers}
+          choices={shares.map(choiceOf)}
+        />
+      )}
     </ConfirmDialog>
   );
 }

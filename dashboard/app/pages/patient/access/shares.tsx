@@ -87,8 +87,7 @@ function EndShare({ ward, list, row, onDone }: SectionProps & { row: GrantRow })
       </Button>
       {isAsking ? (
         <RevokeDialog {...question} onClose={() => setAsking(false)}>
-          {/* The dialog lists the other shares itself. */}
-          <RemainingAccess list={{ ...list, shares: list.shares.filter((one) => one === row) }} row={row} />
+          <RemainingAccess list={list} row={row} />
         </RevokeDialog>
       ) : null}
     </>
