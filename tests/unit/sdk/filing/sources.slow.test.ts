@@ -99,3 +99,19 @@ it('names an allergy that 0.6.0 stored under a placeholder, and rewrites its eme
   await (await released()).keyInformation();
   expect(await summaries()).toEqual([summary]);
 });
+
+it("keeps a prescription apart from another source's drug in an export without origins", async () => {
+  using scene = await openScene();
+  using next = await openScene();
+  const medicationReference = { reference: 'Medication/1', display: 'zqmetformin' };
+  await scene.own.import(file('a.json', { ...drug('warfarin'), id: '1' }));
+  await scene.own.import(file('b.json', { ...prescription('1', 'active', now()), medicationReference }));
+  const lines = await Array.fromAsync((await scene.own.export()).standaloneEntries());
+  await next.own.import(
+    new File(
+      lines.flatMap(({ bytes }) => [bytes, '\n']),
+      'record.ndjson',
+    ),
+  );
+  expect(await firstScreen(next.own)).toBe('zqmetformin');
+});
