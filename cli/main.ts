@@ -53,7 +53,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     backend,
     logger,
     onRestartNeeded: restartAtExit,
-    onRebuilding: (progress) => startup?.report(progress),
+    onRebuilding: (progress) => void startup?.report(progress),
   });
   await starting.disposeAsync();
   const disk = new DiskSpace(config.dataDir);

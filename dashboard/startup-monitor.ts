@@ -21,10 +21,12 @@ export function createStartupMonitor({ host, port }: { host: string; port: numbe
     {},
   );
   return {
-    report(progress: object): void {
+    /** Resolves with the port. */
+    report(progress: object): Promise<number | undefined> {
       rebuilding = progress;
       // If the port is taken, the real monitor says so.
       listening ??= startListening(server, host, port).catch(() => undefined);
+      return listening;
     },
     async [Symbol.asyncDispose](): Promise<void> {
       if ((await listening) !== undefined) await closeGracefully(server, clock);

@@ -26,7 +26,7 @@ export function createRebuildReporter({
   return (progress) => {
     if (monotonicTime(clock) - reportedMs < REPORT_INTERVAL_MS) return;
     reportedMs = monotonicTime(clock);
-    logger.info({ ...progress }, 'rebuilding');
+    logger.info({ ...progress }, 'rebuild-progress');
     onRebuilding?.(progress);
   };
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createMetricsServer } from '#dashboard';
+import { createMetricsServer, createStartupMonitor } from '#dashboard';
 import type { NodeStatus } from '#node/api';
 import type { MetricsServer } from '../../../dashboard/metrics-server.ts';
 import { FakeServices } from './fake-services.ts';
@@ -149,4 +149,15 @@ describe('metrics', () => {
       expect(asked.filter((name) => !told.has(name))).toEqual([]);
     }
   });
+});
+
+it('answers health checks with the progress of a rebuild that delays the start', async () => {
+  await using startup = createStartupMonitor({ host: '127.0.0.1', port: 0 }, new ManualClock());
+  const base = `http://127.0.0.1:${await startup.report({ done: 1, all: 2 })}`;
+  const [health, ready] = [await fetch(`${base}/healthz`), await fetch(`${base}/readyz`)];
+  expect([health.status, ready.status, await ready.json()]).toMatchObject([
+    200,
+    503,
+    { rebuilding: { done: 1 } },
+  ]);
 });
