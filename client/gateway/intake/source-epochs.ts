@@ -1,10 +1,13 @@
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { DOMAIN, equalBytes, fromBase64Url, kdf, prf, toBase64Url, utf8 } from '#crypto';
 import { z } from 'zod';
+import { SOURCE_INDEX_FOLDER } from '../enrolment/folders.ts';
 import { GatewayError } from '../gateway-error.ts';
 
 const FILE = 'sources.json';
+/** An empty file that shows that `FILE` must exist. Every release deletes its folder with the enrolment. */
+const MARKER = join(SOURCE_INDEX_FOLDER, 'has-revocations');
 const FILE_BYTES_MAX = 1024 * 1024;
 const SOURCES_MAX = 4_096;
 const EPOCH_MAX = 1_000_000;
@@ -21,17 +24,21 @@ const epochsSchema = z
 /**
  * Counts how many times each source's secret has been revoked. A lost or stolen wearable gets a new secret,
  * and the old one is rejected from the next message on, even by a running gateway. The file is authenticated
- * with the gateway's root key. An invalid file stops the intake instead of restoring an old secret.
+ * with the gateway's root key. An invalid or lost file stops the intake instead of restoring an old secret.
  */
 export class SourceEpochs {
   readonly #file: string;
+  readonly #marker: string;
   readonly #key: Uint8Array;
   #epochs = new Map<string, number>();
-  #stamp = 'none';
+  #stamp: string;
 
   constructor(directory: string, root: Uint8Array) {
     this.#file = join(directory, FILE);
+    this.#marker = join(directory, MARKER);
     this.#key = kdf(DOMAIN.gatewaySource, root, [utf8('epochs')], 32);
+    this.#stamp = existsSync(this.#marker) ? 'unread' : 'none';
+    if (existsSync(this.#file)) this.#mark();
   }
 
   /** @throws GatewayError `disk-damaged` */
@@ -49,6 +56,16 @@ export class SourceEpochs {
     const text = JSON.stringify({ version: 1, epochs, mac: toBase64Url(this.#mac(epochs)) });
     writeFileSync(`${this.#file}.new`, text, { mode: 0o600, flush: true });
     renameSync(`${this.#file}.new`, this.#file);
+    this.#mark();
+  }
+
+  #mark(): void {
+    try {
+      mkdirSync(dirname(this.#marker), { recursive: true });
+      writeFileSync(this.#marker, '', { flag: 'wx', flush: true });
+    } catch {
+      // It exists already, or the directory is read-only, which must not stop a secret from being printed.
+    }
   }
 
   #mac(epochs: string): Uint8Array {
@@ -60,7 +77,7 @@ export class SourceEpochs {
     const stat = statSync(this.#file, { bigint: true, throwIfNoEntry: false });
     const stamp = stat === undefined ? 'none' : `${stat.ino}/${stat.mtimeNs}/${stat.size}`;
     if (stamp === this.#stamp) return;
-    // Removing the file while the gateway runs must not restore old secrets.
+    // Removing the file must not restore old secrets.
     if (stat === undefined || stat.size > BigInt(FILE_BYTES_MAX))
       throw new GatewayError('disk-damaged', { file: FILE });
     this.#epochs = this.#read();

@@ -53,6 +53,9 @@ describe('the secret of a lost wearable', () => {
     }
     rmSync(file);
     expect(await withSecret('watch-1', 9, none)).toBe(503);
+    await fixture.stop(gateway);
+    ({ gateway, url } = await fixture.gateway());
+    expect(await withSecret('watch-1', 9, none)).toBe(503);
     writeFileSync(file, sound);
     expect(await withSecret('watch-2', 9, fixture.secrets.secretOf('watch-2'))).toBe(200);
   });
