@@ -102,7 +102,8 @@ export function decodeAppUpload(
     Array.isArray(json) && json.length === 0 ? { lists: [] } : readAppUpload(json, nowMs);
   if (upload === undefined) throw new GatewayError('message-malformed', { field: 'app' });
   // Health Auto Export names its time grouping in this header. An average hides an urgent value.
-  if (/^(?:hour|day|week|month|year)/i.test(String(headers['automation-aggregation']))) {
+  const averaging = upload.hasOnlyBodyMeasures ? /^(?:week|month|year)/i : /^(?:hour|day|week|month|year)/i;
+  if (averaging.test(String(headers['automation-aggregation']))) {
     if (upload.grid === undefined) return upload;
     const skipped = upload.lists.reduce((sum, { entries }) => sum + entries.length, 0);
     throw new GatewayError('readings-averaged', { skipped });

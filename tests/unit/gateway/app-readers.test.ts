@@ -128,6 +128,13 @@ describe('suspected averages', () => {
     expect(valuesOf([atMidnights('blood_glucose', 'mmol/L', { qty: 7 }, { qty: 2.4 })])).toEqual(['2.4']);
   });
 
+  it('include an upload of dated weights only if it is grouped by more than a day', async () => {
+    for (const grouping of ['Hours', 'Days'])
+      expect(valuesOf([weights], { 'automation-aggregation': grouping })).toEqual(['80', '81']);
+    expect(() => valuesOf([weights], { 'automation-aggregation': 'Weeks' })).toThrow('readings-averaged');
+    expect((await imported(autoExportBody(weights))).resources).toHaveLength(2);
+  });
+
   it('include readings on the hour only if the header names that grouping', () => {
     const hourly = appleMetric(
       'heart_rate',

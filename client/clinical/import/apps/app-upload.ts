@@ -10,6 +10,8 @@ export interface AppUpload {
   readonly lists: readonly AppList[];
   /** Set if every time is the start of a local hour or day, as it is when the app averages over them. */
   readonly grid?: TimeGrid | undefined;
+  /** Whether it has only measures such as weight, which are often entered with just a date. */
+  readonly hasOnlyBodyMeasures?: boolean;
 }
 
 export type TimeGrid = 'hour' | 'day';

@@ -67,7 +67,10 @@ export function readHealthAutoExport(json: unknown, nowMs: number): AppUpload | 
   // One grouping applies to a whole upload, so one list can show what the others at midnight are.
   const isDaily = grid === 'day' && metrics.some(({ list }) => list.averagedBy === 'day');
   const lists = metrics.map(({ list }): AppList => (isDaily ? { ...list, averagedBy: 'day' } : list));
-  return { lists: [...lists, ...others], grid };
+  const hasOnlyBodyMeasures = metrics.every(
+    ({ list, times }) => times === 0 || BODY_MEASURES.includes(lookupOwn(METRICS, list.name)),
+  );
+  return { lists: [...lists, ...others], grid, hasOnlyBodyMeasures };
 }
 
 interface Timing {

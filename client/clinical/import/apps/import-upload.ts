@@ -27,7 +27,7 @@ export const isUnderstood = ({ lists }: AppUpload): boolean =>
   );
 
 export async function* importAppUpload(
-  { lists, grid }: AppUpload,
+  { lists, grid, hasOnlyBodyMeasures }: AppUpload,
   subject: string,
   readTable: ReadTable,
 ): AsyncGenerator<ParsedItem> {
@@ -43,7 +43,8 @@ export async function* importAppUpload(
     }
     const records = table.filter((item) => item.kind === 'record');
     const byLine = Map.groupBy(records, ({ line }) => line);
-    const isDaily = list.read !== undefined && (grid === 'day' || list.averagedBy === 'day');
+    const isDaily =
+      list.read !== undefined && !hasOnlyBodyMeasures && (grid === 'day' || list.averagedBy === 'day');
     for (let i = rows.length; i < list.entries.length; i += 1) warnings.add('bad-value', 1, about);
     for (const [i, row] of rows.entries()) {
       const line = FIRST_LINE + i;
