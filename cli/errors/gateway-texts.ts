@@ -72,8 +72,12 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
     'Make sure that the code is for this network. Do not use this node.',
   ],
   'disk-damaged': [
-    'The gateway’s files cannot be decrypted: the key is wrong, or a file is damaged.',
+    'The gateway’s files cannot be decrypted: the key is wrong, or a file is damaged or missing.',
     'Restore the directory from a backup, or enrol the gateway again. Readings that were already sent are safe.',
+  ],
+  'clock-unsettled': [
+    'The times in an app’s upload disagree with the gateway’s clock, and the ledger cannot confirm the time. Nothing was accepted.',
+    'Check the clocks of the gateway and the phone, and the connection to the node. Then send the readings again.',
   ],
   'readings-averaged': [
     'The app sent hourly or daily averages, which can hide an urgent value. Nothing was stored.',

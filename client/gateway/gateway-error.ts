@@ -48,6 +48,8 @@ export const GATEWAY_ERROR_CODES = [
   'readings-averaged',
   /** The node does not name this account as its gateway, or the account is not approved staff outside every team. */
   'account-unfit',
+  /** An app's times disagree with the gateway's clock, and the ledger cannot say which is right. */
+  'clock-unsettled',
 ] as const;
 export type GatewayErrorCode = (typeof GATEWAY_ERROR_CODES)[number];
 

@@ -182,7 +182,7 @@ export class Gateway {
     this.#lanes = new Map(enrolments.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
     this.#dropKeyless(leftOut);
     this.#watch = first && this.#watchOf(init, first.genesis);
-    this.#intake = new Intake({ file: this.#file, now: () => this.#clock.now(), stored });
+    this.#intake = new Intake({ file: this.#file, stored });
     this.#line = new RoundRobin((lane) => this.#turn(lane));
     this.#router = new IntakeRouter({
       lanes: this.#lanes,

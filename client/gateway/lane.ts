@@ -29,6 +29,8 @@ const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
 /** The interval between checks of the patient's limits while nothing is sent. */
 const LIMITS_POLL_MS = 60_000;
+/** How long a source waits while the ledger is asked for the time. */
+const CLOCK_TIMEOUT_MS = 3_000;
 
 export interface GatewayLaneInit extends FlushPolicyInit {
   readonly enrolment: GatewayEnrolment;
@@ -149,6 +151,15 @@ export class GatewayLane {
     await this.#fetchLimits(signal).catch(() => undefined);
   }
 
+  /** See `GatewayClock.timeFor`. */
+  timeFor(newestMs: number): Promise<number | undefined> {
+    return this.#clock.timeFor(newestMs, () => this.#observeTime(AbortSignal.timeout(CLOCK_TIMEOUT_MS)));
+  }
+
+  async #observeTime(signal: AbortSignal): Promise<void> {
+    this.#clock.observe((await this.#client.head({ signal })).time, false);
+  }
+
   /** Whether the lane has nothing left to send. */
   get isEmpty(): boolean {
     return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;
@@ -167,7 +178,11 @@ export class GatewayLane {
   readonly onTaken = (readings: readonly FlaggedReading[], source: string): void => {
     const nowMs = this.#monotonic();
     this.#flushPolicy.addReadings(readings, nowMs);
-    const { events, commit } = this.#screen.screen([{ source, readings }], this.#limits, this.#clock.now());
+    const { events, commit } = this.#screen.screen(
+      [{ source, readings }],
+      this.#limits,
+      this.#clock.earliest(),
+    );
     commit();
     this.#flushPolicy.addEvents(events, nowMs);
   };
@@ -177,6 +192,7 @@ export class GatewayLane {
    * old ones.
    */
   async #fetchLimits(signal: AbortSignal): Promise<WriterLimits> {
+    if (!this.#clock.isSettled) await this.#observeTime(signal);
     const limits = await this.#client.alerts.writerLimits(fromHex(this.patient), { signal });
     const textOf = (one: WriterLimits): string => JSON.stringify([one.limits, one.birthDate]);
     if (textOf(limits) !== textOf(this.#limits)) {

@@ -23,6 +23,8 @@ export interface AppBatch {
   readonly thinned: number;
   /** The entries that are left out because they look like averages. */
   readonly averaged: number;
+  /** The latest time that an entry claims, even one that is left out. */
+  readonly newestMs: number | undefined;
   readonly isUrgent: (reading: FlaggedReading) => boolean;
 }
 
@@ -37,9 +39,13 @@ export function toAppBatch(
   const isUrgent = (reading: FlaggedReading): boolean => isPastLimits(reading, limits);
   const all: FlaggedReading[] = [];
   let [unused, averaged] = [0, 0];
+  let newestMs: number | undefined;
   for (const list of lists)
     for (const entry of list.entries) {
-      const found = flaggedReadings(readAppEntry(list, entry), nowMs);
+      const read = readAppEntry(list, entry);
+      const sent = typeof read === 'string' ? [] : read;
+      for (const { effective } of sent) newestMs = Math.max(newestMs ?? 0, Date.parse(effective));
+      const found = flaggedReadings(sent, nowMs);
       if (found.length === 0) unused += 1;
       // An average is only suspected, so an urgent value that may be a single measurement stays.
       else if (list.averagedBy !== undefined && (found.length > 1 || !found.some(isUrgent))) averaged += 1;
@@ -49,11 +55,13 @@ export function toAppBatch(
     throw new GatewayError('readings-averaged', { skipped: unused + averaged });
   const readings = thinReadings(all, isUrgent);
   const thinned = all.length - readings.length;
-  return { readings, skipped: unused + averaged + thinned, thinned, averaged, isUrgent };
+  return { readings, skipped: unused + averaged + thinned, thinned, averaged, newestMs, isUrgent };
 }
 
-function flaggedReadings(entry: ReturnType<typeof readAppEntry>, nowMs: number): FlaggedReading[] {
-  if (typeof entry === 'string') return [];
+function flaggedReadings(
+  entry: Exclude<ReturnType<typeof readAppEntry>, string>,
+  nowMs: number,
+): FlaggedReading[] {
   return entry.flatMap(({ code, values, effective, comparator }) => {
     const timeMs = Date.parse(effective);
     // A phone's old reading is history, not a wrong clock. Filed under today, it could raise a false alert.

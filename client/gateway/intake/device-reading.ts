@@ -166,13 +166,17 @@ export const isWithinSensorLimits = (value: number, { plausible: [low, high] }: 
 export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
   second !== undefined && first <= second;
 
+/** Whether a source with a correct clock can send a reading of this time now. */
+export const isTimely = (timeMs: number, nowMs: number): boolean =>
+  timeMs <= nowMs + READING_AHEAD_MS_MAX && timeMs >= nowMs - READING_BEHIND_MS_MAX;
+
 /**
  * Flags an implausible reading without dropping it. A reading with a wrong clock is filed under its arrival
  * time.
  */
 export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReading {
   const { timeMs, code, values } = reading;
-  const clockIsWrong = timeMs > nowMs + READING_AHEAD_MS_MAX || timeMs < nowMs - READING_BEHIND_MS_MAX;
+  const clockIsWrong = !isTimely(timeMs, nowMs);
   const signs = vitalSignsForCode(code) ?? [];
   const outside = signs.some((sign, i) => !isWithinSensorLimits(values[i] ?? 0, sign));
   return {

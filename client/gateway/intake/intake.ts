@@ -4,7 +4,7 @@ import type { IntakeEntry } from '../queue/codec.ts';
 import { QUEUE_BYTES_MAX, type EnrolmentQueue } from '../queue/queue.ts';
 import type { QueueDatabase } from '../queue/database.ts';
 import type { AppBatch } from './app-readings.ts';
-import { decodeDeviceMessage, flagReading, type FlaggedReading } from './device-reading.ts';
+import { flagReading, type DeviceReading, type FlaggedReading } from './device-reading.ts';
 import { advanceCounters, type CounterGaps, type SourceCounters } from './source-counters.ts';
 import type { StoredReadings } from './stored-readings.ts';
 
@@ -56,7 +56,6 @@ interface Pending {
  */
 export class Intake {
   readonly #file: QueueDatabase;
-  readonly #now: () => number;
   readonly #bytesMax: number;
   readonly #stored: StoredReadings | undefined;
   readonly #counters = new Map<string, SourceCounters>();
@@ -65,15 +64,9 @@ export class Intake {
   #sources: number;
   #failure: GatewayError | undefined;
 
-  constructor(init: {
-    file: QueueDatabase;
-    now: () => number;
-    bytesMax?: number;
-    stored?: StoredReadings | undefined;
-  }) {
+  constructor(init: { file: QueueDatabase; bytesMax?: number; stored?: StoredReadings | undefined }) {
     this.#stored = init.stored;
     this.#file = init.file;
-    this.#now = init.now;
     this.#bytesMax = init.bytesMax ?? QUEUE_BYTES_MAX;
     this.#sources = init.file.sources;
   }
@@ -81,13 +74,16 @@ export class Intake {
   /**
    * Accepts all readings of a message or none.
    *
-   * @throws GatewayError `message-too-large`, `message-malformed`, `other-patient`, `code-unknown`,
-   * `unit-mismatch`, `out-of-order`, `replayed` with the next counter, `sources-full`, `share-full`,
-   * `queue-full`, `queue-failed`
+   * @throws GatewayError `replayed` with the next counter, `sources-full`, `share-full`, `queue-full`,
+   * `queue-failed`
    */
-  accept(lane: IntakeLane, source: string, message: Uint8Array): Promise<IntakeAcknowledgement> {
-    const { queue, patient } = lane;
-    const readings = decodeDeviceMessage(message, patient);
+  accept(
+    lane: IntakeLane,
+    source: string,
+    readings: readonly DeviceReading[],
+    nowMs: number,
+  ): Promise<IntakeAcknowledgement> {
+    const { queue } = lane;
     const name = `${queue.lane}/${source}`;
     const before = this.#counters.get(name) ?? queue.countersOf(source);
     const numbers = readings.map(({ n }) => n);
@@ -98,7 +94,6 @@ export class Intake {
       if (this.#sources >= SOURCES_MAX) throw new GatewayError('sources-full', { sourcesMax: SOURCES_MAX });
       this.#sources += 1;
     }
-    const nowMs = this.#now();
     const judged = readings.map((reading) => flagReading(reading, nowMs));
     this.#counters.set(name, counters);
     const flagged = judged.filter(({ flags }) => flags.length > 0).length;
@@ -119,11 +114,12 @@ export class Intake {
     lane: IntakeLane & { readonly history: AppHistory },
     source: string,
     batch: AppBatch,
+    nowMs: number,
   ): AppAcknowledgement {
     const { queue, history } = lane;
     this.#requireRoom(queue, source);
-    const { readings, answer } = this.#file.transaction(() => {
-      const { fresh, overflow } = history.add(source, batch.readings, this.#now(), batch.isUrgent);
+    const { readings, answer } = this.#write(() => {
+      const { fresh, overflow } = history.add(source, batch.readings, nowMs, batch.isUrgent);
       const missing = this.#stored?.missing(lane.patient, source, fresh) ?? fresh;
       if (missing.length > 0) queue.accept({ source, readings: missing }, queue.countersOf(source));
       const skipped = batch.skipped + overflow;
@@ -133,16 +129,20 @@ export class Intake {
       );
       history.note({ lastReadingMs, skipped, refusal: batch.averaged > 0 ? 'readings-averaged' : null });
       const count = batch.thinned + overflow;
-      if (count > 0) history.note({ thinned: { count, timeMs: this.#now() } });
+      if (count > 0) history.note({ thinned: { count, timeMs: nowMs } });
       return { readings: missing, answer: { accepted: batch.readings.length - overflow, skipped } };
     });
     if (readings.length > 0) lane.onTaken?.(readings, source);
     return answer;
   }
 
-  /** The last write error, until a write succeeds again. */
+  /** Why no reading is accepted: a full queue, or the last write error until a write succeeds again. */
   get failure(): GatewayError | undefined {
-    return this.#failure;
+    const bytesMax = this.#bytesMax;
+    return (
+      this.#failure ??
+      (this.#file.bytes >= bytesMax ? new GatewayError('queue-full', { bytesMax }) : undefined)
+    );
   }
 
   /** Writes the pending messages to disk now, and acknowledges them. */
@@ -153,22 +153,30 @@ export class Intake {
     this.#pending = [];
     if (pending.length === 0) return;
     try {
-      this.#file.transaction(() => {
+      this.#write(() => {
         for (const { lane, entry, counters } of pending) lane.queue.accept(entry, counters);
       });
-      this.#failure = undefined;
     } catch (error) {
       // Nothing was stored, so fall back to the counters on disk.
       this.#counters.clear();
       this.#sources = this.#file.sources;
-      this.#failure =
-        error instanceof GatewayError ? error : new GatewayError('queue-failed', {}, { cause: error });
       for (const { reject } of pending) reject(error);
       return;
     }
     for (const { lane, entry, resolve, answer } of pending) {
       lane.onTaken?.(entry.readings, entry.source);
       resolve(answer);
+    }
+  }
+
+  #write<T>(work: () => T): T {
+    try {
+      const result = this.#file.transaction(work);
+      this.#failure = undefined;
+      return result;
+    } catch (cause) {
+      this.#failure = cause instanceof GatewayError ? cause : new GatewayError('queue-failed', {}, { cause });
+      throw this.#failure;
     }
   }
 

@@ -1,8 +1,9 @@
+import { DAY_MS, MINUTE_MS } from '#base';
 import type { AppUpload } from '#client/clinical';
 import { GatewayError } from '../gateway-error.ts';
 import { APP_UPLOAD_BYTES_MAX } from './app-body.ts';
-import { toAppBatch } from './app-readings.ts';
-import { DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
+import { toAppBatch, type AppBatch } from './app-readings.ts';
+import { decodeDeviceMessage, DEVICE_MESSAGE_BYTES_MAX } from './device-reading.ts';
 import { lookupKey } from './source-index.ts';
 import type { AppAcknowledgement, Intake, IntakeAcknowledgement } from './intake.ts';
 import type { GatewayLane } from '../lane.ts';
@@ -12,6 +13,8 @@ import { parseSourceAddress } from './source-secrets.ts';
 /** An upload costs a proof and a sync whatever its size, so the rate limit adds this to it. */
 const UPLOAD_COST_BYTES = 16 * 1024;
 const LIMITS_TIMEOUT_MS = 5_000;
+/** An app's times are parsed this far ahead, because the gateway's clock may have started in 1970. */
+const PARSED_AHEAD_MS = 100 * 365 * DAY_MS;
 /** Refusals that the app's user must repair, and that her page therefore shows. */
 const SHOWN_REFUSALS: readonly string[] = ['message-malformed', 'message-too-large', 'readings-averaged'];
 
@@ -20,7 +23,7 @@ export interface AppEndpoint {
   readonly name: string;
   /** Receives a body within the source's rate. @throws GatewayError `too-fast` */
   receive(read: () => Promise<Uint8Array>): Promise<Uint8Array>;
-  /** @throws GatewayError, see `Intake.acceptBatch`; `too-fast`, `source-unknown` */
+  /** @throws GatewayError, see `Intake.acceptBatch`; `too-fast`, `source-unknown`, `clock-unsettled` */
   upload(
     read: () => Promise<Uint8Array>,
     decode: (body: Uint8Array, nowMs: number) => AppUpload,
@@ -33,7 +36,7 @@ export interface SourceEndpoint extends AppEndpoint {
   checkSecret(secret: string): void;
   /** Authenticates an MQTT payload and returns its message. @throws GatewayError `forged` */
   openMessage(topic: string, payload: Uint8Array): Uint8Array;
-  /** @throws GatewayError, see `Intake.accept`; `too-fast` */
+  /** @throws GatewayError, see `decodeDeviceMessage` and `Intake.accept`; `too-fast` */
   accept(message: Uint8Array): Promise<IntakeAcknowledgement>;
   /** The part of the gateway's status that this lane's sources may see. */
   status(): unknown;
@@ -79,7 +82,7 @@ export class IntakeRouter {
       openMessage: (topic, payload) => secrets.openMessage(source, topic, payload),
       accept: (message) =>
         this.#limits.within(`${enrolment}/${source}`, message.length, () =>
-          this.#init.intake.accept(lane, source, message),
+          this.#accept(lane, source, message),
         ),
       status: () => this.#init.statusOf(lane),
     };
@@ -95,6 +98,26 @@ export class IntakeRouter {
     throw new GatewayError('forged');
   }
 
+  /** A device may have no memory, so its readings are flagged rather than refused while the time is unknown. */
+  async #accept(lane: GatewayLane, source: string, message: Uint8Array): Promise<IntakeAcknowledgement> {
+    const readings = decodeDeviceMessage(message, lane.patient);
+    const nowMs = await lane.timeFor(Math.max(...readings.map(({ timeMs }) => timeMs)));
+    if (this.#init.lanes.get(lane.name) !== lane) throw new GatewayError('source-unknown');
+    return await this.#init.intake.accept(lane, source, readings, nowMs ?? this.#init.now());
+  }
+
+  /** @throws GatewayError `clock-unsettled`, so that the app keeps the readings that would be left out or misdated */
+  async #batchOf(lane: GatewayLane, upload: AppUpload): Promise<{ batch: AppBatch; nowMs: number }> {
+    const assumedMs = this.#init.now();
+    const batch = toAppBatch(upload, assumedMs, lane.limits);
+    const nowMs = await lane.timeFor(batch.newestMs ?? assumedMs);
+    if (nowMs === undefined) throw new GatewayError('clock-unsettled', { retryMs: MINUTE_MS });
+    return {
+      batch: Math.abs(nowMs - assumedMs) < MINUTE_MS ? batch : toAppBatch(upload, nowMs, lane.limits),
+      nowMs,
+    };
+  }
+
   #appEndpoint(lane: GatewayLane, source: string): AppEndpoint {
     const { intake, now, admits } = this.#init;
     const name = `${lane.name}/${source}`;
@@ -105,8 +128,10 @@ export class IntakeRouter {
           // A large upload may be thinned, and a first one can arrive before the lane has asked for the limits.
           if (body.length > DEVICE_MESSAGE_BYTES_MAX)
             await lane.refreshLimits(AbortSignal.timeout(LIMITS_TIMEOUT_MS));
-          if ((await admits?.(lane.name)) === false || !lane.isOpen) throw new GatewayError('source-unknown');
-          return intake.acceptBatch(lane, source, toAppBatch(decode(body, now()), now(), lane.limits));
+          if ((await admits?.(lane.name)) === false) throw new GatewayError('source-unknown');
+          const { batch, nowMs } = await this.#batchOf(lane, decode(body, now() + PARSED_AHEAD_MS));
+          if (!lane.isOpen) throw new GatewayError('source-unknown');
+          return intake.acceptBatch(lane, source, batch, nowMs);
         });
       } catch (error) {
         if (error instanceof GatewayError && SHOWN_REFUSALS.includes(error.code) && lane.isOpen) {

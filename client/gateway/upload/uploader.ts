@@ -209,7 +209,7 @@ export class QueueUploader {
         values,
       })),
     }));
-    return this.#screen.screen(parts, limits, this.#init.clock.now());
+    return this.#screen.screen(parts, limits, this.#init.clock.earliest());
   }
 
   /** Whether more provisional records could be replaced together with those that the ledger has. */

@@ -11,6 +11,7 @@ import {
   RoundRobin,
   SourceRateLimiter,
 } from '#client/gateway';
+import { decodeDeviceMessage } from '../../../client/gateway/intake/device-reading.ts';
 import { GATEWAY_NOW_MS, pulseReadings } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
@@ -98,22 +99,24 @@ describe('disk quotas', () => {
   });
 
   it('a device cannot exceed its disk quota, and other devices continue when it is reached', async () => {
-    const intake = new Intake({ file, now: () => GATEWAY_NOW_MS, bytesMax: 2 * 1024 * 1024 });
+    const intake = new Intake({ file, bytesMax: 2 * 1024 * 1024 });
+    const accept = (to: Parameters<Intake['accept']>[0], source: string, message: Uint8Array) =>
+      intake.accept(to, source, decodeDeviceMessage(message, to.patient), GATEWAY_NOW_MS);
     const [a, b] = [
       { patient: 'a', queue: queueOf('a', 1) },
       { patient: 'b', queue: queueOf('b', 2) },
     ];
-    await intake.accept(b, 'watch', MESSAGE(1));
+    await accept(b, 'watch', MESSAGE(1));
     let n = 1;
     const flood = async (): Promise<void> => {
-      for (; n < 1_000_000; n += 500) await intake.accept(a, 'watch', MESSAGE(n, 500));
+      for (; n < 1_000_000; n += 500) await accept(a, 'watch', MESSAGE(n, 500));
     };
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
     expect(file.bytes).toBeGreaterThan(1024 * 1024);
     expect(file.bytes).toBeLessThan(1.3 * 1024 * 1024);
-    for (let i = 2; i < 40; i += 1) expect((await intake.accept(b, 'watch', MESSAGE(i))).accepted).toBe(1);
+    for (let i = 2; i < 40; i += 1) expect((await accept(b, 'watch', MESSAGE(i))).accepted).toBe(1);
     // A new device gets its quota too.
-    expect((await intake.accept(a, 'another', MESSAGE(1))).accepted).toBe(1);
+    expect((await accept(a, 'another', MESSAGE(1))).accepted).toBe(1);
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
   });
 
