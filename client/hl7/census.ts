@@ -11,7 +11,6 @@ import {
   type JsonObject,
 } from '#client/clinical';
 import { PatientNumbers, type RecordSet } from '#client/fhir';
-import { DESK_SYSTEM } from '#client/sdk';
 import type { HoldReason } from './hold.ts';
 import { confirmationsOf, nameWords } from './identities.ts';
 import type { KnownPatients } from './known-patients.ts';
@@ -88,25 +87,18 @@ export class Census {
 
   /** The patients who have one of the sent numbers. For each number, only the strongest matches count. */
   holders(sent: JsonObject): string[] {
-    const ids = this.numbers.of(sent).flatMap((number) => {
-      const claims = (this.#byNumber.get(number['value']) ?? []).map(({ id, person }) => ({
-        id,
-        claim: claimTo(number, sent, person),
-      }));
-      const best = CLAIMS.find((kind) => claims.some(({ claim }) => claim === kind));
-      return claims.filter(({ claim }) => best !== undefined && claim === best).map(({ id }) => id);
-    });
-    return [...new Set(ids)];
+    const candidates = this.numbers.of(sent).flatMap(({ value }) => this.#byNumber.get(value) ?? []);
+    return [...new Set(this.numbers.claimants(sent, candidates).map(({ id }) => id))];
   }
 
   /** Whether this stored Patient has one of the sent numbers. */
   hasNumber(sent: JsonObject, stored: JsonObject): boolean {
-    return this.numbers.of(sent).some((number) => claimTo(number, sent, stored) !== undefined);
+    return this.numbers.claims(sent, stored).length > 0;
   }
 
   /** Why a message cannot be filed for this patient without staff. Undefined for a certain match, as in `$match`. */
   doubtAbout(sent: JsonObject, patient: string, stored = this.person(patient) ?? {}): HoldReason | undefined {
-    const claims = this.numbers.of(sent).flatMap((number) => claimTo(number, sent, stored) ?? []);
+    const claims = this.numbers.claims(sent, stored);
     if (claims.length === 0 || this.numbers.differ(sent, stored)) return 'details-differ';
     const details = compareDetails(sent, stored);
     // Staff confirm another family name or script once. Another given name may be a twin's, so they decide each time.
@@ -156,30 +148,6 @@ export function mayBeSame(sent: JsonObject, stored: JsonObject): boolean {
     ...((isOtherScript || sharesGiven) && { given: 'same' }),
     ...((isOtherScript || details.born !== 'unknown') && { family: 'same' }),
   });
-}
-
-/** Kinds of number match, from strongest to weakest. */
-const CLAIMS = ['current', 'merged', 'desk'] as const;
-
-/**
- * How a record matches a number. The institution's desk enters numbers without a system, so a desk number is
- * used until the record has a number from the sender's system, or the same value under any system.
- */
-function claimTo(
-  { system, value }: JsonObject,
-  sent: JsonObject,
-  stored: JsonObject,
-): (typeof CLAIMS)[number] | undefined {
-  const identifiers = identifiersOf(stored);
-  const ofSystem = identifiers.filter((one) => one['system'] === system);
-  const same = ofSystem.filter((one) => one['value'] === value);
-  if (same.length > 0) return same.some(({ use }) => use !== 'old') ? 'current' : 'merged';
-  const withValue = identifiers.filter((one) => one['value'] === value);
-  const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
-  // The desk may use a different numbering scheme, so a match on a desk number also requires details that can
-  // be compared.
-  const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
-  return isDeskNumber && isCheckable && ofSystem.length === 0 ? 'desk' : undefined;
 }
 
 const identifiersOf = (person: JsonObject): JsonObject[] => objectsOf(person['identifier']);

@@ -13,13 +13,19 @@ import {
   type JsonObject,
   type Resource,
 } from '#client/clinical';
-import { fhirError } from '../fhir-error.ts';
+import { DESK_SYSTEM } from '#client/sdk';
+import { fhirError, type FhirError } from '../fhir-error.ts';
+import { TERMS } from '../institution/terms.ts';
 import { createMatcher, foldText } from '../search/matchers.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { patientAliases, type ResourceView } from './resource-view.ts';
 
 export const DECLARE_SYSTEM =
   'only identifier systems that the operator lists in --number-system identify a patient';
+
+/** Kinds of number match, from strongest to weakest. */
+const CLAIMS = ['current', 'merged', 'desk'] as const;
+type Claim = (typeof CLAIMS)[number];
 
 /** The identifiers whose systems the operator has declared unique. */
 export class PatientNumbers {
@@ -43,6 +49,40 @@ export class PatientNumbers {
 
   share(a: JsonObject, b: JsonObject): boolean {
     return this.keysOf(a).some((key) => this.keysOf(b).includes(key));
+  }
+
+  /** How a stored Patient matches each of the sent numbers that it has. */
+  claims(sent: JsonObject, stored: JsonObject): Claim[] {
+    return this.of(sent).flatMap((number) => claimTo(number, sent, stored) ?? []);
+  }
+
+  /** The candidates who have one of the sent numbers. For each number, only the strongest claims count. */
+  claimants<T extends { readonly person: JsonObject }>(
+    sent: JsonObject,
+    candidates: readonly T[],
+  ): (T & { number: JsonObject; claim: Claim })[] {
+    return this.of(sent).flatMap((number) => {
+      const byClaim = Map.groupBy(candidates, ({ person }) => claimTo(number, sent, person));
+      const claim = CLAIMS.find((kind) => byClaim.has(kind));
+      return claim === undefined ? [] : (byClaim.get(claim) ?? []).map((one) => ({ ...one, number, claim }));
+    });
+  }
+
+  /** The patients whose desk number stands for a sent number, each with that number added to her Patient. */
+  deskHolders(sent: JsonObject, people: readonly ResourceView[]): ResourceView[] {
+    const candidates = people.map((view) => ({ view, person: view.resource }));
+    const claims = this.claimants(sent, candidates).filter(({ claim }) => claim === 'desk');
+    return [...Map.groupBy(claims, ({ view }) => view)].map(([view, own]) => {
+      const identifier = [...objectsOf(view.resource['identifier']), ...own.map(({ number }) => number)];
+      return { ...view, resource: { ...view.resource, identifier } };
+    });
+  }
+
+  /** The index terms that find everybody with a claim to the sent numbers. */
+  claimTerms(sent: JsonObject): string[] {
+    return this.of(sent).flatMap(({ system, value }) =>
+      [String(system), DESK_SYSTEM].map((one) => TERMS.identifier('Patient', one, String(value))),
+    );
   }
 
   /**
@@ -72,6 +112,25 @@ export class PatientNumbers {
   }
 }
 
+/**
+ * How a record matches a number. The institution's desk enters numbers without a system, so a desk number is
+ * used until the record has a number from the sender's system, or the same value under any system.
+ */
+function claimTo({ system, value }: JsonObject, sent: JsonObject, stored: JsonObject): Claim | undefined {
+  const identifiers = objectsOf(stored['identifier']);
+  const ofSystem = identifiers.filter((one) => one['system'] === system);
+  const same = ofSystem.filter((one) => one['value'] === value);
+  if (same.length > 0) return same.some(({ use }) => use !== 'old') ? 'current' : 'merged';
+  const withValue = identifiers.filter((one) => one['value'] === value);
+  const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
+  // The desk may use a different numbering scheme, so a match on a desk number also requires details that can
+  // be compared.
+  const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
+  return isDeskNumber && isCheckable && ofSystem.length === 0 && system !== PERSON_SYSTEM
+    ? 'desk'
+    : undefined;
+}
+
 /** Finds patients among all those of the account. */
 export class PatientMatcher {
   readonly #numbers: PatientNumbers;
@@ -92,6 +151,10 @@ export class PatientMatcher {
   /** The accounts that have one of the numbers in a Patient or a Reference. */
   byNumbers(holder: JsonObject): string[] {
     return this.#numbers.keysOf(holder).flatMap((key) => this.#byNumber.get(key) ?? []);
+  }
+
+  byDeskNumber(sent: JsonObject): ResourceView[] {
+    return this.#numbers.deskHolders(sent, this.#people);
   }
 
   hasAlias(id: string): boolean {
@@ -116,12 +179,12 @@ const shortNames = (person: Resource): string[] =>
   });
 
 /**
- * Refuses a Patient who appears to be a different person from the stored one. A correction is accepted if
+ * The refusal of a Patient who appears to be a different person from the stored one. A correction is accepted if
  * enough other details agree.
  * @param foundBy how the request identified the stored Patient. Two senders can choose the same alias for
  * different people.
  */
-export function requireSamePerson(
+export function personConflict(
   sent: Resource,
   stored: Resource,
   {
@@ -129,37 +192,38 @@ export function requireSamePerson(
     foundBy,
     place,
   }: { numbers: PatientNumbers; foundBy: 'account' | 'alias' | 'number'; place: string },
-): void {
+): FhirError | undefined {
   const looksSame = isSamePerson({ ...sent, identifier: undefined }, stored);
   const advice = 'to correct these details, update Patient/<account number>';
   if (numbers.differ(sent, stored) && !(foundBy === 'account' && looksSame))
-    throw fhirError(
+    return fhirError(
       409,
       'conflict',
       `${place}: this patient has a different number in the same system; ${advice}`,
       `${place}.identifier`,
     );
   if (foundBy === 'number' && shareBirthDate(sent, stored) === false)
-    throw fhirError(
+    return fhirError(
       422,
       'conflict',
       `${place}: the patient with this number has a different date of birth; ${advice}`,
       `${place}.birthDate`,
     );
   if (foundBy === 'number' && !detailsAgree(compareDetails(sent, stored)))
-    throw fhirError(
+    return fhirError(
       422,
       'conflict',
       `${place}: the patient with this number has a different name, sex or birth order; ${advice}`,
       place,
     );
   if (foundBy === 'alias' && !looksSame && !numbers.share(sent, stored))
-    throw fhirError(
+    return fhirError(
       409,
       'conflict',
       `${place}: the patient with this id has a different name or date of birth; ${advice}`,
       `${place}.id`,
     );
+  return undefined;
 }
 
 /** Returns the only matching patient, if any. @throws FhirError 412 if several patients match */

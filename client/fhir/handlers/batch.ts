@@ -2,21 +2,24 @@
  * Processes a batch, whose entries are independent and each get their own response:
  * http://hl7.org/fhir/R4/http.html#brules
  */
-import { at, textOf } from '#client/clinical';
-import { isSharedType } from '../account/subjects.ts';
+import { at, isObject, parseReference, textOf } from '#client/clinical';
+import { isShared, isSharedType } from '../account/subjects.ts';
 import { fhirError, toFhirError } from '../fhir-error.ts';
 import { listReferences, splitVersion } from '../format/exact-json.ts';
 import { isByIdentifier, unstoredPredicate } from '../write/conditions.ts';
+import { PatientDrafts } from '../write/patient-drafts.ts';
 import type { ResourceDraft } from '../write/resource-draft.ts';
 import { ResourceWriter, type PreparedWrite } from '../write/resource-writer.ts';
 import { storedKey } from '../write/write-plan.ts';
 import { writeTogether } from '../write/write-queue.ts';
+import { orderGroups, rankOf } from './batch-order.ts';
 import {
   answeredEntry,
   entryType,
   isReadEntry,
   parseWriteEntry,
   refusedEntry,
+  tryParseWriteEntry,
   writtenEntry,
   type BundleContext,
   type BundleEntry,
@@ -45,25 +48,37 @@ class Batch {
    * something else on this server.
    */
   readonly #unusable = new Set<string>();
+  /** The accounts whose number or id a Patient entry gives to somebody else. The batch writes nothing about them. */
+  readonly #mistaken = new Map<BundleEntry, readonly string[]>();
   #pending: PendingEntry[] = [];
 
   constructor(context: BundleContext, entries: readonly BundleEntry[]) {
     this.#context = context;
     this.#entries = entries;
-    this.#writer = new ResourceWriter(context.records, context.request);
+    this.#writer = new ResourceWriter(context.records, context.request, {
+      check: (draft, patient) => this.#requireUnmistaken(draft, patient),
+    });
     for (const name of entries.flatMap(localNames)) this.#unusable.add(name);
   }
 
   async run(): Promise<object[]> {
-    // A group runs after the single entries of its rank, so that it can see whether a Patient was refused.
-    const firstRank = (group: readonly BundleEntry[]): number =>
-      Math.min(...group.map(rankOf)) + (group.length > 1 ? 0.5 : 0);
+    const { ordered, overtaken } = orderGroups(this.#entries, this.#linkedGroups());
+    for (const entry of overtaken) {
+      const reason = 'would overwrite a later entry, which had to run first because of its links';
+      this.#refuse(entry, fhirError(409, 'conflict', `${entry.place} ${reason}`, entry.place));
+    }
     try {
-      for (const group of this.#linkedGroups().toSorted((a, b) => firstRank(a) - firstRank(b))) {
+      // Deletions and linked entries may run before the Patient that they are about is refused.
+      await this.#noteMistaken(this.#entries);
+      for (const group of ordered) {
+        for (const entry of group) this.#mistaken.delete(entry);
         if (group.length > 1 && (await this.#takeTogether(group))) continue;
         for (const entry of group.toSorted((a, b) => rankOf(a) - rankOf(b))) {
           this.#context.request.signal.throwIfAborted();
-          await this.#take(entry).catch((error: unknown) => this.#refuse(entry, error));
+          await this.#take(entry).catch(async (error: unknown) => {
+            this.#refuse(entry, error);
+            await this.#noteMistaken([entry]);
+          });
         }
       }
       await this.#flush();
@@ -71,6 +86,30 @@ class Batch {
       throw this.#writer.failure(error);
     }
     return this.#entries.flatMap((entry) => this.#answers.get(entry) ?? []);
+  }
+
+  async #noteMistaken(entries: readonly BundleEntry[]): Promise<void> {
+    const people = new PatientDrafts(this.#context.records);
+    for (const entry of entries) {
+      const { value } = entry;
+      if (!isObject(value) || value['resourceType'] !== 'Patient') continue;
+      try {
+        const resource = { ...value, resourceType: 'Patient' };
+        this.#mistaken.set(entry, await people.mistakenFor(resource, tryParseWriteEntry(entry) ?? {}));
+      } catch (error) {
+        // The same lookup fails for every entry that names her in this way.
+        if (toFhirError(error).status === 503) throw error;
+      }
+    }
+  }
+
+  #requireUnmistaken({ resource, method, place }: ResourceDraft, patient: string): void {
+    // A whole Patient is compared with the stored one anyway.
+    if (isShared(resource) || (resource.resourceType === 'Patient' && /^(?:POST|PUT)$/.test(method))) return;
+    const [entry] = [...this.#mistaken].find(([, accounts]) => accounts.includes(patient)) ?? [];
+    if (entry === undefined) return;
+    const reason = `${entry.place} describes somebody else under this patient's number or id`;
+    throw fhirError(422, 'conflict', `${place} may be about a different patient, because ${reason}`, place);
   }
 
   #referencesOf({ value }: Pick<BundleEntry, 'value'>): string[] {
@@ -192,32 +231,24 @@ class Batch {
     // While the network is down, every further entry would wait for its own timeout.
     if (toFhirError(error).status === 503) throw error;
     this.#answers.set(entry, refusedEntry(error));
-    // On this server, the id of the refused Patient may belong to another patient, so later entries must not
-    // refer to it.
-    if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
+    // On this server, the id of a refused Patient or conditional update may belong to something else, so later
+    // entries must not refer to it.
+    if (entry.call.method === 'PUT' && (entryType(entry) === 'Patient' || !hasOwnId(entry)))
+      this.#unusable.add(sentKey(entry)).add(entry.call.path);
   }
 }
 
-/** The Bundle-local names of an entry, which no longer resolve once it is stored. */
-const localNames = (entry: BundleEntry): string[] =>
-  entry.call.method === 'POST'
-    ? [...entry.fullUrls, sentKey(entry)]
-    : entry.fullUrls.filter((url) => url.startsWith('urn:'));
+const hasOwnId = ({ call }: BundleEntry): boolean => call.path.includes('/');
+
+/** The Bundle-local names of an entry, which no longer resolve once it is stored. They agree with `draftNames`. */
+function localNames(entry: BundleEntry): string[] {
+  const { call, fullUrls, value } = entry;
+  const isNumberedHere = /^(?:POST|PUT)$/.test(call.method) && !hasOwnId(entry);
+  if (isNumberedHere && at(value, 'id') === undefined)
+    return fullUrls.flatMap((url) => [url, parseReference(url).key]);
+  return call.method === 'POST'
+    ? [...fullUrls, sentKey(entry)]
+    : fullUrls.filter((url) => url.startsWith('urn:'));
+}
 
 const sentKey = (entry: BundleEntry): string => `${entryType(entry)}/${textOf(at(entry.value, 'id')) ?? ''}`;
-
-/**
- * Orders the entries, because HL7 v2 converters send batches of updates that refer to each other by id.
- * Patients and visits go first, then the resources about them. Shared resources go last, when the records
- * that need them are known.
- */
-function rankOf(entry: BundleEntry): number {
-  const type = entryType(entry);
-  if (isReadEntry(entry)) return 7;
-  if (entry.call.method === 'DELETE') return 0;
-  if (type === 'Patient') return 1;
-  if (type === 'Encounter') return 2;
-  if (type === 'Provenance' || type === 'MessageHeader') return 4;
-  if (type === 'PractitionerRole') return 5;
-  return isSharedType(type) || type === 'Binary' ? 6 : 3;
-}

@@ -125,6 +125,16 @@ export function parseWriteEntry(entry: BundleEntry): WriteRequest {
   });
 }
 
+/** Undefined for a read, and for an entry that will be refused when it runs. */
+export function tryParseWriteEntry(entry: BundleEntry): WriteRequest | undefined {
+  try {
+    return parseWriteEntry(entry);
+  } catch (error) {
+    if (error instanceof FhirError) return undefined;
+    throw error;
+  }
+}
+
 /** A patch comes in a Bundle as a Binary: http://hl7.org/fhir/R4/http.html#patch */
 function patchIn(value: unknown, place: string): unknown {
   const data = isObject(value) && value['resourceType'] === 'Binary' ? textOf(value['data']) : undefined;

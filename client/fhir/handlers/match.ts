@@ -1,11 +1,10 @@
 /** http://hl7.org/fhir/R4/patient-operation-match.html */
-import { at, namesOf, objectsOf, type Resource } from '#client/clinical';
+import { at, compareDetails, detailsAgree, namesOf, objectsOf, type Resource } from '#client/clinical';
 import { discloseAmong } from '../account/disclosure.ts';
 import { PatientNumbers } from '../account/patient-matching.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
-import { TERMS } from '../institution/terms.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
@@ -32,19 +31,21 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
   const { patient, onlyCertain, count } = parseMatchParameters(request, numbers);
   // A certain match requires an identifier, so the index can find the candidates without scanning all
   // patients.
-  const terms = numbers
-    .of(patient)
-    .map(({ system, value }) => TERMS.identifier('Patient', String(system), String(value)));
   const searched = await records.charts(
-    await (onlyCertain ? records.visibleHolders(terms) : records.patients()),
+    await (onlyCertain ? records.visibleHolders(numbers.claimTerms(patient)) : records.patients()),
     'person',
   );
   const isIndexed = records.repository.account.directory?.coverage('person').isComplete ?? true;
   const people = [...searched.values()].flatMap(({ all }) => all.filter(isRecordOwner));
-  const isUnique = people.filter(({ resource }) => numbers.share(patient, resource)).length === 1;
+  const sharing = people.filter(({ resource }) => numbers.share(patient, resource));
+  const atDesk = sharing.length === 0 ? numbers.deskHolders(patient, people) : [];
+  const isUnique = sharing.length + atDesk.length === 1;
+  // The desk may use another numbering scheme, so its number alone makes nobody a candidate.
+  const agreeing = atDesk.filter(({ resource }) => detailsAgree(compareDetails(patient, resource)));
   const candidates = people
     .flatMap((view): Candidate[] => {
-      const match = gradeMatch(patient, view.resource, { numbers, isUnique });
+      const { resource } = agreeing.find(({ key }) => key === view.key) ?? view;
+      const match = gradeMatch(patient, resource, { numbers, isUnique });
       return match === undefined || (onlyCertain && match.grade !== 'certain') ? [] : [{ ...match, view }];
     })
     .toSorted((a, b) => b.score - a.score || (a.view.key < b.view.key ? -1 : 1));

@@ -18,6 +18,7 @@ import { fhirError, operationOutcome } from '../fhir-error.ts';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { normalizeLists } from '../format/structure.ts';
 import { conditionMatches } from '../write/conditions.ts';
+import { PatientDrafts } from '../write/patient-drafts.ts';
 import { requireValidResource } from '../write/resource-draft.ts';
 import { parseEntries, parseWriteEntry, type BundleContext, type BundleEntry } from './bundle-entries.ts';
 import { runTransaction } from './transaction.ts';
@@ -172,7 +173,9 @@ function requestFor(resource: Resource, numbers: PatientNumbers, isAdt: boolean)
 async function asUpdate({ records }: BundleContext, entry: BundleEntry): Promise<BundleEntry> {
   const { type, condition } = parseWriteEntry(entry);
   const { id, ...sent } = objectsOf(entry.value)[0] ?? {};
-  const [match] = condition === undefined ? [] : await conditionMatches(records, condition);
+  let [match] = condition === undefined ? [] : await conditionMatches(records, condition);
+  if (type === 'Patient')
+    match ??= await new PatientDrafts(records).byDeskNumber({ ...sent, resourceType: type }, entry.place);
   const choices = [...(elementsOf(type) ?? [])].flatMap(([name, element]) =>
     element.type === '[x]' ? name : [],
   );

@@ -1,11 +1,11 @@
 /** Matches each Patient in a request to a known patient, or marks it for registration. */
-import { isObject, objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
+import { isObject, objectsOf, PERSON_SYSTEM, textOf, type JsonObject, type Resource } from '#client/clinical';
 import {
   areNamesakes,
   DECLARE_SYSTEM,
   PatientMatcher,
   PatientNumbers,
-  requireSamePerson,
+  personConflict,
   singlePatient,
 } from '../account/patient-matching.ts';
 import type { Applicant } from '../registrar/registrar.ts';
@@ -14,14 +14,18 @@ import { isPlaceholder, isRecordOwner, type ResourceView } from '../account/reso
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
+import { conditionMatches, isByIdentifier, unstoredPredicate } from './conditions.ts';
 import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 
 export class PatientDrafts {
   readonly numbers: PatientNumbers;
+  /** The patients whom this request has identified by a desk number, by account, with the sender's number added. */
+  readonly deskMatches: Map<string, ResourceView>;
   readonly #records: RecordSet;
   #everybody: PatientMatcher | undefined;
 
-  constructor(records: RecordSet) {
+  constructor(records: RecordSet, deskMatches = new Map<string, ResourceView>()) {
+    this.deskMatches = deskMatches;
     this.#records = records;
     this.numbers = new PatientNumbers(records.repository.numberSystems);
   }
@@ -30,6 +34,47 @@ export class PatientDrafts {
   async byNumbers(holder: JsonObject): Promise<string[]> {
     const terms = this.numbers.of(holder).map(identifierTerm);
     return terms.length === 0 ? [] : (await this.#matcher(terms)).byNumbers(holder);
+  }
+
+  /**
+   * The patient whose desk number stands for a number of this Patient, if their details agree.
+   * @throws FhirError 412 if the desk gave that number to several patients
+   */
+  async byDeskNumber(sent: Resource, place: string): Promise<ResourceView | undefined> {
+    const holders = await this.#deskHolders(sent);
+    const { numbers } = this;
+    const match = holders.find(
+      ({ resource }) => !personConflict(sent, resource, { numbers, foundBy: 'number', place }),
+    );
+    if (match === undefined || !this.#records.isVisible(match.patient)) return undefined;
+    singlePatient(
+      holders.map(({ patient }) => patient),
+      `${place}.identifier`,
+    );
+    return match;
+  }
+
+  /** The accounts to which a Patient's id, condition or numbers lead, although it describes somebody else. */
+  async mistakenFor(
+    sent: Resource,
+    { id, condition }: Pick<ResourceDraft, 'id' | 'condition'>,
+  ): Promise<string[]> {
+    const [records, { numbers }] = [this.#records, this];
+    const named = id === undefined ? undefined : await records.patientId(id);
+    const selected =
+      condition && isByIdentifier(condition)
+        ? (await conditionMatches(records, condition)).filter(({ resource }) =>
+            numbers.areSelectedBy(condition, resource),
+          )
+        : [];
+    const found = [...selected.filter(isRecordOwner), ...(await this.#deskHolders(sent))].map(
+      ({ patient }) => patient,
+    );
+    const people = await records.people([named ?? [], found, await this.byNumbers(sent)].flat());
+    return people.flatMap(({ patient, resource }) => {
+      const foundBy = patient === id ? 'account' : patient === named ? 'alias' : 'number';
+      return personConflict(sent, resource, { numbers, foundBy, place: 'Patient' }) ? patient : [];
+    });
   }
 
   /** Sets `existing` or `replaces` if the Patient is known. @throws FhirError unless that is certain */
@@ -74,20 +119,25 @@ export class PatientDrafts {
         `${place} has a number that belongs to another patient`,
         `${place}.identifier`,
       );
+    const known = named?.patient ?? singlePatient(holders, `${place}.identifier`);
+    const atDesk = known === undefined ? await this.byDeskNumber(resource, place) : undefined;
+    if (atDesk !== undefined) this.deskMatches.set(atDesk.patient, atDesk);
     const patient =
-      named?.patient ??
-      singlePatient(holders, `${place}.identifier`) ??
+      known ??
+      atDesk?.patient ??
       (await this.#ownAccount(draft)) ??
       (isNamesakeConfirmed ? undefined : await this.#repeated(draft));
     const stored = patient === undefined ? undefined : await this.#records.find('Patient', patient);
     if (stored === undefined) return draft;
 
     const foundBy = id === patient ? 'account' : named === undefined || id === undefined ? 'number' : 'alias';
-    requireSamePerson(resource, stored.resource, { numbers: this.numbers, foundBy, place });
+    const conflict = personConflict(resource, stored.resource, { numbers: this.numbers, foundBy, place });
+    if (conflict !== undefined) throw conflict;
     const isOwn = this.#records.isOwnAccount(stored.patient);
     if (draft.existing !== undefined) return { ...draft, existing: stored };
     if (method === 'POST' && !(isOwn && isPlaceholder(stored))) {
-      if (addsNothing(draft, stored)) return { ...draft, existing: stored };
+      const meetsCondition = atDesk && condition && unstoredPredicate(condition)(atDesk.resource);
+      if (meetsCondition || addsNothing(draft, atDesk ?? stored)) return { ...draft, existing: stored };
       const advice = 'use PUT to change them, or If-None-Exist to keep them';
       throw fhirError(
         409,
@@ -149,6 +199,11 @@ export class PatientDrafts {
         if (taken.has(key)) throw describedTwice(place);
         taken.add(key);
       }
+  }
+
+  async #deskHolders(sent: Resource): Promise<ResourceView[]> {
+    const terms = this.numbers.claimTerms(sent);
+    return terms.length === 0 ? [] : (await this.#matcher(terms)).byDeskNumber(sent);
   }
 
   async #requireFreeAlias(id: string, place: string): Promise<void> {

@@ -41,11 +41,20 @@ export type WriteResult =
   /** The `outcome` of an erasure names the copies that remain. */
   | { readonly status: 204; readonly outcome: Resource | undefined };
 
+interface WriterOptions {
+  readonly isAtomic?: boolean;
+  /** Refuses a draft by throwing, once its patient is known and before anything is written. */
+  readonly check?: (draft: ResourceDraft, patient: string) => void;
+}
+
 /** Writes the resources of one request as records. The caller has a turn in the server's `WriteQueue`. */
 export class ResourceWriter {
   readonly #records: RecordSet;
   readonly #request: FhirRequest;
   readonly #isAtomic: boolean;
+  readonly #check: WriterOptions['check'];
+  /** Kept for the whole request, so that the later entries of a batch can use these numbers. */
+  readonly #deskMatches = new Map<string, ResourceView>();
   /**
    * The stored keys of the resources created so far. They keep identical entries of a batch from being
    * merged.
@@ -62,7 +71,8 @@ export class ResourceWriter {
   /** The erasures that were begun, with the outcome of those that left a copy. */
   readonly #erasureOutcomes = new Map<ResourceView, Resource | undefined>();
 
-  constructor(records: RecordSet, request: FhirRequest, { isAtomic = false } = {}) {
+  constructor(records: RecordSet, request: FhirRequest, { isAtomic = false, check }: WriterOptions = {}) {
+    this.#check = check;
     this.#isAtomic = isAtomic;
     this.#records = records;
     this.#request = request;
@@ -74,7 +84,7 @@ export class ResourceWriter {
    */
   async prepare(sent: readonly ResourceDraft[]): Promise<PreparedWrite> {
     const records = this.#records;
-    const people = new PatientDrafts(records);
+    const people = new PatientDrafts(records, this.#deskMatches);
     const isPatient = ({ resource, method }: ResourceDraft): boolean =>
       resource.resourceType === 'Patient' && method !== 'DELETE';
     const isNamesakeConfirmed = this.#request.header('x-confirm-namesake') === 'true';
@@ -98,6 +108,7 @@ export class ResourceWriter {
     const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
       isMarkedDeleted(resource) && records.isOwnAccount(patient);
     const trial = await planFor([]);
+    for (const [draft, { patient }] of trial.results) this.#check?.(draft, patient);
     if (this.#isAtomic) requireAtomic(trial.writes, isErasure);
     await this.#claim(trial.writes, trial.results.values());
     await this.#discloseStored(trial.results);

@@ -170,8 +170,12 @@ export class WriteGraph {
   async #search(reference: string, place: string): Promise<WriteNode> {
     const [type, text] = splitUrl(reference);
     const condition = parseCondition(type, text, place);
-    const stored = withoutEqualShared(await conditionMatches(this.#records, condition, this.#deleted));
     const matches = unstoredPredicate(condition);
+    const found = withoutEqualShared(await conditionMatches(this.#records, condition, this.#deleted));
+    const atDesk = [...this.#people.deskMatches.values()].filter(
+      ({ resource, key }) => type === 'Patient' && matches(resource) && !found.some((one) => one.key === key),
+    );
+    const stored = [...found, ...atDesk];
     const written = this.written.filter(
       ({ resource, draft }) => draft?.method !== 'DELETE' && matches(resource),
     );
@@ -185,7 +189,7 @@ export class WriteGraph {
       throw fhirError(422, 'not-found', `${place}: nothing matches ${reference.slice(0, 128)}`, place);
     if (type !== 'Patient') return target;
     singleMatch([...new Set([target, ...stored.map((view) => this.#nodeOf(view, place))])], place);
-    if (this.#people.numbers.areSelectedBy(condition, target.resource)) return target;
+    if (this.#people.numbers.areSelectedBy(condition, (atDesk[0] ?? target).resource)) return target;
     throw fhirError(
       422,
       'processing',
@@ -212,7 +216,7 @@ export class WriteGraph {
         numbers.of(subject).length === 0
       )
         continue;
-      const inRequest = this.written.filter(
+      const inRequest = [...this.written, ...this.#people.deskMatches.values()].filter(
         ({ resource }) => resource.resourceType === 'Patient' && numbers.share(subject, resource),
       );
       const holders = [
