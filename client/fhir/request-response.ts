@@ -1,5 +1,5 @@
 import { at, textOf, type Resource } from '#client/clinical';
-import type { CallOptions } from '#client/sdk';
+import type { CallOptions, StoredFile } from '#client/sdk';
 import type { AccessScopes } from './auth/access.ts';
 import type { ChartPart } from './account/chart-cache.ts';
 
@@ -33,6 +33,8 @@ export interface FhirResponse {
   readonly resource?: Resource;
   /** A response body that is not a resource. */
   readonly text?: { readonly mediaType: string; readonly content: string | Uint8Array };
+  /** A response body that is fetched while it is sent. */
+  readonly file?: StoredFile;
 }
 
 export const versionIdOf = (resource: Resource): string => textOf(at(resource, 'meta', 'versionId')) ?? '';

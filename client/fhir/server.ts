@@ -1,5 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { pipeline } from 'node:stream/promises';
 import { convertFhirXml } from '#client/clinical';
+import type { StoredFile } from '#client/sdk';
 import { LocalServer, readBody } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
@@ -58,11 +60,14 @@ export class FhirServer extends LocalServer {
       const answered = OAuthServer.isPublic(request)
         ? this.#signIn.answer(request)
         : this.#init.router.answer(request);
-      send(response, { ...(await answered), isXml });
+      const answer: FhirResponse = await answered;
+      if (answer.file === undefined) send(response, { ...answer, isXml });
+      else await sendFile(response, answer, answer.file);
     } catch (error) {
       if (gone.signal.aborted) return;
       const refused = toFhirError(error);
       if (refused.status >= 500) this.#init.onFailure(refused.cause ?? error);
+      if (response.headersSent) return void response.destroy();
       const { status, issues, headers } = refused;
       send(response, { status, headers, resource: operationOutcome(issues), isXml });
       // Do not read the rest of an oversized body.
@@ -171,4 +176,24 @@ function send(response: ServerResponse, answer: FhirResponse & { readonly isXml:
     ...answer.headers,
   });
   response.end(response.req.method === 'HEAD' ? undefined : text);
+}
+
+/** If a part cannot be read, the connection breaks before the announced length. */
+async function sendFile(
+  response: ServerResponse,
+  { status, headers }: FhirResponse,
+  file: StoredFile,
+): Promise<void> {
+  response.writeHead(status, {
+    ...CROSS_ORIGIN,
+    'cache-control': 'no-store',
+    'content-type': /^[ -~]+$/.test(file.mediaType) ? file.mediaType : 'application/octet-stream',
+    'content-length': file.size,
+    ...headers,
+  });
+  if (response.req.method === 'HEAD') return void response.end();
+  await pipeline(async function* () {
+    // A piece's buffer is released when the next one is requested.
+    for await (const piece of file.pieces()) yield Buffer.from(piece);
+  }, response);
 }

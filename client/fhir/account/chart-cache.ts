@@ -61,7 +61,7 @@ export interface ChartView extends Indexed {
   readonly unavailable?: readonly Hit[];
   /** The view lacks nothing but what a device still writes to a merged duplicate. */
   readonly lacksOnlyReadings?: boolean;
-  /** The caller's scopes cover only some categories, so an answer must not claim to be complete. */
+  /** The caller's scopes cover only some of the types or categories asked for, so an answer must not claim to be complete. */
   readonly isRestricted?: boolean;
   /** Tombstones for the resources that were erased since this process first read the record. */
   readonly erased?: readonly ResourceView[];
@@ -371,6 +371,10 @@ export function filterChartView(chart: ChartView, isSeen: (type: string) => bool
     [...views].filter(({ resource }) => isSeen(resource.resourceType));
   return { ...chart, ...indexResources(seen(chart.byKey.values())), erased: seen(chart.erased ?? []) };
 }
+
+/** Marks the views as restricted, unless the caller's scopes cover all that was asked for. */
+export const restrictedUnless = (isCovered: boolean, charts: ChartViews): ChartView[] =>
+  [...charts.values()].map((chart) => (isCovered ? chart : { ...chart, isRestricted: true }));
 
 /** The record without the categories that the caller's scopes leave out. */
 export function withinCategories(chart: ChartView, access: AccessScopes): ChartView {

@@ -27,14 +27,16 @@ export function parseResourceBody({ body, header, path }: FhirRequest, type: str
 export const wantsRawBinary = ({ header }: FhirRequest, type: string): boolean =>
   type === 'Binary' && !/json|fhir/i.test(header('accept') ?? 'json');
 
-/** Serves a Binary's content with headers that prevent script execution and content sniffing. */
+/** Prevent script execution and content sniffing. */
+export const DOWNLOAD_HEADERS = {
+  'content-disposition': 'attachment',
+  'content-security-policy': "default-src 'none'; sandbox",
+  'x-content-type-options': 'nosniff',
+};
+
 export const rawBinaryResponse = (resource: Resource): FhirResponse => ({
   status: 200,
-  headers: {
-    'content-disposition': 'attachment',
-    'content-security-policy': "default-src 'none'; sandbox",
-    'x-content-type-options': 'nosniff',
-  },
+  headers: DOWNLOAD_HEADERS,
   text: {
     mediaType: textOf(resource['contentType']) ?? 'application/octet-stream',
     content: Buffer.from(textOf(resource['data']) ?? '', 'base64'),

@@ -15,6 +15,7 @@ import { subsetResource } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { sourceOf, withoutErased } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
+import { withUploadedFiles } from './uploaded-files.ts';
 
 /** How long an export can be fetched after it has finished. */
 const KEPT_MS = HOUR_MS;
@@ -155,16 +156,19 @@ export class BulkExports {
       job.progress = `${i} of ${patients.length} patients`;
       const { views, isComplete } = await this.#disclose(patient, isAsked, caller);
       if (!isComplete) await warn('incomplete', `some records of Patient/${patient} could not be read`);
+      const records = new RecordSet(this.#repository, caller);
       for (const view of views) {
         const { key, resource, updatedMs, isDeleted } = view;
         const list = isDeleted ? 'deleted' : 'output';
-        const line = isDeleted
+        const subset = isDeleted
           ? deletionBundle(view)
           : subsetResource(resource, {
               summary: 'false',
               elements: elementsOf(resource.resourceType, elements),
             });
         const source = isDeleted ? '' : sourceOf(view);
+        const { line, issues } = await withUploadedFiles(records, view, subset);
+        for (const issue of issues) await files.add('error', operationOutcome([issue]), source);
         if (!isShared(resource)) await files.add(list, line, source);
         else if (updatedMs >= (shared.get(key)?.updatedMs ?? 0))
           shared.set(key, { updatedMs, list, line, source });

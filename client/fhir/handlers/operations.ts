@@ -6,7 +6,7 @@ import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { tokenValues } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
 import { includedBy, searchCharts, stablePage } from '../search/search.ts';
-import { searchParametersFor } from '../search/parameters.ts';
+import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import {
   parseFhirSearch,
   parsePagingQuery,
@@ -15,7 +15,8 @@ import {
   singleValue,
 } from '../search/query-parser.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
-import type { RecordSet } from '../account/record-set.ts';
+import { restrictedUnless } from '../account/chart-cache.ts';
+import { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 
 /** An operation's parameters, from the query string and, for a POST, from the Parameters resource. */
@@ -83,6 +84,7 @@ export async function everythingOperation(
     (types?.includes(view.resource.resourceType) ?? true) &&
     view.updatedMs >= sinceMs &&
     isCared(view);
+  const isCovered = (types ?? SUPPORTED_RESOURCE_TYPES).every((type) => access.allows(type, interaction));
   const named = id === undefined ? await records.patients() : [await records.requirePatient(id)];
   const { resource } = await discloseAmong(records, await records.listed(named), (charts) => {
     const page = stablePage(charts, query, (past) =>
@@ -91,19 +93,20 @@ export async function everythingOperation(
     return {
       sent: page.matches,
       named,
-      resource: searchBundle(request, query, { ...page, included: [] }, [...charts.values()]),
+      resource: searchBundle(request, query, { ...page, included: [] }, restrictedUnless(isCovered, charts)),
     };
   });
   return { status: 200, resource };
 }
 
 export async function summaryOperation(
-  records: RecordSet,
+  { repository, caller }: RecordSet,
   { access, publicBase }: FhirRequest,
   id: string,
 ): Promise<FhirResponse> {
   // A summary of part of a record would wrongly report "no information" for the rest.
   access.require('*', 'r');
+  const records = new RecordSet(repository, { ...caller, access: access.withoutCategories() });
   const patient = await records.requirePatient(id);
   const chart = await records.chart(patient);
   if (chart === undefined) throw notFound(`Patient/${id}`);

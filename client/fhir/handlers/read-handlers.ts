@@ -1,5 +1,11 @@
 /** Read, history and search. */
-import { chartAsOf, filterChartView, latestUpdateMs, type ChartView } from '../account/chart-cache.ts';
+import {
+  chartAsOf,
+  filterChartView,
+  latestUpdateMs,
+  restrictedUnless,
+  type ChartView,
+} from '../account/chart-cache.ts';
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, versionViews, withoutCopies, type ResourceView } from '../account/resource-view.ts';
@@ -23,6 +29,7 @@ import {
 import { pageOf, searchCharts } from '../search/search.ts';
 import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
 import { historyBundle, proofTagOf, searchBundle } from './response-bundles.ts';
+import { readUploadedFile } from './uploaded-files.ts';
 
 /** @throws FhirError 404, 410 */
 export function requireCurrent(view: ResourceView | undefined, key: string): ResourceView {
@@ -51,6 +58,11 @@ export async function read(
   if (!isHolder || user !== undefined || !request.access.knowsUser) request.access.require(type, 'r');
   if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
   const found = await (version === undefined ? records.findToRead(type, id) : records.find(type, id));
+  const file =
+    !found && type === 'Binary' && version === undefined
+      ? await readUploadedFile(records, request, id)
+      : undefined;
+  if (file !== undefined) return file;
   const wanted =
     version === undefined ? found : found && versionViews(found).find((_, i) => String(i + 1) === version);
   const view = requireCurrent(wanted, request.path);
@@ -124,7 +136,8 @@ export async function search(
 ): Promise<FhirResponse> {
   const { access } = request;
   const allowed = SUPPORTED_RESOURCE_TYPES.filter((one) => access.allows(one, 's'));
-  const types = type === undefined ? (parseTypes(request.query) ?? allowed) : [type];
+  const asked = type === undefined ? parseTypes(request.query) : [type];
+  const types = asked ?? allowed;
   for (const one of types) access.require(one, 's');
   const parameters = new URLSearchParams(request.query);
   if (type === undefined) parameters.delete('_type');
@@ -149,13 +162,15 @@ export async function search(
   const [first, ...others] = queries;
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
   const query = { ...first, ignored: [...new Set(queries.flatMap(({ ignored }) => ignored))] };
+  const wanted = [...(asked ?? SUPPORTED_RESOURCE_TYPES), ...query.reverse.map(({ source }) => source)];
+  const isCovered = wanted.every((one) => access.allows(one, 's'));
   const { resource } = await discloseAmong(records, selected, (charts) => {
     const found = searchCharts({ charts, access }, query, others);
     return {
       sent: [...found.matches, ...found.included],
       counted: found.all,
       named: queries.flatMap(({ patients = [] }) => patients),
-      resource: searchBundle(request, query, found, [...charts.values()]),
+      resource: searchBundle(request, query, found, restrictedUnless(isCovered, charts)),
     };
   });
   return { status: 200, resource };

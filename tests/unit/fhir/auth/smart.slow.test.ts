@@ -430,3 +430,35 @@ describe('a scope with a category', () => {
     expect([put.status, put.headers['etag'], put.body]).toEqual([200, 'W/"2"', undefined]);
   });
 });
+
+describe('an answer about a whole record', () => {
+  it('is complete only if the scopes cover every type that was asked for', async () => {
+    const tagOf = async (path: string, scopes: string) =>
+      (await ward.call('GET', path, { scopes })).body.meta.tag?.[0]?.code;
+    const narrow = 'system/Patient.rs system/Observation.rs';
+    for (const path of [
+      `${ward.a}/$everything`,
+      `${ward.a}/*`,
+      'Patient?_revinclude=AllergyIntolerance:patient',
+    ])
+      expect([await tagOf(path, narrow), await tagOf(path, 'system/*.rs')], path).toEqual([
+        'incomplete',
+        'complete',
+      ]);
+    expect(await tagOf(`${ward.a}/$everything?_type=Observation`, narrow)).toBe('complete');
+  });
+
+  it('summarises every category that the token may read', async () => {
+    const patient = { reference: ward.a };
+    await ward.create({
+      resourceType: 'AllergyIntolerance',
+      patient,
+      category: ['food'],
+      code: { text: 'Peanut' },
+    });
+    const scopes = 'system/*.r system/AllergyIntolerance.s?category=medication';
+    expect(JSON.stringify((await ward.call('GET', `${ward.a}/$summary`, { scopes })).body)).toContain(
+      'Peanut',
+    );
+  });
+});
