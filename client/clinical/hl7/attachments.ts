@@ -8,6 +8,8 @@ import { lookupOwn, type JsonObject } from '../resource.ts';
 import { conceptText } from './datatypes.ts';
 import type { Field, Segment } from './segments.ts';
 
+export const DAMAGED_FILE_PROBLEM = 'OBX-5 has a damaged or incomplete file';
+
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
   pdf: 'application/pdf',
   rtf: 'application/rtf',
@@ -36,7 +38,26 @@ const SIGNATURES: readonly (readonly [start: string, subtype: string])[] = [
   ['GIF8', 'gif'],
   ['II*\0', 'tiff'],
   ['MM\0*', 'tiff'],
+  ['PK\u0003\u0004', 'zip'],
+  ['\u00D0\u00CF\u0011\u00E0', 'ole'],
 ];
+
+/** The last bytes of the kinds of file that have a mark there, or for a zip file the start of its last record. */
+const ENDINGS: Readonly<Record<string, string>> = {
+  pdf: '%%EOF',
+  rtf: '}',
+  jpeg: '\u00FF\u00D9',
+  png: 'IEND\u00AEB`\u0082',
+  zip: 'PK\u0005\u0006',
+};
+
+/** Words of a header that `MEDIA_TYPES` lacks (HL7 tables 0191, 0291 and 0299). */
+const HEADER_WORD =
+  /^(?:a|ap|au|im|ns|sd|si|tx|ft|application|image|audio|multipart|docx?|msword|dicom|tif|bmp|htm|zip|octet-stream)$/;
+/** Shorter data without a declared encoding may be an ordinary word, which is also valid base64. */
+const ENCODED_LENGTH_MIN = 40;
+/** The number of parts, and of characters, in which the end of a file is sought. */
+const [TAIL_PARTS, TAIL_LENGTH] = [16, 256];
 
 /** Senders split files only to fit the field length limit, which is 65,536 characters in most versions. */
 const PART_LENGTH_MIN = 16_000;
@@ -47,6 +68,8 @@ interface FilePart {
   readonly subtype: string;
   readonly encoding: string;
   readonly data: string;
+  /** `data` with the spaces around it, which matter where a text was cut. */
+  readonly spaced?: string;
   /** Set if the sender did not specify the encoding. */
   readonly isGuessed?: boolean;
 }
@@ -62,7 +85,8 @@ export function continuesFile(lines: readonly [Segment, ...Segment[]], next: Seg
   if (first.at(2) !== next.at(2)) return false;
   if (start === undefined || part === undefined) return next.at(2) === 'ED' && next.at(11) === first.at(11);
   const isSameKind = signatureOf(start) !== undefined || first.text(4) === next.text(4);
-  return isSameKind && continuesPart(start, part) && (next.at(2) === 'ED' || /^[\w+/=]+$/.test(part.data));
+  const mayBeData = next.at(2) === 'ED' || /^[\w+/=]+$/.test(part.data);
+  return isSameKind && mayBeData && continuesPart(start, lines.slice(-TAIL_PARTS).flatMap(partsOf), part);
 }
 
 /** @param lines the OBX segments of one result */
@@ -73,15 +97,17 @@ export function readAttachments(
   const files: [FilePart, ...FilePart[]][] = [];
   for (const part of lines.flatMap(partsOf)) {
     const file = files.at(-1);
-    if (file !== undefined && continuesPart(file[0], part)) file.push(part);
+    if (file !== undefined && continuesPart(file[0], file.slice(-TAIL_PARTS), part)) file.push(part);
     else files.push([part]);
   }
   let isDamaged = false;
   const attachments = files.flatMap((parts) => {
     const [first] = parts;
-    // Short text without a declared encoding may be an ordinary word, which is also valid base64.
-    const isWord = first.isGuessed === true && first.data.length < 40 && signatureOf(first) === undefined;
-    const data = base64Of(isWord ? 'A' : first.encoding, parts);
+    const isWord = mayBeWord(first) && signatureOf(first) === undefined;
+    const data = base64Of(
+      isWord ? 'A' : first.encoding,
+      first.encoding === 'A' && parts.length > 1 ? rtfParts(parts) : parts,
+    );
     const subtype = isWord ? 'plain' : (signatureOf(first) ?? first.subtype);
     isDamaged ||= data === undefined || (subtype === 'pdf' && isCutPdf(data));
     const contentType = lookupOwn(MEDIA_TYPES, subtype) ?? 'application/octet-stream';
@@ -93,7 +119,7 @@ export function readAttachments(
       { contentType, data, title },
     ];
   });
-  if (isDamaged) problems.add('OBX-5 has a damaged or incomplete file');
+  if (isDamaged) problems.add(DAMAGED_FILE_PROBLEM);
   return { attachments, isDamaged };
 }
 
@@ -123,11 +149,15 @@ function partOf(ed: Field): FilePart {
   // `TEXT` in the second component is only a broad type, which also covers word processor files.
   const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
   // A last component that only names a type is a header without its file.
-  const isHeader = named < 0 && at < 4 && (at > 0 ? data.length < 16 : data === 'MIME');
+  const word = data.toLowerCase().replace(/^(?:application|image|text)\//, '');
+  const isUnknownType = at < 3 && /^[\w.-]{1,15}$/.test(word) && !types.some((one) => one in MEDIA_TYPES);
+  const namesType = word in MEDIA_TYPES || HEADER_WORD.test(word) || isUnknownType;
+  const isHeader = named < 0 && at < 4 && (at > 0 ? namesType : data === 'MIME');
   return {
     subtype: subtype ?? (encoding === 'A' ? 'plain' : ''),
     encoding,
     data: isHeader ? '' : data,
+    spaced: components.length === all.length ? ed.textFrom(at + 1) : data,
     isGuessed: named < 0,
   };
 }
@@ -135,18 +165,71 @@ function partOf(ed: Field): FilePart {
 /**
  * Whether a part continues the previous one. If no signature shows where files begin, two short parts that
  * each have a header are treated as separate files.
+ * @param tail the last parts so far
  */
-const continuesPart = (first: FilePart, next: FilePart): boolean =>
-  first.encoding !== 'A' &&
-  signatureOf(next) === undefined &&
-  (next.subtype === '' ||
-    (next.subtype === first.subtype &&
-      (signatureOf(first) !== undefined || first.data.length >= PART_LENGTH_MIN)));
+function continuesPart(first: FilePart, tail: readonly FilePart[], next: FilePart): boolean {
+  const [kind, nextKind] = [signatureOf(first), signatureOf(next)];
+  if (first.encoding === 'A') {
+    if (kind !== 'rtf' || nextKind !== undefined) return false;
+    if (!next.isGuessed) return next.encoding === 'A' && next.subtype === first.subtype;
+    return /[\\{}]/.test(next.data) || hasEnded(first, tail) === false;
+  }
+  if (next.subtype !== '' && next.subtype !== first.subtype) return false;
+  if (nextKind !== undefined) {
+    // A part may begin with a picture inside an unfinished file, or with the next member of an Office file.
+    const mayBeInside =
+      nextKind === 'zip'
+        ? /^(?:word|xl|ppt|docProps)\//.test(headOf(next).slice(30))
+        : (kind === 'pdf' || kind === 'zip') && ['jpeg', 'png', 'xml'].includes(nextKind);
+    return mayBeInside && hasEnded(first, tail) === false;
+  }
+  if (mayBeWord(next) && hasEnded(first, tail) === true) return hasEnded(first, [...tail, next]) === true;
+  return next.subtype === '' || kind !== undefined || first.data.length >= PART_LENGTH_MIN;
+}
+
+const mayBeWord = ({ isGuessed, data }: FilePart): boolean =>
+  isGuessed === true && data.length < ENCODED_LENGTH_MIN;
+
+/** Whether these parts end as their kind of file does, or in padding. Undefined if that kind has no last mark. */
+function hasEnded(first: FilePart, tail: readonly FilePart[]): boolean | undefined {
+  const kind = signatureOf(first) ?? '';
+  const ending = lookupOwn(ENDINGS, kind);
+  if (ending === undefined) return undefined;
+  const text = tail
+    .map(({ data }) => data.slice(-TAIL_LENGTH))
+    .join('')
+    .replaceAll(/\s/g, '')
+    .slice(-TAIL_LENGTH);
+  // The text may begin anywhere in a group of four characters.
+  return [0, 1, 2, 3].some((offset) => {
+    const bytes = atob(base64Of(first.encoding, [{ ...first, data: text.slice(offset) }]) ?? '');
+    if (kind === 'zip') return bytes.slice(-22).startsWith(ending);
+    const content = bytes.replaceAll('\0', ' ').trimEnd();
+    return content.endsWith(ending) || (content === '' && bytes !== '');
+  });
+}
+
+/** RTF is cut at any character, or sent line by line. A line's last control word must not swallow the next word. */
+const rtfParts = (parts: readonly FilePart[]): FilePart[] =>
+  parts.map((part, i) => {
+    const [text, next] = [part.spaced ?? part.data, parts[i + 1]?.spaced ?? ''];
+    const endsLine = /\\(?:[a-z]+\d*\n[A-Z]|(?:par|line|tab)\n(?!d\b)[\w-])/.test(
+      `${text.slice(-32)}\n${next.slice(0, 2)}`,
+    );
+    return { ...part, data: endsLine ? `${text}\n` : text };
+  });
+
+function headOf(part: FilePart): string {
+  const data = part.encoding === 'A' ? part.data : part.data.slice(0, 128).replaceAll(/\s/g, '');
+  const length = Math.min(80, data.length - (data.length % 4));
+  return atob(
+    base64Of(part.encoding, [{ ...part, data: data.slice(0, part.encoding === 'A' ? 80 : length) }]) ?? '',
+  );
+}
 
 function signatureOf(part: FilePart): string | undefined {
-  const data = part.encoding === 'A' ? part.data : part.data.slice(0, 64).replaceAll(/\s/g, '');
-  const head = atob(base64Of(part.encoding, [{ ...part, data: data.slice(0, 40) }]) ?? '');
-  return SIGNATURES.find(([start]) => head.replace(/^ï»¿/, '').startsWith(start))?.[1];
+  const head = headOf(part).replace(/^ï»¿/, '');
+  return SIGNATURES.find(([start]) => head.startsWith(start))?.[1];
 }
 
 /**
@@ -162,7 +245,13 @@ function wrappedPdf(base64: string): string | undefined {
   ]);
 }
 
-const isCutPdf = (base64: string): boolean => !atob(base64.slice(-2_048)).includes('%%EOF');
+/** A PDF is cut if it has no end mark, or if more objects follow the last one. Senders pad files with anything. */
+function isCutPdf(base64: string): boolean {
+  if (atob(base64.slice(-2_048)).includes('%%EOF')) return false;
+  const bytes = atob(base64);
+  const end = bytes.lastIndexOf('%%EOF');
+  return end < 0 || bytes.includes(' obj', end);
+}
 
 /**
  * Joins the parts as base64; undefined if the data is not in the given encoding. Senders either split one

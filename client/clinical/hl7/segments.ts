@@ -65,6 +65,12 @@ export class Field {
     return this.#components.map((_, i) => this.at(i + 1));
   }
 
+  /** The text from a component on, with the spaces around it. */
+  textFrom(component: number): string {
+    const text = this.#components.slice(component - 1).join(this.#syntax.context.componentSeparator);
+    return unescapeText(text, this.#syntax);
+  }
+
   get isEmpty(): boolean {
     const { subcomponentSeparator } = this.#syntax.context;
     return this.#components.every((one) =>

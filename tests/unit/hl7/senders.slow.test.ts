@@ -165,6 +165,13 @@ describe('an embedded file', () => {
       1,
     ],
     ['a very short last part', oru(file(data.slice(0, -8)), file(data.slice(-8))), 1],
+    [
+      'a short last part without an encoding',
+      oru(file(`^AP^PDF^${data.slice(0, -8)}`), file(`^AP^PDF^${data.slice(-8)}`)),
+      1,
+    ],
+    ['a last part after the end mark', oru(file(data.slice(0, -1)), file(data.slice(-1))), 1],
+    ['a header in a segment of its own', oru(file('^AP^PDF'), file(data)), 1],
     ['shifted components', oru(file(`application/pdf^Base64^${data}`)), 1],
     ['a text field', oru(file(data.slice(0, 40), { 2: 'TX' }), file(data.slice(40), { 2: 'TX' })), 1],
     [
@@ -184,6 +191,42 @@ describe('an embedded file', () => {
       [],
       [{ presentedForm: files }],
     ]);
+  });
+
+  const encoded = (type: string, ...parts: string[]) =>
+    parts.map((part) => file(`^AP^${type}^Base64^${btoa(part)}`));
+  const rtf = (...parts: string[]) =>
+    parts.map((part) => file(`^TEXT^RTF^A^${part.replaceAll('\\', '\\E\\')}`));
+  const [start, picture] = ['%PDF-1.4\nstream\n', '\u00FF\u00D8\u00FF picture\n%%EOF'];
+  const letters = ['PK\u0003\u0004', '\u00D0\u00CF\u0011\u00E0'].flatMap((mark) =>
+    ['a', 'b'].map((one) => mark + one.repeat(13_000)),
+  );
+  const padded = pdf + '\0'.repeat(2_000);
+
+  it.each<[string, string[], string[]]>([
+    ['a PDF whose second part begins with a picture', encoded('PDF', start, picture), [start + picture]],
+    ['a picture after a whole PDF', encoded('PDF', pdf, picture), [pdf, picture]],
+    ['several Word files', encoded('MSWORD', ...letters), letters],
+    ['a padded PDF', encoded('PDF', padded), [padded]],
+    ['a word after a PDF', [file(whole), file('POSITIVE')], [pdf, 'POSITIVE']],
+    ['a short text', [file('^TEXT^^No fracture')], ['No fracture']],
+    [
+      'RTF in parts',
+      rtf('{\\rtf1 No ', 'frac', 'ture\\par', 'No mass}'),
+      ['{\\rtf1 No fracture\\par\nNo mass}'],
+    ],
+    ['two RTF files', rtf('{\\rtf1 a}', '{\\rtf1 b}'), ['{\\rtf1 a}', '{\\rtf1 b}']],
+  ])('finds where each file ends in %s', (_, segments, files) => {
+    const chart = filed(oru(...segments));
+    expect([chart.problems, chart.ofType('DiagnosticReport')]).toMatchObject([
+      [],
+      [{ presentedForm: files.map((one) => ({ data: btoa(one) })) }],
+    ]);
+  });
+
+  it('keeps a word that follows a PDF in a text field', () => {
+    const chart = filed(oru(file(data, { 2: 'TX' }), file('POSITIVE', { 2: 'TX' })));
+    expect(chart.ofType('Observation')).toMatchObject([{}, { valueString: 'POSITIVE' }]);
   });
 
   it('extracts a file from a CDA document that only wraps it', () => {
