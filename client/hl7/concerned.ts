@@ -3,6 +3,8 @@
  * grows until the index confirms that it holds whatever the conversion has asked for.
  */
 import {
+  isHl7Original,
+  isListEntry,
   objectsOf,
   referencesIn,
   textOf,
@@ -73,10 +75,7 @@ export async function planOnChart<T>(
     const drafts: WatchedDraft[] = [];
     const draftOn: DraftOn = (resources) => {
       const draft = new WatchedDraft(`Patient/${patient}`, resources, duplicates);
-      draft.editOf = (key) => {
-        const view = chart.byKey.get(key);
-        return view && editIn(records, view);
-      };
+      draft.editOf = (key) => editOf(records, chart, key);
       drafts.push(draft);
       return draft;
     };
@@ -87,6 +86,24 @@ export async function planOnChart<T>(
     if (needed === part) return { stored, part, planned: await planned };
     part = needed;
   }
+}
+
+/**
+ * A doctor may correct a result under the server's own account, and only her edits of list entries are marked. The feed's
+ * versions are told apart by the original that is written with them, or by their new time of issue.
+ */
+function editOf(records: RecordSet, { byKey }: ChartView, key: string): ReturnType<ChartDraft['editOf']> {
+  const view = byKey.get(key);
+  if (view === undefined || isListEntry(view.resource)) return view && editIn(records, view);
+  const { versions } = view.kept;
+  const isFromFeed = (i: number): boolean =>
+    i === 0 ||
+    versions[i]?.resource['issued'] !== versions[i - 1]?.resource['issued'] ||
+    [...byKey.values()].some(
+      ({ resource, kept }) =>
+        kept.versions[0]?.hit?.height === versions[i]?.hit?.height && isHl7Original(resource),
+    );
+  return editIn(records, view, isFromFeed);
 }
 
 /** A draft that notes what the conversion looks for. */

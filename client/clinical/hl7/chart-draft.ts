@@ -43,6 +43,8 @@ export class ChartDraft {
   readonly changes = new Map<string, Resource>();
   /** Finds a clinician's change to a stored entry. A file import needs none, because its versions replace nothing. */
   editOf: (key: string) => ClinicianEdit | undefined = () => undefined;
+  /** An import does not know what clinicians have changed, so a resent message must change no entry. */
+  isImport = false;
   readonly #stored: ReadonlyMap<string, Resource>;
   readonly #duplicates: readonly string[];
 
@@ -62,6 +64,11 @@ export class ChartDraft {
 
   get(key: string): Resource | undefined {
     return this.changes.get(key) ?? this.#stored.get(key);
+  }
+
+  /** A resource as it was before this message. */
+  before(key: string): Resource | undefined {
+    return this.#stored.get(key);
   }
 
   /** The resources of one type, as they were before this message. */

@@ -86,7 +86,9 @@ function readUnit(field: Field): { unit: string; system?: string; code?: string 
       : /[a-z)]$/i.test(base) && /^(?:[23]|-[123])(?:$|[/)\]]|\.\D)/.test(part);
     parts.push(isExponent ? `${parts.pop()}^${part}` : part);
   }
-  const [code = '', text = '', system = ''] = parts;
+  // The unit may be only in the alternate components, or in the original text (CWE-9).
+  const start = [0, 3].find((i) => parts[i] || parts[i + 1]) ?? 8;
+  const [code = '', text = '', system = ''] = parts.slice(start);
   const ucum = system.toUpperCase() === 'MDC' ? [code, text].map(withoutMdcUnit) : [];
   const known = system.toUpperCase() === 'UCUM' ? code : ucum.find((one) => !parts.includes(one));
   if (known) return { unit: known, system: UCUM, code: known };

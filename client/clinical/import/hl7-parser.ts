@@ -10,7 +10,7 @@ import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
 import { withoutBom } from '../json-bytes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { applyMessage, originalKey } from '../hl7/apply-message.ts';
-import { storedFormsOf } from './earlier-conversions/hl7-originals.ts';
+import { reportFormsOf, storedFormsOf } from './earlier-conversions/hl7-originals.ts';
 import { ChartDraft, Hl7Conflict } from '../hl7/chart-draft.ts';
 import { compact, derivedId, instant } from '../hl7/datatypes.ts';
 import { Hl7Error } from '../hl7/hl7-error.ts';
@@ -136,6 +136,7 @@ class FileCharts {
         about: { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } },
       };
     const draft = new ChartDraft(subject, chart);
+    draft.isImport = true;
     if (!chart.has(subject)) draft.put({ ...patient, id });
     try {
       applyMessage(draft, message);
@@ -190,15 +191,20 @@ class FileCharts {
   }
 
   *items(): Generator<ParsedItem> {
+    const versions = new Map<string, { line: number; versioned: Resource }>();
     for (const [key, { line, recorded, subject, before }] of this.#sources) {
       const chart = this.#charts.get(subject);
       const resource = chart?.get(key);
       if (resource === undefined) continue;
       const versioned = compact({ ...resource, meta: laterMeta(versionMeta(resource, recorded), before) });
       chart?.set(key, versioned);
+      versions.set(key, { line, versioned });
+    }
+    const reports = reportFormsOf(Array.from(versions.values(), ({ versioned }) => versioned));
+    for (const [key, { line, versioned }] of versions) {
       const json = JSON.stringify(versioned);
       const origin: Origin = this.#restricted.has(key) ? { restricted: 'true' } : {};
-      const originals = this.#originals.get(key);
+      const originals = this.#originals.get(key)?.concat(reports.get(key) ?? []);
       yield {
         kind: 'record',
         line,

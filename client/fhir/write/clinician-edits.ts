@@ -31,13 +31,20 @@ export function hasVersionOf(sent: unknown, { resource }: ResourceView): boolean
   return stampOf(sent) === stampOf(resource);
 }
 
-/** The changes to a list entry that were not written through this account's server, as far as they still apply. */
-export function editIn({ repository }: RecordSet, view: ResourceView): ClinicianEdit | undefined {
-  if (view.patient === NO_PATIENT || !isListEntry(view.resource)) return undefined;
+/**
+ * The changes to an entry that were not written through this account's server, as far as they still apply.
+ * @param isSource whether the server's version at this index came from the source in question
+ */
+export function editIn(
+  { repository }: RecordSet,
+  view: ResourceView,
+  isSource: (index: number) => boolean = () => true,
+): ClinicianEdit | undefined {
+  if (view.patient === NO_PATIENT) return undefined;
   const { id } = repository.account.clientFor(view.patient).keys;
-  const versions = view.kept.versions.map(({ resource, hit }) => ({
+  const versions = view.kept.versions.map(({ resource, hit }, i) => ({
     resource: view.link(resource),
-    isSent: hit !== undefined && equalBytes(hit.writer, id) && isServerWrite(resource),
+    isSent: hit !== undefined && equalBytes(hit.writer, id) && isServerWrite(resource) && isSource(i),
   }));
   // The source may restore what it has deleted itself.
   if (view.isDeleted && versions.at(-1)?.isSent) return undefined;
@@ -58,7 +65,7 @@ export async function keepingEdits(
   write: PlannedWrite,
 ): Promise<PlannedWrite> {
   const { current, patient, place, isNeeded } = write;
-  if (!draft || draft.namesVersion || !isNeeded || !current) return write;
+  if (!draft || draft.namesVersion || !isNeeded || !current || !isListEntry(current.resource)) return write;
   const edit = editIn(records, current);
   // The patient's own deletion is an erasure.
   if (!edit || (draft.method === 'DELETE' && records.isOwnAccount(patient))) return write;

@@ -7,7 +7,13 @@ import {
   type UploadedRecord,
   type UploadRecord,
 } from '#client/sdk';
-import { correctionOrigin, isByClinician, type Resource } from '#client/clinical';
+import {
+  correctionOrigin,
+  formsWithoutUnit,
+  hasAlternateUnit,
+  isByClinician,
+  type Resource,
+} from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../registrar/registrar.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
@@ -281,11 +287,14 @@ export class ResourceWriter {
   async #uploadsOf(patient: string, writes: readonly PlannedWrite[]): Promise<UploadRecord[]> {
     const { keys } = this.#records.repository.account.clientFor(patient);
     const person = (await this.#records.chart(patient))?.byKey.get(`Patient/${patient}`)?.resource;
+    // A resent result must be recognised as erased in the form that an earlier release gave it.
+    const wasMisread = writes.some(({ resource }) => hasAlternateUnit(resource));
     const uploads = new Map(
       writes.map((write) => {
         const hit = write.current && newestVersion(write.current.kept).hit;
         const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
-        return [write, { ...record, isRelayed: true, ...(hit && { amends: hit }) }];
+        const earlier = wasMisread && { earlierForms: formsWithoutUnit(write.resource) };
+        return [write, { ...record, ...earlier, isRelayed: true, ...(hit && { amends: hit }) }];
       }),
     );
     const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);

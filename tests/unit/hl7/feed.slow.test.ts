@@ -1,12 +1,12 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, fromHex, rootFromRecoveryCode } from '#crypto';
 import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
 import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type HeldList, type Hl7FeedInit } from '#client/hl7';
-import { ClientError } from '#client/sdk';
+import { ClientError, type Chart } from '#client/sdk';
 import { phr } from '../cli/run-phr.ts';
 import { sampleCodes } from '../clinical/results.ts';
 import { startMockSource } from '../fhir/exchange/mock-source.ts';
@@ -388,4 +388,73 @@ it('warns a colleague without documents of a letter that names an allergy, and o
   };
   expect(await file('J1', 'Recovered well.')).not.toContain('not shown');
   expect(await file('J2', 'Penicillin anaphylaxis.')).toContain('not shown: contents of documents');
+});
+
+describe('a resend under a new control id', () => {
+  const sodium = (value: string): string => obx({ 3: '2951-2^Sodium^LN', 5: value });
+  const resent = (text: string): string => text.replace(/^.*/, msh({ 7: hour(20), 10: 'again' }));
+  const sent = (order: string, when = 10, value = '5'): string =>
+    potassium(when, 'F', value, { 3: order }, pid('Una'));
+  let own: Chart, doctors: Chart;
+  const entryWith = async (value: number) =>
+    (await own.search({ type: 'Observation' })).entries.find(
+      ({ resource }) => at(resource, 'valueQuantity', 'value') === value,
+    )!;
+  beforeAll(async () => {
+    const { network, letters, alice } = ward;
+    people.set('Una', await ward.create(person('Una')));
+    const keys = derivePersonKeys(network.backend, rootFromRecoveryCode(letters.at(-1)!.recoveryCode));
+    [own, doctors] = [network.client(keys).chart(), alice.chart({ patient: keys.id })];
+  });
+
+  it("keeps a doctor's correction until the laboratory changes that value", async () => {
+    const panel = message(sent('U1'), sodium('140'));
+    await deliver(panel);
+    const { id, resource } = await entryWith(5);
+    await doctors.update(id, {
+      ...resource,
+      status: 'corrected',
+      valueQuantity: { value: 4, unit: 'mmol/L' },
+    });
+    expect(await deliver(resent(panel))).toEqual([]);
+    expect(await results('Una', 'U1')).toEqual(['corrected 4 v2', 'final 140 v1']);
+    await deliver(message(sent('U1', 11), sodium('141')));
+    expect(await results('Una', 'U1')).toEqual(['corrected 4 v2', 'corrected 141 v2']);
+    await deliver(sent('U1', 12, '6'));
+    expect(await results('Una', 'U1')).toContain('corrected 6 v3');
+  });
+
+  it("keeps a doctor's correction of a letter", async () => {
+    const letter = message(
+      msh({ 9: 'MDM^T02' }),
+      pid('Una'),
+      segment('TXA', { 2: 'CN', 12: 'L1', 25: 'Sent' }),
+      obx({ 2: 'TX', 5: 'Rest', 6: '' }),
+    );
+    const titled = async (title: string) =>
+      (await own.search({ type: 'DocumentReference' })).entries.filter(
+        ({ resource }) => at(resource, 'description') === title,
+      );
+    await deliver(letter);
+    for (const { id, resource } of await titled('Sent'))
+      await doctors.update(id, { ...resource, description: 'Corrected' });
+    expect(await deliver(letter.replace(/^.*/, msh({ 7: hour(20), 9: 'MDM^T02', 10: '2' })))).toEqual([]);
+    expect(await titled('Corrected')).toHaveLength(1);
+  });
+
+  it('does not bring back an erased result of a panel', async () => {
+    const panel = message(sent('U2', 10, '4.2'), sodium('139'));
+    await deliver(panel);
+    await own.erase(await entryWith(4.2));
+    expect(await deliver(resent(panel))).toEqual([]);
+    expect(await results('Una', 'U2')).toEqual(['final 139 v1']);
+  });
+
+  it('does not bring back an erased result that was stored without its unit', async () => {
+    await deliver(sent('U3', 10, '4.3').replace('mmol/L', ''));
+    await own.erase(await entryWith(4.3));
+    expect(await deliver(resent(sent('U3', 10, '4.3').replace('mmol/L', '^^^mmol/L^^L')))).toEqual([
+      'erased',
+    ]);
+  });
 });

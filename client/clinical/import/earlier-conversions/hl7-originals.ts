@@ -1,11 +1,13 @@
 import { utf8 } from '#crypto';
 import { categoryOf } from '../../category.ts';
 import { clinicalMonthOf } from '../../clinical-month.ts';
-import { HL7_ORIGINAL_SYSTEM } from '../../codes/hl7-names.ts';
+import { HL7_ORIGINAL_SYSTEM, isOriginal, originalText } from '../../codes/hl7-names.ts';
 import { CONVERSION } from '../../hl7/apply-message.ts';
+import { DAMAGED_FILE_PROBLEM } from '../../hl7/attachments.ts';
+import { keyOf } from '../../hl7/chart-draft.ts';
 import { compact } from '../../hl7/datatypes.ts';
 import type { StoredForm } from '../../identity/origin.ts';
-import { objectsOf, type Resource } from '../../resource.ts';
+import { at, objectsOf, type Resource } from '../../resource.ts';
 
 /** An original as each release imports it. Release 0.3.0 did not mark it, and both 0.3.0 and 0.4.0 knew fewer vital signs. */
 export function storedFormsOf(original: Resource): StoredForm[] {
@@ -14,9 +16,43 @@ export function storedFormsOf(original: Resource): StoredForm[] {
   const isSigns = categoryOf(original) === 'vital-signs';
   return [original, compact({ ...original, extension })]
     .flatMap((form): Resource[] => (isSigns ? [form, { ...form, category }] : [form]))
-    .map((form) => ({
-      resource: utf8(JSON.stringify(form)),
-      category: categoryOf(form),
-      month: clinicalMonthOf(form),
-    }));
+    .flatMap((form) => descriptionsOf(original).map((description) => formOf({ ...form, description })));
+}
+
+/**
+ * The form of each report, by the keys of its results and originals. A report does not depend on the control id, or on
+ * how a release read its values, so it shows that a resent message was erased.
+ */
+export function reportFormsOf(resources: readonly Resource[]): Map<string, StoredForm[]> {
+  const keysIn = (list: unknown): string[] => objectsOf(list).map(({ reference }) => String(reference));
+  const reports = new Map<string, StoredForm>();
+  const forms = new Map<string, StoredForm[]>();
+  for (const report of resources.filter(({ resourceType }) => resourceType === 'DiagnosticReport')) {
+    const form = formOf(report);
+    reports.set(keyOf(report), form);
+    for (const key of keysIn(report['result'])) forms.set(key, [form]);
+  }
+  for (const original of resources.filter(isOriginal))
+    forms.set(
+      keyOf(original),
+      keysIn(at(original, 'context', 'related')).flatMap((key) => reports.get(key) ?? []),
+    );
+  return forms;
+}
+
+const formOf = (resource: Resource): StoredForm => ({
+  resource: utf8(JSON.stringify(resource)),
+  category: categoryOf(resource),
+  month: clinicalMonthOf(resource),
+});
+
+/** Releases up to 0.6.0 split some files wrongly, so they may have judged differently whether one is damaged. */
+function descriptionsOf(original: Resource): string[] {
+  const description = String(original['description']);
+  if (!/^OBX\W\d*\WED\W|JVBERi0/m.test(originalText(original))) return [description];
+  const [start = '', listed] = description.split('. Problems: ');
+  const others = listed?.split('; ').filter((one) => one !== DAMAGED_FILE_PROBLEM) ?? [];
+  const lists = [others, ...[...others, ''].map((_, i) => others.toSpliced(i, 0, DAMAGED_FILE_PROBLEM))];
+  const earlier = lists.map((list) => (list.length === 0 ? start : `${start}. Problems: ${list.join('; ')}`));
+  return [...new Set([description, ...earlier])];
 }

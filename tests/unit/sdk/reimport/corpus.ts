@@ -124,6 +124,30 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [31],
   },
   {
+    name: 'an HL7 unit in the alternate components, resent under a new control id',
+    file: 'unit.hl7',
+    content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|^^^mg/dL^^L|||||F']),
+    resent: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|^^^mg/dL^^L|||||F'], 'M2'),
+    show: ({ valueQuantity }) => valueQuantity && String(valueQuantity.unit),
+    shown: ['mg/dL'],
+  },
+  {
+    name: 'HL7 files that were split wrongly or called damaged',
+    file: 'files.hl7',
+    content: resultMessage(
+      [
+        ...['%PDF-1.4\n', `\u00FF\u00D8\u00FF%%EOF`, `%PDF-1.4\n%%EOF${' '.repeat(2_000)}`].map(
+          (part) => `^AP^PDF^Base64^${btoa(part)}`,
+        ),
+        '^TEXT^RTF^A^{\\E\\rtf1 No ',
+        '^TEXT^RTF^A^mass}',
+        '^TEXT^^No fracture',
+      ].map((value) => `OBX||ED|REP^Report||${value}||||||F`),
+    ),
+    show: ({ presentedForm }) => presentedForm?.map(({ contentType }) => contentType).join(' '),
+    shown: ['application/pdf application/pdf application/rtf text/plain'],
+  },
+  {
     name: 'an HL7 message with a warning',
     file: 'result.hl7',
     content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL||ZZ|||F']),

@@ -1,0 +1,109 @@
+/** Keeps a message that repeats what its sender said before from undoing a correction or an erasure. */
+import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
+import { contentDigest, differingElements, type ClinicianEdit } from '../identity/source-version.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { isEqual, type ChartDraft } from './chart-draft.ts';
+import type { PatientMessage } from './message.ts';
+import { isWithdrawn, revisionOf } from './revision.ts';
+
+/**
+ * Takes back those of a message's changes that would undo somebody's decision.
+ * @param reports the keys of the message's reports and documents
+ * @returns whether the message is a resend that adds nothing, so that its original need not be stored again
+ */
+export function keepDecisions(
+  draft: ChartDraft,
+  message: PatientMessage,
+  reports: readonly string[],
+): boolean {
+  // Allergies have their own rule, in `applyAllergy`.
+  const changes = [...draft.changes].filter(([, { resourceType }]) => resourceType !== 'AllergyIntolerance');
+  const edits = new Map(changes.map(([key]) => [key, draft.editOf(key)]));
+  const isSameRevision = reports.length > 0 && reports.every((key) => keepsRevision(draft, key));
+  const isResend = (isSameRevision || [...edits.values()].some(Boolean)) && wasSent(draft, message, reports);
+  const listed = new Set(reports.flatMap((key) => referencesOf(draft.before(key)?.['result'])));
+  for (const [key, next] of changes) {
+    const [stored, edit] = [draft.before(key), edits.get(key)];
+    const isErased = stored === undefined && listed.has(key);
+    // The same ADT message can be news again, as when a patient returns to her bed.
+    if (isResend && message.type === 'ADT' && stored && edit?.elements)
+      draft.put({ ...next, ...pick(stored, edit.elements) });
+    else if (isResend && (edit || isErased || (draft.isImport && key !== draft.subject)))
+      draft.changes.delete(key);
+    else if (stored && edit && next.resourceType === 'Observation') draft.put(withEdit(next, stored, edit));
+  }
+  if (!isResend || message.type === 'ADT') return false;
+  const isRepaired = [...draft.changes].some(
+    ([key, next]) =>
+      key !== draft.subject && !(reports.includes(key) && hasSameFiles(next, draft.before(key))),
+  );
+  if (!isRepaired) for (const key of reports) draft.changes.delete(key);
+  return !isRepaired;
+}
+
+const pick = (resource: Resource, names: readonly string[]): JsonObject =>
+  Object.fromEntries(names.map((name) => [name, resource[name]]));
+
+const referencesOf = (list: unknown): string[] =>
+  objectsOf(list).flatMap(({ reference }) => textOf(reference) ?? []);
+
+const hasSameFiles = (a: Resource, b: Resource | undefined): boolean =>
+  b !== undefined && ['presentedForm', 'content'].every((name) => isEqual(a[name], b[name]));
+
+/** A cheap sign of a resend, which saves opening the originals for an ordinary update. */
+function keepsRevision(draft: ChartDraft, key: string): boolean {
+  const [before, after] = [revisionOf(draft.before(key)), revisionOf(draft.get(key))];
+  // A document's time of issue may be that of its message.
+  const isSameIssue = key.startsWith('DocumentReference/') || before?.issued === after?.issued;
+  return before !== undefined && before.status === after?.status && isSameIssue;
+}
+
+/** Whether the last message about each of these reports was this one. A sender may go back to an earlier value. */
+function wasSent(draft: ChartDraft, message: PatientMessage, reports: readonly string[]): boolean {
+  const originals = draft.stored('DocumentReference').filter(isOriginal);
+  const content = contentOf(message.original);
+  const isTwin = (original: Resource): boolean => contentOf(originalBytes(original)) === content;
+  if (reports.length === 0) return originals.some(isTwin);
+  const timeOf = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') || 0;
+  const last = reports.flatMap((key) => {
+    const own = originals.filter((one) => referencesOf(at(one, 'context', 'related')).includes(key));
+    const lastMs = Math.max(...own.map(timeOf));
+    return own.length === 0 ? [undefined] : own.filter((one) => timeOf(one) === lastMs);
+  });
+  return [...new Set(last)].every((one) => one !== undefined && isTwin(one));
+}
+
+/** A message without the two fields that an interface engine sets anew: MSH-7 and MSH-10. */
+function contentOf(bytes: Uint8Array): string {
+  const [msh = '', ...rest] = new TextDecoder('windows-1252')
+    .decode(bytes)
+    .trim()
+    .split(/[\r\n]+/);
+  return [...msh.split(msh.charAt(3)).filter((_, i) => i !== 6 && i !== 9), ...rest].join('\r');
+}
+
+/**
+ * While the sender's value stays the same, a result keeps the clinician's version of each element that the sender has
+ * not changed. A new value or a withdrawal replaces it.
+ */
+function withEdit(next: Resource, stored: Resource, edit: ClinicianEdit): Resource {
+  const sent = edit.earlier
+    .filter((one, i) => i === 0 || edit.sent.includes(contentDigest(one)))
+    .findLast((one) => repeatsValue(next, one));
+  if (sent === undefined || isWithdrawn(next['status'])) return next;
+  const changed = differingElements(next, sent);
+  const isKept = (name: string): boolean => name.startsWith('value') || !changed.includes(name);
+  const merged = { ...next, ...pick(stored, (edit.elements ?? []).filter(isKept)) };
+  const isUnfinished = stored['status'] === 'registered' || stored['status'] === 'preliminary';
+  const status = isUnfinished ? next['status'] : stored['status'];
+  return isEqual({ ...merged, status, issued: stored['issued'] }, stored) ? stored : { ...merged, status };
+}
+
+/** Earlier releases did not read every unit. */
+function repeatsValue(next: Resource, sent: Resource): boolean {
+  const parts = ['value', 'comparator', ...(at(sent, 'valueQuantity', 'unit') === undefined ? [] : ['unit'])];
+  return (
+    parts.every((name) => isEqual(at(next, 'valueQuantity', name), at(sent, 'valueQuantity', name))) &&
+    ['valueString', 'valueCodeableConcept'].every((name) => isEqual(next[name], sent[name]))
+  );
+}
