@@ -13,7 +13,7 @@ import {
   resourceKeyOf,
 } from '../identity/reference.ts';
 import { partReferencesOf } from '../parts.ts';
-import { objectsOf, textOf } from '../resource.ts';
+import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { numberOf, sourceOf, subjectIdsOf, subjectNumberOf } from './file-people.ts';
 import type { ParsedItem } from './import-item.ts';
 
@@ -139,9 +139,7 @@ export class Ownership {
   /** Whether a loose document is an attachment of other people's entries, or lies among only their records. */
   excludesDocument(path: string): boolean {
     const name = path.slice(path.lastIndexOf('/') + 1).toWellFormed();
-    return (
-      !this.#hasChosen || [name, encodeURI(name)].some((one) => this.#used.other.hasKey(`Binary/${one}`))
-    );
+    return !this.#hasChosen || [name, encodeURI(name)].some((one) => this.#used.other.hasKey(`file:${one}`));
   }
 
   #statedOwner(item: RecordItem): Owner | undefined {
@@ -219,8 +217,17 @@ function linksOf(item: RecordItem): Links {
     targets: namesIn([
       ...referencesIn(resource),
       ...partReferencesOf(resource),
+      ...fileNamesIn(resource).map((name) => `file:${name}`),
       byNumber('Patient', subjectNumberOf(resource)),
     ]),
     isShared: isShared(resource),
   };
+}
+
+/** The last step of each URL in a resource, which may name a file beside the records. */
+function fileNamesIn(resource: JsonObject): string[] {
+  const elements = [resource];
+  for (const element of elements)
+    for (const inner of Object.values(element).flatMap(objectsOf)) elements.push(inner);
+  return elements.flatMap(({ url }) => textOf(url)?.split(/[/\\]/).at(-1) ?? []);
 }
