@@ -63,10 +63,11 @@ export const envCommand: Command = {
   run({ options, io }) {
     const dataDir = dataDirOption(options, io);
     const { plan } = requireDevnetState(dataDir);
-    io.out(`export PHR_GENESIS='${genesisFile(dataDir)}'\n`);
-    for (const node of plan.nodes) io.out(`export PHR_${node.name.toUpperCase()}_API='${node.apiUrl}'\n`);
-    for (const [name, value] of Object.entries(hospitalVariables(dataDir, plan)))
-      io.out(`export ${name}='${value}'\n`);
+    const print = (name: string, value: string): void =>
+      io.out(`export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`);
+    print('PHR_GENESIS', genesisFile(dataDir));
+    for (const node of plan.nodes) print(`PHR_${node.name.toUpperCase()}_API`, node.apiUrl);
+    for (const [name, value] of Object.entries(hospitalVariables(dataDir, plan))) print(name, value);
     return EXIT.ok;
   },
 };

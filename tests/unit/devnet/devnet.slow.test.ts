@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
+import { Options } from '#cli';
 import { decodeGenesis, verifyGenesis } from '#consensus/ledger';
 import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { loadConfig } from '#node/config';
@@ -16,6 +18,7 @@ import { processState, signalProcess } from '../../../scripts/devnet/processes/p
 import { inspectNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededNodeRoot } from '../../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { envCommand } from '../../../scripts/devnet/commands/inspect.ts';
 import { startDevnet } from '../../../scripts/devnet/commands/up.ts';
 
 const ENTRY = join(import.meta.dirname, 'fake-node.ts');
@@ -104,6 +107,15 @@ describe('plan and genesis', () => {
     expect(() => removeDevnet(foreign)).toThrow(/holds no devnet/);
     expect(readFileSync(join(foreign, 'thesis.txt'), 'utf8')).toBe('years of work');
   });
+});
+
+it('prints shell variables for a folder with an apostrophe', async () => {
+  const data = join(scratch(), "Sam's Projects");
+  await prepareDevnet(data, planDevnet({ seed: 'demo', nodes: 2, basePort: 9000 }));
+  const lines: string[] = [];
+  await envCommand.run({ options: new Options({ data }, '/'), io: { ...silent(lines), cwd: '/' } });
+  const input = `${lines.join('')}printf %s "$PHR_GENESIS"`;
+  expect(execFileSync('sh', { input, encoding: 'utf8' })).toBe(genesisFile(data));
 });
 
 describe('ports', () => {
