@@ -61,7 +61,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
 
   // Interactive zsh passes a comment to the command as arguments.
   it('has no comment in a shell block', () => {
-    const blocks = text.match(/```(?:sh|bash|zsh|shell)\n[^]*?```/g) ?? [];
+    const blocks = text.match(/```(?:sh|bash|zsh|shell)\b[^]*?```/g) ?? [];
     expect(blocks.flatMap((block) => block.match(/(?:^|[ \t])#.*/gm) ?? [])).toEqual([]);
   });
 
