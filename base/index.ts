@@ -5,4 +5,4 @@ export { CodedError } from './coded-error.ts';
 export { DAY_MS, HOUR_MS, MINUTE_MS } from './durations.ts';
 export { KeyedQueue, SerialQueue } from './serial-queue.ts';
 export { sleep } from './sleep.ts';
-export { decodeTextFile, parseJsonFile } from './text-file.ts';
+export { decodeTextFile, decodeTextFileLeniently, parseJsonFile } from './text-file.ts';

@@ -6,15 +6,18 @@
  * @throws SyntaxError for another encoding; its message completes "the file is …"
  */
 export function decodeTextFile(bytes: Uint8Array): string {
-  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
-  const encoding = mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
   try {
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
     if (!text.includes('\0')) return text;
   } catch {
     // Reported below.
   }
   throw new SyntaxError('in another encoding, and must be saved as UTF-8');
+}
+
+/** Replaces what it cannot decode, for a file that may hold notes in any encoding, as PEM does. */
+export function decodeTextFileLeniently(bytes: Uint8Array): string {
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
 /** @throws SyntaxError with the cause and its line; its message completes "the file is …" */
@@ -25,6 +28,11 @@ export function parseJsonFile(file: Uint8Array | string): unknown {
   } catch {
     throw new SyntaxError(`not JSON: ${describeFault(text)}`);
   }
+}
+
+function encodingOf(bytes: Uint8Array): string {
+  const mark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
+  return mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
 }
 
 function describeFault(text: string): string {

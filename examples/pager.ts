@@ -72,7 +72,7 @@ export class Pager {
 
 if (process.argv[1] === import.meta.filename) {
   const [node = '', genesisFile = '', name = '', passphraseFile = '', members] = process.argv.slice(2);
-  const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
+  const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
   const doctor = await connect({
     node,
     genesis: readFileSync(genesisFile), // from a source that you trust

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'phr-mesh';
 
 const [node = '', genesisFile = '', name = '', passphraseFile = '', members] = process.argv.slice(2);
-const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
+const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
 const client = await connect({
   node,
   genesis: readFileSync(genesisFile), // from a source that you trust

@@ -10,7 +10,7 @@ import { createNativeBackend } from 'phr-mesh/native';
 
 const [folder = '', node = '', genesisFile = '', account = '', passphraseFile = '', members] =
   process.argv.slice(2);
-const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
+const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
 const client = await connect({
   node,
   genesis: new Uint8Array(readFileSync(genesisFile)),

@@ -11,7 +11,7 @@ const [node = '', genesisFile = '', first = '', firstFile = '', second = '', sec
 const network = { node, genesis: readFileSync(genesisFile), backend: await createNativeBackend() };
 
 async function signIn(name: string, passphraseFile: string) {
-  const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
+  const [passphrase = ''] = new TextDecoder().decode(readFileSync(passphraseFile)).split(/\r?\n/);
   return await connect({ ...network, unlock: { kind: 'passphrase', name, passphrase } });
 }
 const admin = await signIn(first, firstFile);

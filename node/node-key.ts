@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { CodedError } from '#base';
+import { CodedError, decodeTextFileLeniently } from '#base';
 import { deriveNodeKeys, fromHex, toHex, type Backend, type NodeKeys } from '#crypto';
 import { syncDirectoryNow } from '#storage';
 
@@ -151,7 +151,7 @@ export function readNodeKeyFile(file: string): NodeKey {
       mode = stat.mode;
       if (!stat.isFile() || stat.size > NODE_KEY_FILE_BYTES_MAX)
         throw new NodeKeyError('key-malformed', file);
-      text = readFileSync(descriptor, 'utf8');
+      text = decodeTextFileLeniently(readFileSync(descriptor));
     } finally {
       closeSync(descriptor);
     }

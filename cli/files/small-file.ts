@@ -1,23 +1,30 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { decodeTextFile, parseJsonFile } from '#base';
+import { decodeTextFileLeniently, parseJsonFile } from '#base';
 import { UsageError } from '../command.ts';
 
 const TEXT_BYTES_MAX = 64 * 1024;
 
 /** Reads a short text file that the user named. @throws UsageError */
 export const readSmallTextFile = (file: string): string =>
-  readAs(decodeTextFile, file, TEXT_BYTES_MAX, basename(file));
+  decodeTextFileLeniently(readSmallFile(file, TEXT_BYTES_MAX, basename(file)));
 
 /** Reads a JSON file that the user named. @throws UsageError */
-export const readSmallJsonFile = (
-  file: string,
-  bytesMax = TEXT_BYTES_MAX,
-  called = basename(file),
-): unknown => readAs(parseJsonFile, file, bytesMax, called);
+export function readSmallJsonFile(file: string, bytesMax = TEXT_BYTES_MAX, called = basename(file)): unknown {
+  try {
+    return parseJsonFile(readSmallFile(file, bytesMax, called));
+  } catch (error) {
+    throw error instanceof SyntaxError ? new UsageError(`${called} is ${error.message}`) : error;
+  }
+}
 
 /** Reads a secret from the first line of a file. @throws UsageError */
-export const readFirstLine = (file: string): string => readSmallTextFile(file).split(/\r?\n/)[0] ?? '';
+export function readFirstLine(file: string): string {
+  const [line = ''] = readSmallTextFile(file).split(/\r?\n/);
+  if (line.includes('\uFFFD') || line.includes('\0'))
+    throw new UsageError(`${basename(file)} must be saved as UTF-8`);
+  return line;
+}
 
 /** Reads a small file that the user named; `called` is its name in error messages. @throws UsageError */
 export function readSmallFile(file: string, bytesMax: number, called: string): Uint8Array {
@@ -39,13 +46,5 @@ export function writeNewPrivateFile(file: string, contents: string | Uint8Array)
     writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });
   } catch {
     throw new UsageError(`${basename(file)} cannot be written, or already exists`);
-  }
-}
-
-function readAs<T>(parse: (bytes: Uint8Array) => T, file: string, bytesMax: number, called: string): T {
-  try {
-    return parse(readSmallFile(file, bytesMax, called));
-  } catch (error) {
-    throw error instanceof SyntaxError ? new UsageError(`${called} is ${error.message}`) : error;
   }
 }

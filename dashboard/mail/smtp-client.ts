@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import os from 'node:os';
 import type { Transporter } from 'nodemailer';
-import { MINUTE_MS } from '#base';
+import { decodeTextFileLeniently, MINUTE_MS } from '#base';
 
 /** The institution's own mail relay. */
 export interface MailOptions {
@@ -119,7 +119,7 @@ export async function sendMail(
 }
 
 export const readMailPassword = async ({ passwordFile }: MailOptions): Promise<string> =>
-  passwordFile === undefined ? '' : (await readFile(passwordFile, 'utf8')).trim();
+  passwordFile === undefined ? '' : decodeTextFileLeniently(await readFile(passwordFile)).trim();
 
 /** The name for EHLO. Without a full host name the library says `[127.0.0.1]`, which some relays refuse. */
 function greetingName({ from }: MailOptions): string {

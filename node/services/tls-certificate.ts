@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { CodedError, DAY_MS } from '#base';
+import { CodedError, DAY_MS, decodeTextFileLeniently } from '#base';
 
 export const CERTIFICATE_ERROR_CODES = [
   'certificate-unreadable',
@@ -78,7 +78,7 @@ export function readCertificate(files: CertificateFiles): TlsCertificate {
 
 function textOf(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return decodeTextFileLeniently(readFileSync(file));
   } catch (cause) {
     throw new CertificateError('certificate-unreadable', file, { cause });
   }

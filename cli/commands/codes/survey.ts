@@ -1,6 +1,7 @@
 /** Collects the unmapped codes and the senders in some results, with the facts that a person needs to confirm them. */
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { decodeTextFileLeniently } from '#base';
 import {
   at,
   categoryOf,
@@ -84,7 +85,7 @@ export async function surveyResults(
 function readServerList(file: string): UnmappedCode[] | undefined {
   const stat = statSync(file, { throwIfNoEntry: false });
   if (!stat?.isFile() || stat.size > LIST_BYTES_MAX) return undefined;
-  const lines = readFileSync(file, 'utf8')
+  const lines = decodeTextFileLeniently(readFileSync(file))
     .split(/[\r\n]+/)
     .map((line) => line.trim())
     .filter(Boolean);

@@ -1,6 +1,7 @@
 /** The `--hl7-*` options of `phr fhir`. */
 import { X509Certificate } from 'node:crypto';
 import { BlockList, isIP } from 'node:net';
+import { decodeTextFileLeniently } from '#base';
 import { CryptoError } from '#crypto';
 import { resolveTimeZoneInput, type LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
@@ -149,7 +150,7 @@ function readTls({ options, io }: CommandArgs): Hl7Options['tls'] {
   if ((certificate ?? key ?? authority) === undefined) return undefined;
   if (certificate === undefined || key === undefined)
     throw new UsageError('TLS needs both --hl7-tls-cert and --hl7-tls-key');
-  const ca = authority && new TextDecoder().decode(readSmallFile(authority, PEM_BYTES_MAX, '--hl7-tls-ca'));
+  const ca = authority && decodeTextFileLeniently(readSmallFile(authority, PEM_BYTES_MAX, '--hl7-tls-ca'));
   // Without a usable certificate, TLS would fall back to the public certificate authorities.
   if (ca !== undefined && !isCertificate(ca))
     throw new UsageError('--hl7-tls-ca takes a file of PEM certificates');

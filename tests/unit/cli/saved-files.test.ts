@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -6,16 +6,21 @@ import { z } from 'zod';
 import { parseJsonFile } from '#base';
 import { Options } from '#cli';
 import { loadConfig } from '#node/config';
+import { createNodeKeyFile, readNodeKeyFile } from '#node/node-key.ts';
+import { readCertificate } from '#node/services/tls-certificate.ts';
 import { readFirstLine } from '../../../cli/files/small-file.ts';
 import { readJsonFile } from '../../../cli/membership/institution-entry.ts';
 import { readJsonObject } from '../../../cli/options-file.ts';
 import { obtainPassphrase } from '../../../cli/passphrase.ts';
+import { readMailPassword } from '../../../dashboard/mail/smtp-client.ts';
+import { tlsFiles } from '../tls-files.ts';
 
+const certificates = tlsFiles();
 const folder = mkdtempSync(join(tmpdir(), 'phr-saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function saved(content) {
-  writeFileSync(join(folder, 'file'), content);
+  writeFileSync(join(folder, 'file'), content, { mode: 0o600 });
   return join(folder, 'file');
 }
 const utf16 = (text) => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le');
@@ -64,6 +69,32 @@ it('locates a stray character at every position of a JSON text', () => {
 
 it('reads a token or a recovery code as Windows saves it', () => {
   for (const encode of READABLE) expect(readFirstLine(saved(encode('a-token')))).toBe('a-token');
+});
+
+it('accepts a code page in a note below a secret, but not in the secret', () => {
+  expect(readFirstLine(saved(Buffer.from('a-token\r\ncréé en mai', 'latin1')))).toBe('a-token');
+  for (const bytes of [Buffer.from('clé', 'latin1'), Buffer.from('a-token', 'utf16le')])
+    expect(() => readFirstLine(saved(bytes))).toThrow('saved as UTF-8');
+});
+
+it('reads a mail password as Windows saves it', async () => {
+  for (const encode of READABLE)
+    expect(await readMailPassword({ passwordFile: saved(encode('clé')) })).toBe('clé');
+});
+
+it('reads a node key as Windows saves it', () => {
+  const file = join(folder, 'node.key');
+  createNodeKeyFile(file, { root: new Uint8Array(32), devnet: false });
+  for (const encode of READABLE)
+    expect(readNodeKeyFile(saved(encode(readFileSync(file, 'utf8'))))).toEqual(readNodeKeyFile(file));
+});
+
+it.each(['certificate', 'key'])('reads a TLS %s as Windows saves it', (part) => {
+  const files = { certificate: join(certificates, 'sound.pem'), key: join(certificates, 'sound.key') };
+  for (const encode of [...READABLE, (text) => Buffer.from(`friendlyName: Hôpital\n${text}`, 'latin1')]) {
+    const file = saved(encode(readFileSync(files[part], 'utf8')));
+    expect(readCertificate({ ...files, [part]: file }).covers('phr.hospital.example')).toBe(true);
+  }
 });
 
 describe('a passphrase file', () => {
