@@ -23,8 +23,7 @@ export interface OutgoingMail {
   readonly language: string;
 }
 
-const CONNECT_MS_MAX = 15_000;
-/** Some servers delay their greeting to deter spam. */
+/** Some servers delay their greeting to deter spam. The library counts that wait as part of connecting. */
 const GREETING_MS_MAX = 60_000;
 /**
  * The idle timeout (RFC 5321, 4.5.3.2.6). A shorter one could expire after the server has accepted a message,
@@ -40,7 +39,7 @@ const SEND_MS_MAX = 12 * MINUTE_MS;
 const BAD_ADDRESS = /^5\d\d[ -]5\.1\.(?:[1-46]|10)\b/;
 /** Replies that refuse this node as a sender, although many servers give them only after RCPT TO or DATA. */
 const BAD_SENDER =
-  /^530|^5\d\d[ -]5\.(?:1\.[78]|2\.252|7\.(?:57|60|64))\b|^5.*\brelay(?:ing| access)? (?:denied|not permitted)/i;
+  /^530|^5\d\d[ -]5\.(?:1\.[78]|2\.252|7\.(?:57|60|64))\b|^[45].*\brelay(?:ing| access)? (?:denied|not permitted)/i;
 
 /**
  * A failure to send, with the error code of the library or system and the server's reply code. It never
@@ -73,8 +72,10 @@ export class MailError extends Error {
       // The library overwrites the code of a TLS error.
       ...(code === 'ESOCKET' && /certificate/i.test(String(cause)) ? { reason: 'certificate' } : {}),
     };
-    this.isRefusal = command === 'RCPT TO' || command === 'DATA';
-    this.isBadAddress = command === 'RCPT TO' && BAD_ADDRESS.test(String(response));
+    // The library refuses a malformed address itself. It is the recipient's, because `mail.from` is validated.
+    const isMalformed = code === 'EENVELOPE' && command === 'API';
+    this.isRefusal = isMalformed || command === 'RCPT TO' || command === 'DATA';
+    this.isBadAddress = isMalformed || (command === 'RCPT TO' && BAD_ADDRESS.test(String(response)));
     this.isSenderRefused = command === 'MAIL FROM' || (this.isRefusal && BAD_SENDER.test(String(response)));
     this.isDeferred = Number(responseCode) < 500;
     this.isPasswordRefused = code === 'EAUTH' && !this.isDeferred;
@@ -142,7 +143,7 @@ async function transportFor(options: MailOptions, silenceMs: number): Promise<Tr
     ignoreTLS: security === 'none',
     ...(user === undefined ? {} : { auth: { user, pass } }),
     tls: { minVersion: 'TLSv1.2' },
-    connectionTimeout: CONNECT_MS_MAX,
+    connectionTimeout: GREETING_MS_MAX,
     greetingTimeout: GREETING_MS_MAX,
     socketTimeout: silenceMs,
     disableFileAccess: true,

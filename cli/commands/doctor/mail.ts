@@ -29,6 +29,10 @@ export async function diagnoseMail({ mail }: Config, recipient: string | undefin
     return [okDiagnostic('mail', `${server} accepted a test message; check that it arrives`)];
   } catch (error) {
     if (!(error instanceof MailError)) throw error;
+    if (error.isBadAddress) {
+      const text = `the address in --mail-to is malformed or does not exist (${error.summary})`;
+      return [{ part: 'mail', state: 'failed', text, mend: 'Check the address, or try another one.' }];
+    }
     return [
       {
         part: 'mail',

@@ -346,6 +346,7 @@ describe('the mail server', () => {
 
   it.each([
     ['554 5.7.1 Relay access denied', 'EENVELOPE 554'],
+    ['454 4.7.1 Relay access denied', 'EENVELOPE 454'],
     ['550 5.4.1 Recipient address rejected: Access denied', undefined],
   ])('that answers a digest with "%s" has the fault %s', async (reply, expected) => {
     await subscribe(maria, ADDRESS);
@@ -554,6 +555,7 @@ it('phr doctor signs in to the mail server, sends a test message on request, and
   expect([await diagnose(ADDRESS), recipients()]).toEqual([expect.stringMatching(/^ok/), [`<${ADDRESS}>`]]);
   smtp.refusals.set(ADDRESS, '550 5.7.1 relaying denied');
   expect(await diagnose(ADDRESS)).toMatch(/^failed: .*550.*relays/);
+  expect(await diagnose('.maria@mail.example')).toMatch(/^failed: the address in --mail-to/);
   expect(await diagnose(undefined, { user: 'phr', passwordFile: join(folder, 'absent') })).toMatch(
     /^failed: .*passwordFile/,
   );
