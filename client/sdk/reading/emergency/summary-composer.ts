@@ -26,8 +26,8 @@ import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 import {
   hasOtherFormat,
   jsonOf,
-  EARLIER_FORMAT_KEYWORDS,
   SUMMARY_FORMAT_KEYWORD,
+  SUMMARY_READING_KEYWORD,
   SUMMARY_SOURCE_CATEGORIES,
 } from './summary-document.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
@@ -101,7 +101,7 @@ function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRec
     resource,
     category: EMERGENCY_COMPARTMENT.category,
     month: EMERGENCY_COMPARTMENT.period,
-    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD, ...EARLIER_FORMAT_KEYWORDS],
+    keywords: ['type:bundle', SUMMARY_KEYWORD, SUMMARY_FORMAT_KEYWORD, SUMMARY_READING_KEYWORD],
     ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }

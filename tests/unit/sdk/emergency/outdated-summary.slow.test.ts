@@ -76,7 +76,7 @@ function expectChart({ page, texts, files }) {
   ]);
 }
 
-it.each(['0.3.0', '0.4.0', '0.6.0'] as const)(
+it.each(['0.3.0', '0.4.0'] as const)(
   'reads the chart until a summary of release %s has been rewritten',
   async (release) => {
     const { world, patient, alice } = await openChart();
@@ -93,6 +93,14 @@ it.each(['0.3.0', '0.4.0', '0.6.0'] as const)(
     expect(after).toMatchObject({ complete: true, page: { gap: null } });
   },
 );
+
+it('accepts a summary of release 0.5.0 as complete', async () => {
+  const { world, patient } = await openChart();
+  await (await releasedClient('0.5.0', world, 'alice')).createResource(allergyFixture('Latex'), { patient });
+  const seen = await read(world);
+  expectChart(seen);
+  expect(seen).toMatchObject({ complete: true, page: { gap: null } });
+});
 
 it('shows no stale line of a summary that is behind', async () => {
   const { world, chart } = await openChart();
