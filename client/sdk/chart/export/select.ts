@@ -1,15 +1,17 @@
 /** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
 import { sleep } from '#base';
 import { fromHex, toHex } from '#crypto';
-import { authorshipOf, deviceStreamOf, isListEntry, versionKeyOf } from '#client/clinical';
+import { authorshipOf, deviceStreamOf, isListEntry, rowKeywordOf, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { chunks } from '../../network/collections.ts';
+import { chunks, uniqueBy } from '../../network/collections.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import { searchEmergency, type EmergencyReading } from '../../reading/entries/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps, type Completeness } from '../../reading/entries/gaps.ts';
 import type { ChartQuery } from '../../reading/entries/read-current.ts';
+import { hasSource } from '../../reading/entries/find-current.ts';
+import { idKeywordOf, VERSION_KEYWORD } from '../../records/store/version-keywords.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
 import {
   currentRecords,
@@ -44,6 +46,8 @@ export async function selectCurrent(
   const found = await chart.source.search(scope, options);
   const [readable, unreadable, unavailable]: [Hit[], Hit[], Hit[]] = [[], [], []];
   const listTypes = new Set<string>();
+  const ids = new Map<string, string>();
+  const isNarrowed = (scope.categories ?? scope.months) !== undefined;
   const byResourceKey = new Map<string, Hit[]>();
   const index = (record: RecordContent): void => {
     const resource = parseRecordResource(record);
@@ -63,11 +67,13 @@ export async function selectCurrent(
     const isBroken = record.mediaType === 'application/fhir+json' && !parseRecordResource(record);
     (isBroken ? unreadable : readable).push(record.hit);
     index(record);
+    const id = isNarrowed && hasSource(record) && idKeywordOf(parseRecordResource(record));
+    if (id && !rowKeywordOf(parseRecordResource(record))) ids.set(entryIdOf(record.hit), id);
   }
-  // The import that stopped a prescription may be filed under another month.
-  if (scope.months !== undefined && listTypes.size > 0) {
+  // The import that stopped a prescription or corrected a result may be filed outside the scope.
+  const hits = await findOtherVersions(chart, ids, scope.months ? [...listTypes] : [], options);
+  if (hits.length > 0) {
     const inside = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
-    const { hits } = await chart.find({ anyOf: [...listTypes], isByPeople: true }, options);
     const outside = hits.filter(({ recordId }) => !inside.has(toHex(recordId)));
     for await (const record of openUnreplaced(chart, outside, { spool, unavailable }, options)) index(record);
   }
@@ -99,6 +105,29 @@ export async function selectCurrent(
       await chart.replacedOutOfReach(found.hits, options),
     ),
   };
+}
+
+/**
+ * Finds the possible versions of imports. Of two versions, the one that was stored later has the version keyword.
+ * @param ids the id keywords by entry id
+ * @param types the keywords of the types whose entries are all candidates
+ */
+async function findOtherVersions(
+  chart: ChartRecords,
+  ids: ReadonlyMap<string, string>,
+  types: readonly string[],
+  options: CallOptions,
+): Promise<Hit[]> {
+  const find = async (keyword: string, anyOf: readonly string[]): Promise<readonly Hit[]> =>
+    anyOf.length === 0
+      ? []
+      : (await chart.find({ keywords: [keyword], anyOf, isByPeople: true }, options)).hits;
+  const later = await find(VERSION_KEYWORD, [...new Set(ids.values())]);
+  const earlier = await find('*', [
+    ...new Set(later.flatMap((hit) => ids.get(entryIdOf(hit)) ?? [])),
+    ...types,
+  ]);
+  return uniqueBy([...later, ...earlier], ({ recordId }) => toHex(recordId));
 }
 
 /**

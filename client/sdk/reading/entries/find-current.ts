@@ -117,7 +117,7 @@ export async function findPossibleVersions(
 }
 
 /** Whether a record was imported, or is a version of an import. Any result can have an origin for its local codes. */
-export const hasSource = ({ origin }: OpenedRecord): boolean =>
+export const hasSource = ({ origin }: Pick<OpenedRecord, 'origin'>): boolean =>
   origin !== undefined && Object.keys(origin).join() !== 'local';
 
 const typeKeywordOf = ({ keywords }: OpenedRecord): string =>
