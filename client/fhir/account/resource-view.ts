@@ -6,6 +6,7 @@ import {
   isObject,
   isSamePerson,
   markCorrection,
+  mayCollide,
   objectsOf,
   originOf,
   parseReference,
@@ -71,6 +72,9 @@ export interface ResourceView {
   /** Whether the entry is or was withheld. */
   readonly hasMark?: boolean;
 }
+
+/** Stands for the server of an imported file that names none. */
+const UNKNOWN_SERVER = 'https://unknown-source.invalid';
 
 /** The value of `patient` for a resource in the `SharedStore`. */
 export const NO_PATIENT = '';
@@ -259,6 +263,7 @@ function createLinker(
   const byName = new Map<string, string | undefined>();
   const byResource = new Map<Resource | undefined, string>();
   const subjects = new Set<unknown>();
+  const served = new Set(keys.values());
   for (const [kept, key] of keys) {
     const resource = newestResource(kept);
     const type = resource.resourceType;
@@ -281,14 +286,19 @@ function createLinker(
   };
   const linkForeign = (reference: string, from: Resource): string => {
     const [plain] = splitVersion(reference);
-    const known = byResource.get(context.resolve(plain, from)) ?? byName.get(plain);
+    const { server, file, fileId } = originOf(from);
+    const isSourceId = (server ?? file ?? fileId) !== undefined && !plain.includes('?') && mayCollide(plain);
+    const known =
+      byResource.get(context.resolve(plain, from)) ?? (isSourceId ? undefined : byName.get(plain));
     // Drop the version, because another server's version numbers do not apply here.
     if (known !== undefined) return known === plain ? reference : known;
     const isOwner =
       parseReference(plain).type === 'Patient' &&
       subjects.has(reference) &&
       !context.isSomebodyElse(plain, from);
-    return isOwner ? self : reference;
+    if (isOwner) return self;
+    // Left as it is, the reference would lead to a resource to which a client has given the same id.
+    return isSourceId && served.has(plain) ? `${server ?? UNKNOWN_SERVER}/${reference}` : reference;
   };
   /**
    * Whether a subject refers to the record's owner. Used for subjects that do not reference a resource on a

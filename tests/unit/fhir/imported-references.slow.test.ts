@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { withOrigin } from '#client/clinical';
+import { unprovenChartView } from '../../../client/fhir/account/chart-cache.ts';
+import { withClientAssignedId } from '../../../client/fhir/write/meta-tags.ts';
+
+const drug = { resourceType: 'Medication', id: '1', code: { text: 'Warfarin' } };
+
+it.each([
+  ['its own file', 'Medication/1', true, withOrigin(drug, { file: 'b.json' })],
+  ['another file', 'Medication/1', false, withOrigin(drug, { file: 'a.json' })],
+  ['another file', 'urn:uuid:1', false, withOrigin(drug, { file: 'a.json' })],
+  ['a client', 'Medication/1', false, withClientAssignedId(drug, '1')],
+])('links an import to the drug of %s by %s: %s', (_, reference, isLinked, target) => {
+  const request = withOrigin(
+    { resourceType: 'MedicationRequest', medicationReference: { reference } },
+    { file: 'b.json', lacks: isLinked ? 'none' : reference },
+  );
+  const kept = [target, request].map((resource, i) => ({ id: `r${i}`, versions: [{ resource, timeMs: 1 }] }));
+  const { byKey } = unprovenChartView('a'.repeat(64), kept);
+  const link = byKey.get('MedicationRequest/r1')!.resource['medicationReference'] as { reference: string };
+  expect(byKey.has(link.reference)).toBe(isLinked);
+});
