@@ -17,12 +17,14 @@ const SPECIES =
   /\b[A-Z](?:[a-z]{2,24}(?:a|(?<!o)us|um|es|as|o)|\.) [a-z]{2,24}(?:a|ae|i|is|us|um|[ae]ns|(?<!i)es)\b/;
 const NO_FINDING =
   /^\W*(?:see|pending|final|prelim\w*)\b|^\W*(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
+const STAGE = /^(?:final|prelim\w*)(?: report| result)?\s?[:-]/i;
+const SENTENCE_END = /;|(?<=isolated|grown),|(?<=[\w)]{3})(?<!\b(?:spp|staph|strep|coag|neg))\.\s/i;
 
-const TRAIT = String.raw`(?:MRSA|ESBL|VRE|C[PR][EO]|AmpC|PVL|mecA|PBP2a?|gram|indole|lactose|(?:beta.)?[a-z]{3,16}ase)`;
-const ABSENT = String.raw`(?:neg(?:ativ\w*)?|absent|undetected|not (?:\w+ed|done|seen|found|present|grown)|nicht nach\w+)`;
+const TRAIT = String.raw`(?:MRSA|ESBL|VRE|C[PR][EO]|AmpC|PVL|mec[AC]|van[AB]|KPC|NDM|VIM|OXA-?\d+|coag\.?|PBP2a?|gram|indole|lactose|(?:beta.)?[a-z]{3,16}ase)`;
+const ABSENT = String.raw`(?:neg(?:ativ\w*)?|absent|undetected|not (?:(?!\w*typed|speciated)\w+ed|done|seen|found|present|grown)|nicht nach\w+)`;
 /** The denial of an organism's trait, as in "ESBL not detected" or "coagulase-negative", which leaves the organism. */
 const DENIED_TRAIT = new RegExp(
-  String.raw`\b(?:(?:not?|non|negative for)[ -]${TRAIT}(?: detected| isolated)?(?=\s?(?:[,.;)]|$))|${TRAIT}(?: screen| test| PCR)?[ :-]{1,3}${ABSENT}\b)`,
+  String.raw`\b(?:(?:not?|non|negative for)[ -]${TRAIT}(?: detected| isolated)?(?=\s?(?:[,.;)]|$))|${TRAIT}(?: screen| test| gene| production| PCR)?[ :-]{1,3}${ABSENT}\b)`,
   'gi',
 );
 const DENIES_NEXT = /\b(?:no|none|nil|without|kein\w*|negative for)\b/i;
@@ -43,14 +45,26 @@ export const namesOrganismTest = (name: string): boolean => ORGANISM_TEST.test(n
 
 /** A finding without what it denies. */
 function affirmedIn(finding: string): string {
-  if (NO_FINDING.test(finding)) return '';
-  // "Gram-negative rods" have no other name.
-  const text = finding.replaceAll(DENIED_TRAIT, (trait) => (/^gram/i.test(trait) ? 'gram' : ''));
-  return text
-    .split(/;|(?<=[\w)]{3})(?<!\bspp|\bstaph|\bstrep)\.\s/i)
-    .map(affirmedInSentence)
-    .join(' ');
+  const text = ORGANISM.test(finding) ? finding.replace(STAGE, '') : finding;
+  if (NO_FINDING.test(text)) return '';
+  const [first = '', ...rest] = text.split(SENTENCE_END).map(withoutDeniedTraits).map(affirmedInSentence);
+  // What follows "No growth" is a remark, unless it names an organism.
+  return [
+    first,
+    ...rest.filter((one) => ORGANISM.test(one) || SPECIES.test(one) || /yeast|gram\b/i.test(one)),
+  ].join(' ');
 }
+
+const withoutDeniedTraits = (sentence: string): string =>
+  sentence.replaceAll(DENIED_TRAIT, (trait: string, start: number) => {
+    // "Gram-negative rods" have no other name.
+    if (/^gram/i.test(trait)) return 'gram';
+    // A denial that opens a sentence is a trait only as an adjective, unlike "No MRSA, VRE or Candida".
+    const isAdjective = /^\.? (?!(?:by|on|in|at|for|after)\b)\p{L}/iu.test(
+      sentence.slice(start + trait.length),
+    );
+    return isAdjective || /\p{L}/u.test(sentence.slice(0, start)) ? '' : trait;
+  });
 
 function affirmedInSentence(sentence: string): string {
   const [start = ''] = sentence.split(DENIES_NEXT);

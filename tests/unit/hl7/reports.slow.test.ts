@@ -251,6 +251,11 @@ describe('a susceptibility', () => {
     ['Organism', `${KLEBSIELLA}. No anaerobes isolated`],
     ['Organism', 'Staphylococcus, coagulase negative'],
     ['Organism', 'Gram-negative rods'],
+    ['Organism', 'Coag negative staph'],
+    ['Organism', `${KLEBSIELLA} KPC negative`],
+    ['Organism', `Preliminary: ${KLEBSIELLA}`],
+    ['Organism', 'Haemophilus influenzae (not typed)'],
+    ['Organism', 'No Salmonella isolated, Campylobacter jejuni isolated'],
     ['Organism', `${KLEBSIELLA}${', confirmed by the reference laboratory'.repeat(4)}`],
     ['Organism', KLEBSIELLA, 'R'],
     ['Organism ID', 'Rothia mucilaginosa'],
@@ -273,6 +278,7 @@ describe('a susceptibility', () => {
     'Staphylococcus aureus (MRSA) not detected',
     'Streptococcus, group B not isolated',
     'Candida: no growth',
+    'No MRSA, Candida or Pseudomonas isolated',
     'Further studies to follow',
   ])('takes "%s" for no organism', (finding) => {
     const denial = organism(finding, '', { 3: 'SCR^Screen' });
@@ -281,6 +287,15 @@ describe('a susceptibility', () => {
     const sterile = filed(report(9, CULTURE, organism('No growth', '')), report(12, CULTURE, denial));
     expect(sterile.latest.join()).toContain('No growth');
   });
+
+  it.each(['No growth. Incubation continues', 'MRSA not detected by PCR'])(
+    'never belongs to "%s"',
+    (text) => {
+      const other = organism(text, '', { 3: 'C2^Culture' });
+      const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), other, drug('Mero', 'R')));
+      expect(chart.latest).toContain(`Mero (${COLI}): R`);
+    },
+  );
 
   it('is held until its culture arrives, and is updated when the organism is corrected', () => {
     const tested = report(12, { 4: 'MIC^Panel', 26: 'ORG^2' }, drug('Mero', 'R'));
