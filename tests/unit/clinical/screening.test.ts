@@ -221,7 +221,14 @@ describe('a value that cannot be checked', () => {
     const potassium = result('Potassium', [38, 'mmol/L'], { id: 'k' });
     expect(outcome(potassium, undefined, report('Electrolytes, urine'))).toBe('specimen, review');
     expect(outcome(potassium, undefined, report('Fluid balance and electrolytes'))).toBe('urgent');
-    expect(outcome(potassium, undefined, report('Electrolytes'))).toBe('urgent');
+    for (const title of [
+      'Electrolytes',
+      'Urine and blood tests',
+      'CBC, BMP, Urinalysis',
+      'Renal panel with urinalysis',
+      'Intravenous fluid',
+    ])
+      expect(outcome(potassium, undefined, report(title)), title).toBe('urgent');
   });
 
   it.each<[string, boolean, Resource]>([
