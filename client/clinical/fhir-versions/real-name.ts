@@ -10,8 +10,9 @@ const NAMED_TYPE =
 const NAMING_MEMBERS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'type'];
 /** SNOMED CT's "unknown" and "other". */
 const PLACEHOLDER_CODES = new Set(['261665006', '74964007']);
-/** A generated narrative is a name only if it is short, and neither lists elements nor says that something is missing. */
-const BARE_NAME = /^(?!.*\b(?:not?|unknown|narrative)\b)[^:;]{1,80}$/i;
+/** A generated narrative is a name only if it is short, and neither lists elements nor begins by saying that something is missing. */
+const BARE_NAME =
+  /^(?!.*\b(?:narrative|status|id|code)\b)(?![^,;(]*\b(?:no|(?<!do )not|none|nil|unknown)\b).{1,200}$/i;
 const DENIAL = /^(?:no|none|nil|nkd?a|keine?|aucune?|absence d|pas|sin|geen)\b/i;
 
 export function withRealName(resource: JsonObject): JsonObject {

@@ -55,6 +55,12 @@ const hl7CodingOf = (value: unknown): unknown =>
     ? [value['coding']].flat().find((one) => isObject(one) && /hl7\.org/.test(String(one['system'])))
     : undefined;
 
+/** A placeholder is no fact, and gives way to the entry's real name. */
+const hasOnlyPlaceholders = ({ text, coding = [] }: Json): boolean =>
+  [text, ...([coding].flat() as Json[]).map(({ display }) => display)].every((name) =>
+    [undefined, 'Unknown', 'N/A', 'Not recorded'].includes(name as string),
+  );
+
 /** Reduces text to its letters and digits, without markup. */
 const letters = (text: string): string =>
   text
@@ -104,6 +110,7 @@ export function lostFacts(resource: Json, line: string): string[] {
       return lost;
     if (DROPPED.some((dropped) => `.${path}`.endsWith(`.${dropped}`))) return [];
     if (isAbsence && /^(code|medicationCodeableConcept|vaccineCode)$/.test(member)) return [];
+    if (member === 'code' && isObject(value) && hasOnlyPlaceholders(value)) return [];
     if (!isObject(value)) {
       // "Once a day" does not show its period as a number.
       if (COUNTS.test(member)) return Number(value) <= 1 || hasNumber(value) ? [] : lost;
