@@ -73,6 +73,9 @@ const keys: Step = {
   },
 };
 
+/** Raise this when the repair learns a case, or an updated device would trust its note of an earlier repair. */
+const REPAIR_VERSION = 1;
+
 /** Makes the running shares open what their terms say, and writes their extracts. */
 const shares: Step = {
   name: 'shares',
@@ -84,7 +87,7 @@ const shares: Step = {
       return undefined;
     const marks = [listCountKey('grants-of', patient), ...markStateKeys(patient)];
     return digest(
-      [...changesOf(proven, patient), rulesAt(get, height + 1), connection.vault.term],
+      [...changesOf(proven, patient), rulesAt(get, height + 1), connection.vault.term, REPAIR_VERSION],
       marks.map(get),
     );
   },
