@@ -7,7 +7,7 @@ import { concatBytes, utf8 } from '#crypto';
 import { isListEntry } from '../filing.ts';
 import { PERSON_SYSTEM } from '../fhir/consent.ts';
 import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
-import { exportOf, folderOf, type Origin } from '../identity/origin.ts';
+import { exportOf, folderOf, isNamedAfter, type Origin } from '../identity/origin.ts';
 import {
   EXPORT_HOST,
   isGloballyUnique,
@@ -152,8 +152,12 @@ export class EntryLinker {
     const { file, fileId, lacks } = origin;
     if ((file ?? fileId) === undefined || exportOf(origin, resource.resourceType) === '') return false;
     const keys = lacks?.split(' ') ?? partReferencesOf(resource).map((text) => parseReference(text).key);
+    // One folder can hold the files of several sources.
+    const isAnyOther =
+      lacks !== undefined && origin.server === undefined && !isNamedAfter(file ?? '', resource.resourceType);
     return keys.some(
-      (key) => mayCollide(key) && this.#sources.get(key)?.includes(sourceOf(origin)) === false,
+      (key) =>
+        mayCollide(key) && this.#sources.get(key)?.every((one) => isAnyOther || one !== sourceOf(origin)),
     );
   }
 

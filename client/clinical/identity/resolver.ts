@@ -67,18 +67,18 @@ export class ReferenceResolver {
     if (!mayCollide(key) || type === 'Patient' || from === undefined) return { targets: pick(possible) };
 
     const drug = drugNameFor(text, within);
-    const own = possible.filter((one) => isSameSource(from, one, { server, drug }));
+    const isLacking = originOf(from).lacks?.split(' ').includes(key);
+    const own = possible.filter((one) => isSameSource(from, one, { server, drug, isLacking }));
     if (own.length > 0) {
       const targets = pick(this.#withVersions(closest(own, from), possible));
       return { targets, doubted: targets.filter((one) => hasServer && !isSameInput(one, from)) };
     }
 
-    const { lacks } = originOf(from);
     const fitting = possible.filter((one) => fitsDrug(one, drug));
-    if (lacks?.split(' ').includes(key) === false)
+    if (isLacking === false)
       return { targets: pick(fitting.length > 0 ? fitting : possible), isRepeated: true };
     // Releases up to 0.6.0 did not note what a file lacked.
-    const repeated = fitting.filter((one) => lacks === undefined && mayBeRepeated(one, from));
+    const repeated = fitting.filter((one) => isLacking === undefined && mayBeRepeated(one, from));
     return { targets: pick(repeated), isRepeated: true, doubted: drug === undefined ? pick(possible) : [] };
   }
 
@@ -130,11 +130,18 @@ const isSameHost = (a: unknown, b: unknown): boolean =>
 const isOtherHost = (a: unknown, b: unknown): boolean =>
   [a, b].every((one) => declaredHostOf(one) !== undefined) && !isSameHost(a, b);
 
+interface ReferenceFacts {
+  readonly server: string | undefined;
+  readonly drug: string | undefined;
+  /** Whether the import found no target for it, if that was noted. */
+  readonly isLacking: boolean | undefined;
+}
+
 /** Whether a reference, with the server and the drug that it names, uses the ids of a target's source. */
 function isSameSource(
   from: JsonObject,
   target: Resource,
-  { server, drug }: { readonly server: string | undefined; readonly drug: string | undefined },
+  { server, drug, isLacking }: ReferenceFacts,
 ): boolean {
   if (isSameInput(from, target)) return true;
   if (isOtherHost(from, target)) return false;
@@ -143,7 +150,8 @@ function isSameSource(
   if (!isSameExport(from, target)) return isSameHost(from, target) && fitsDrug(target, drug);
   // A folder may also be a collection of files from several sources.
   const isSplit = isNamedAfter(originOf(target).file ?? '', target.resourceType);
-  return isSplit || (server === undefined && fitsDrug(target, drug));
+  const isVouched = !isLacking || drug !== undefined || isSameHost(from, target);
+  return isSplit || (server === undefined && isVouched && fitsDrug(target, drug));
 }
 
 /** Whether a target may be from an earlier export of the same sender. Exports often leave out their Binaries. */

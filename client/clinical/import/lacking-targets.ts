@@ -1,7 +1,7 @@
 /** Notes which references lead out of an import, so that they never resolve to another source's resource of the same id. */
-import { exportOf, parseOrigin } from '../identity/origin.ts';
+import { exportOf, isNamedAfter, parseOrigin } from '../identity/origin.ts';
 import { mayCollide, parseReference, referencesIn, resourceKeyOf } from '../identity/reference.ts';
-import { partReferencesOf } from '../parts.ts';
+import { isPart, partReferencesOf } from '../parts.ts';
 import type { ParsedItem } from './import-item.ts';
 
 type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
@@ -13,7 +13,7 @@ const NAMES_MAX = 50_000;
 
 /** Sets `Origin.lacks`, and keeps the order of the items. */
 export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): AsyncGenerator<ParsedItem> {
-  const names = new Set<string>();
+  const names = new TargetNames();
   const held: { readonly item: ParsedItem; readonly keys: readonly string[] }[] = [];
   let heldBytes = 0;
 
@@ -22,8 +22,7 @@ export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): Asy
       const { item, keys } = next;
       let noted = item;
       if (item.kind === 'record' && keys.length > 0) {
-        const source = sourceOf(item);
-        const isLacking = (key: string): boolean => !names.has(`${source} ${key}`);
+        const isLacking = (key: string): boolean => !names.has(item, key);
         const knowsAll = names.size < NAMES_MAX;
         if (!keys.some(isLacking) || (input === 'ended' && knowsAll)) {
           const lacks = keys.filter(isLacking).join(' ') || 'none';
@@ -40,10 +39,9 @@ export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): Asy
   try {
     for await (const item of items) {
       const hasOrigin = item.kind === 'record' && item.origin !== undefined;
-      if (hasOrigin && names.size < NAMES_MAX)
-        for (const key of localKeys([resourceKeyOf(item.resource), item.origin?.fullUrl]))
-          names.add(`${sourceOf(item)} ${key}`);
-      held.push({ item, keys: hasOrigin ? targetKeysOf(item) : [] });
+      const keys = hasOrigin ? targetKeysOf(item) : [];
+      if (hasOrigin && names.size < NAMES_MAX) names.add(item, keys);
+      held.push({ item, keys });
       heldBytes += item.kind === 'record' ? item.bytes.length : 0;
       yield* release('open');
     }
@@ -52,8 +50,53 @@ export async function* noteLackingTargets(items: AsyncIterable<ParsedItem>): Asy
     yield* release('failed');
     throw error;
   }
+  names.endFile();
   yield* release('ended');
 }
+
+/**
+ * The names that references can reach. A folder may be one export or a collection from several sources, so a Binary or
+ * Medication that an entry of its own file uses belongs to that file alone.
+ */
+class TargetNames {
+  readonly #names = new Set<string>();
+  /** The file that is being read, the source of each of its parts, and the targets of its entries. */
+  #file = '';
+  readonly #parts = new Map<string, string>();
+  readonly #used = new Set<string>();
+
+  get size(): number {
+    return this.#names.size;
+  }
+
+  has(from: RecordItem, key: string): boolean {
+    return [sourceOf(from), fileOf(from)].some((scope) => this.#names.has(`${scope} ${key}`));
+  }
+
+  add(item: RecordItem, targets: readonly string[]): void {
+    const { resource, origin } = item;
+    const [file, source] = [fileOf(item), sourceOf(item)];
+    if (file !== this.#file) this.endFile();
+    this.#file = file;
+    if (!isPart(resource) && this.#used.size < NAMES_MAX) for (const key of targets) this.#used.add(key);
+    const mayBeOwn =
+      isPart(resource) && origin?.server === undefined && !isNamedAfter(file, resource.resourceType);
+    for (const key of localKeys([resourceKeyOf(resource), origin?.fullUrl])) {
+      this.#names.add(`${mayBeOwn ? file : source} ${key}`);
+      if (mayBeOwn) this.#parts.set(key, source);
+    }
+  }
+
+  endFile(): void {
+    for (const [key, source] of this.#parts) if (!this.#used.has(key)) this.#names.add(`${source} ${key}`);
+    this.#parts.clear();
+    this.#used.clear();
+  }
+}
+
+/** Numbered pages count as one file. */
+const fileOf = ({ part = '' }: RecordItem): string =>
+  part.replace(/(?<=page|part|chunk)[ _-]?\d+(?=[^/]*$)/i, '');
 
 /** The file or export within the input. A Bundle that names its server is a source by itself. */
 function sourceOf({ part = '', origin, resource }: RecordItem): string {

@@ -1,7 +1,7 @@
 /** Charts whose sources use the same ids, or placeholders for names. */
 import { describe, expect, it } from 'vitest';
-import { releasedClient } from '../../../support/released-programs.ts';
-import { bundle, everyWord, found, now, openScene, potassium } from '../withholding/scene.ts';
+import { releasedClient, releasedClientOf } from '../../../support/released-programs.ts';
+import { allergy, bundle, everyWord, found, now, openScene, potassium } from '../withholding/scene.ts';
 import { binary, drug, firstScreen, letter, LONG_AGO, openFilingScene, prescription } from './scene.ts';
 
 const file = (name: string, ...resources: object[]) => new File([JSON.stringify(resources)], name);
@@ -64,7 +64,7 @@ it.each([true, false])(
   },
 );
 
-it('finds no superseded result by a category that its correction has left', async () => {
+it('finds and exports no superseded result by a category that its correction has left', async () => {
   using scene = await openScene();
   const version = (versionId: string, code: string) =>
     bundle(
@@ -77,28 +77,49 @@ it('finds no superseded result by a category that its correction has left', asyn
     );
   await scene.own.import(version('2', 'vital-signs'));
   await scene.own.import(version('1', 'laboratory'));
+  const exported = await scene.own.export({ categories: ['laboratory'] });
+  const lines = await Array.fromAsync(exported.standaloneEntries());
+  expect(lines.map(({ bytes }) => new TextDecoder().decode(bytes)).join()).not.toContain('zqtest');
   expect(await found(scene.own, { categories: ['laboratory'] })).toEqual({ words: '', complete: true });
 });
 
-it('names an allergy that 0.6.0 stored under a placeholder, and rewrites its emergency summary once', async () => {
+it('writes nothing for a summary of 0.6.0 that is right', async () => {
   using scene = await openScene();
-  const { world, own } = scene;
-  await (await releasedClient('0.6.0', world, 'pat')).emergencies.allow(scene.patient);
-  const released = async () => (await releasedClient('0.6.0', world, 'pat')).chart();
-  const text = { status: 'additional', div: '<div>zqpenicillin</div>' };
-  await (
-    await released()
-  ).import(bundle({ resourceType: 'AllergyIntolerance', id: 'a', text, code: { text: 'Unknown' } }));
-  expect(await firstScreen(own)).toBe('zqpenicillin');
-  expect((await found(own, { type: 'AllergyIntolerance', text: 'zqpenicillin', fullText: true })).words).toBe(
-    'zqpenicillin',
-  );
-  const summaries = async () => (await own.search({ type: 'Bundle' })).entries;
-  const [summary] = await summaries();
-  expect(JSON.stringify(summary?.resource.entry[0])).toContain('zqpenicillin');
-  await (await released()).keyInformation();
-  expect(await summaries()).toEqual([summary]);
+  const { world, patient } = scene;
+  const released = await releasedClient('0.6.0', world, 'pat');
+  await released.emergencies.allow(patient);
+  await released.chart().create(allergy('Latex'));
+  const client = await world.fresh('pat');
+  const summaries = async () => (await client.chart().search({ type: 'Bundle' })).entries;
+  const before = await summaries();
+  await client.emergencies.refresh(patient);
+  expect(before).toHaveLength(1);
+  expect(await summaries()).toEqual(before);
 });
+
+it.each(['0.6.0', 'this release'])(
+  'adds an allergy with a placeholder once to a summary of %s',
+  async (writer) => {
+    using scene = await openScene();
+    const { world, own } = scene;
+    const first = await (writer === '0.6.0' ? releasedClient(writer, world, 'pat') : world.as('pat'));
+    await first.emergencies.allow(scene.patient);
+    const released = async () => (await releasedClient('0.6.0', world, 'pat')).chart();
+    const text = { status: 'additional', div: '<div>zqpenicillin</div>' };
+    await (
+      await released()
+    ).import(bundle({ resourceType: 'AllergyIntolerance', id: 'a', text, code: { text: 'Unknown' } }));
+    expect(await firstScreen(own)).toBe('zqpenicillin');
+    expect(
+      (await found(own, { type: 'AllergyIntolerance', text: 'zqpenicillin', fullText: true })).words,
+    ).toBe('zqpenicillin');
+    const summaries = async () => (await own.search({ type: 'Bundle' })).entries;
+    const [summary] = await summaries();
+    expect(JSON.stringify(summary?.resource.entry[0])).toContain('zqpenicillin');
+    await (await released()).keyInformation();
+    expect(await summaries()).toEqual([summary]);
+  },
+);
 
 it("keeps a prescription apart from another source's drug in an export without origins", async () => {
   using scene = await openScene();
@@ -114,4 +135,40 @@ it("keeps a prescription apart from another source's drug in an export without o
     ),
   );
   expect(await firstScreen(next.own)).toBe('zqmetformin');
+});
+
+it.each([
+  ['an earlier file that uses it', 'zqknee', { a: psychiatry(), b: [knee('Binary/12')] }],
+  ['a later file that uses it', 'zqknee', { a: [knee('Binary/12')], b: psychiatry() }],
+  ['a file of its own', 'zqknee zqsecret', { a: [knee('Binary/12')], b: psychiatry().slice(0, 1) }],
+  ['another page', 'zqknee zqsecret', { page1: psychiatry(), page2: [knee('Binary/12')] }],
+])('with a Binary in %s, a folder shares %s', async (_, words, files) => {
+  using scene = await openScene();
+  const { shared } = await scene.share('imaging');
+  await scene.own.import({
+    files: Object.entries(files).map(([name, all]) => ({
+      path: `in/${name}.json`,
+      file: file(`${name}.json`, ...all),
+    })),
+  });
+  await scene.own.keyInformation();
+  expect(await everyWord(shared)).toBe(words);
+});
+
+it('repairs a share on a device where 0.6.0 has noted it as repaired', async () => {
+  using scene = await openScene();
+  const { world } = scene;
+  const { grant } = await scene.share('imaging');
+  const kept = new Map<string, Uint8Array>();
+  const keptKeyrings = async () => ({
+    get: async (name: string) => kept.get(name),
+    keep: async (name: string, contents: Uint8Array) => void kept.set(name, contents),
+  });
+  const { keys } = await world.fresh('pat');
+  const released = (await releasedClientOf('0.6.0', world.network, keys, { keptKeyrings })).chart();
+  await released.import(file('a.json', ...psychiatry(), knee('https://pacs.example/study/12')));
+  await released.keyInformation();
+  await released.keyInformation();
+  await world.network.client(keys, { keptKeyrings }).chart().keyInformation();
+  expect(await everyWord((await world.fresh('bob')).chart({ grant }))).toBe('zqknee');
 });
