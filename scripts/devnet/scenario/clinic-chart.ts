@@ -140,7 +140,8 @@ function* visitsOf(
 ): Generator<Authored<'Observation'>> {
   const draw = seededDraws(`${seed}/chart/${person.account}`);
   const subject = subjectOf(person);
-  for (const [visit, daysAgo] of VISITS.entries()) {
+  const reviews = Array.from({ length: profile.earlierYears ?? 0 }, (_, i) => (i + 1) * 365 + 30);
+  for (const [visit, daysAgo] of [...VISITS, ...reviews].entries()) {
     // Between eight in the morning and four in the afternoon.
     const effective = new Date(endMs - daysAgo * DAY_MS + draw.between(480, 960) * MINUTE_MS).toISOString();
     const context = (name: string) => ({ subject, effective, id: `visit-${visit}-${name}` });

@@ -46,16 +46,19 @@ export function generateDocuments(init: {
 function letterOf({ doctor, person }: { doctor: string; person: ClinicPerson }, day: string): Uint8Array {
   const author = CLINIC_PEOPLE.find(({ account }) => account === doctor);
   const profile = CHART_PROFILES[person.account];
-  const named = (list: readonly (readonly [string, string, ...unknown[]])[] | undefined): string =>
-    list === undefined || list.length === 0 ? 'none known' : list.map(([, display]) => display).join('; ');
+  const named = (list: readonly (readonly [string, string, ...unknown[]])[] | undefined): string[] =>
+    (list?.length ? list.map(([, display]) => display) : ['none known']).map((line) => `    ${line}`);
   return letterPdf('Letter after visit', [
     `Date: ${day}`,
     `Patient: ${person.family.toUpperCase()}, ${person.given}   born ${person.birthDate ?? 'not known'}`,
     `From: ${author === undefined ? doctor : clinicDisplayName(author)}, ${author?.field ?? ''}`,
     '',
-    `Diagnoses: ${named(profile?.conditions)}`,
-    `Medication: ${named(profile?.medications)}`,
-    `Allergies: ${named(profile?.allergies)}`,
+    'Diagnoses:',
+    ...named(profile?.conditions),
+    'Medication:',
+    ...named(profile?.medications),
+    'Allergies:',
+    ...named(profile?.allergies),
     '',
     'The patient attended a routine appointment and is well. We reviewed the last month of',
     'wearable readings together. Medication is unchanged. Follow-up in three months.',

@@ -6,6 +6,8 @@ export interface ChartProfile {
   weightKg: number;
   bloodGroup: 'A+' | 'A-' | 'B+' | 'AB+' | 'O+' | 'O-';
   systolic: number;
+  /** The number of yearly reviews before this year's visits. */
+  earlierYears?: number;
   /** SNOMED CT code, display, year of onset. */
   conditions: readonly (readonly [string, string, number])[];
   /** RxNorm code, display, dosage, year of start. */
@@ -84,12 +86,33 @@ export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
     weightKg: 77,
     bloodGroup: 'AB+',
     systolic: 128,
-    conditions: [['13645005', 'Chronic obstructive lung disease', 2018]],
+    earlierYears: 7,
+    conditions: [
+      ['13645005', 'Chronic obstructive lung disease', 2018],
+      ['38341003', 'Hypertensive disorder', 2008],
+      ['44054006', 'Diabetes mellitus type 2', 2015],
+      ['55822004', 'Hyperlipidemia', 2011],
+      ['90560007', 'Gout', 2017],
+      ['235595009', 'Gastroesophageal reflux disease', 2013],
+      ['239873007', 'Osteoarthritis of knee', 2020],
+      ['78275009', 'Obstructive sleep apnea syndrome', 2021],
+      ['266569009', 'Benign prostatic hyperplasia', 2023],
+      ['193570009', 'Cataract', 2024],
+      ['15188001', 'Hearing loss', 2022],
+      ['9014002', 'Psoriasis', 1994],
+    ],
     medications: [
       ['1552004', 'tiotropium 0.0025 MG/ACTUAT Inhalation Spray', 'Two puffs in the morning', 2018],
+      ['745752', 'albuterol 0.09 MG/ACTUAT Metered Dose Inhaler', 'Two puffs when needed', 2018],
+      ['314076', 'lisinopril 10 MG Oral Tablet', 'One tablet in the morning', 2008],
+      ['197361', 'amlodipine 5 MG Oral Tablet', 'One tablet in the morning', 2014],
+      ['861007', 'metformin hydrochloride 500 MG Oral Tablet', 'Two tablets twice a day', 2015],
+      ['617310', 'atorvastatin 20 MG Oral Tablet', 'One tablet at night', 2011],
+      ['197319', 'allopurinol 100 MG Oral Tablet', 'Two tablets after breakfast', 2017],
+      ['198051', 'omeprazole 20 MG Delayed Release Oral Capsule', 'One capsule before breakfast', 2013],
     ],
     allergies: [['227037002', 'Fish', 'high', 'Urticaria']],
-    laboratory: { haemoglobin: 16.2, creatinine: 1, potassium: 4.2 },
+    laboratory: { haemoglobin: 16.2, hba1c: 6.9, creatinine: 1, potassium: 4.2, cholesterol: 92 },
   },
   'mei-tanaka': {
     heightCm: 158,

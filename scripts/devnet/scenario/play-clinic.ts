@@ -8,6 +8,8 @@ import { generateChart } from './clinic-chart.ts';
 import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
 import { WEARABLE_DAYS, type ClinicPlan, type PlannedGuardianship } from './clinic-plan.ts';
 import { generateDocuments } from './clinic-documents.ts';
+import { dischargeSummary } from './clinic-letter.ts';
+import { CHART_PROFILES } from './clinic-profiles.ts';
 import { playAlerts } from './play-alerts.ts';
 import { playEmergencies } from './play-emergencies.ts';
 import { playMessages } from './play-messages.ts';
@@ -20,6 +22,8 @@ import { approvalsNeeded } from '#consensus/ledger';
 const GUARDIANSHIP_MS = 365 * DAY_MS;
 /** Long enough that no patient is asked to extend a device while somebody tries the clinic. */
 const DEVICE_MONTHS_AHEAD = 6;
+/** The patient who keeps her chart herself, and the one who has a hospital's letter. */
+const [SELF_RECORDING, DISCHARGED] = ['amal-haddad', 'mei-tanaka'];
 
 export interface ScenarioContext {
   readonly cast: ScenarioCast;
@@ -181,14 +185,27 @@ async function playAssignments({ cast, plan, report, signal }: ScenarioContext):
   report(`${active} patients have a doctor in charge; one assignment is pending and one has ended`);
 }
 
+const doctorOf = ({ assignments }: ClinicPlan, account: string): string =>
+  assignments.find(({ patient, state }) => patient === account && state === 'active')?.doctor ?? account;
+
 async function playCharts({ cast, plan, report, signal }: ScenarioContext): Promise<void> {
   const counts = await Promise.all(
     plan.people.filter(hasOutcome('active')).map(async (person) => {
       if (person.role !== 'patient') return 0;
       const records = generateChart(person, plan);
-      await cast
-        .client(person.account)
-        .records.upload({ patient: cast.id(person.account), records }, { signal });
+      const { account } = person;
+      const [patient, own] = [cast.id(account), cast.client(account)];
+      const writer = account === SELF_RECORDING ? account : doctorOf(plan, account);
+      const { hers = [], entries = [] } = Object.groupBy(records, ({ category }) =>
+        category === 'demographics' || (category === 'vital-signs' && account in CHART_PROFILES)
+          ? 'hers'
+          : 'entries',
+      );
+      const [written] = await own.records.upload({ patient, records: hers }, { signal });
+      await cast.waitForHeight(writer, written?.height ?? 0, signal);
+      await cast.client(writer).records.upload({ patient, records: entries }, { signal });
+      if (account === DISCHARGED)
+        await cast.client(writer).chart({ patient }).import(dischargeSummary(person, plan.endMs), { signal });
       return records.length;
     }),
   );
@@ -211,7 +228,13 @@ async function playWearables({ cast, plan, report, signal }: ScenarioContext, da
       const enrolled = { ...answer, categories: ['vital-signs'], months };
       await client.care.enrolDevice(enrolled, { signal });
       const records = wearableMonth({ ...plan, startMs, device: name, patient, writer: device.keys.id });
-      await device.client().records.upload({ patient, records }, { signal });
+      await Promise.all([
+        device.client().records.upload({ patient, records }, { signal }),
+        // These watches never send again, which would put each of them on a worklist.
+        cast
+          .client(doctorOf(plan, account))
+          .alerts.setLimits(patient, { limits: {}, silenceHours: 0 }, { signal }),
+      ]);
       return records.length;
     }),
   );
