@@ -35,6 +35,9 @@ const DATE_WORD =
   /^(?:onset|[ap]m|t|z|utc|[ecmp][sd]t|st|nd|rd|th|mon|tue|wed|thu|fri|sat|sun|jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|(?:sep(?:t|tem)?|octo?|nov(?:em)?|dec(?:em)?)(?:ber)?)$/i;
 const PLAIN_TYPE =
   /^(?:drug|medication|(?:drug |food )?allergy(?: to substance)?|propensity to adverse reactions(?: to drug)?)(?: \(disorder\))?$/i;
+const GRADED = /^([^(),/]+) \( ?(mild|moderate|severe) ?\)$/i;
+/** The columns that a reader wants first. */
+const LEADING: readonly Column[] = ['dose', 'reaction', 'severity', 'status'];
 /** Headings that are never values. A row that has one begins another table, even if its other words are unknown. */
 const SURE_HEADING = /^(?:reactions?|reaction\(s\)|severity|status|dose|dates?|directions|instructions)$/i;
 /** Limits the headings and spanned cells that every row repeats. */
@@ -64,8 +67,7 @@ export function shortRows(text: string): ShortRow[] {
     const last = rows.at(-1);
     if (named) {
       if (last?.cells === headings) rows.pop();
-      const fields = named.fields.filter((one) => !isRoutine(one));
-      rows.push({ cells, isHeading, ...named, text: namedText(named.name, fields) });
+      rows.push({ cells, isHeading, ...named, text: shortText(named) });
       continue;
     }
     const plain = plainRow(cells, isHeading);
@@ -74,6 +76,14 @@ export function shortRows(text: string): ShortRow[] {
     rows.push(plain);
   }
   return rows;
+}
+
+/** Words a row alike for every system, so that equal rows of different letters merge. */
+function shortText({ name, fields }: Pick<ShortRow, 'name' | 'fields'>): string {
+  const kept = fields
+    .filter((one) => !isRoutine(one))
+    .map((one) => (one.column === 'reaction' ? { ...one, value: one.value.replace(GRADED, '$1, $2') } : one));
+  return namedText(name, kept);
 }
 
 function plainRow(cells: readonly string[], isHeading: boolean): ShortRow {
@@ -107,6 +117,7 @@ export function isOneDate(text: string): boolean {
 
 function isRoutine({ column, value }: Field): boolean {
   if ((column === 'reaction' || column === 'severity') && /^n\/a$/i.test(value)) return true;
+  if (column === 'person') return isOneDate(/^\w+ on (.+)/.exec(value)?.[1] ?? '');
   if (column === 'start' || column === 'recorded') return isOneDate(value);
   return column === 'type' ? PLAIN_TYPE.test(value) : /^active$/i.test(value);
 }
@@ -136,7 +147,13 @@ function namedRow(
     })
     .filter(({ column, value }) => !BLANK.test(value) && !(column === 'code' && CODE.test(value)));
   const isCaption = fields.length === 0 && (OVER.test(name) || /allergies|:$/i.test(name));
-  return isCaption ? undefined : { name, fields };
+  if (isCaption) return undefined;
+  const rank = ({ column }: Field): number =>
+    LEADING.includes(column) ? LEADING.indexOf(column) : LEADING.length;
+  return {
+    name: name.replaceAll(/ \(([^()]+)\)/g, (whole, type: string) => (PLAIN_TYPE.test(type) ? '' : whole)),
+    fields: fields.toSorted((a, b) => rank(a) - rank(b)),
+  };
 }
 
 /** Reads a cell such as `Reaction: Hives / Status: Active`. */

@@ -10,6 +10,10 @@ import type { QuotedList } from './quoted-lists.ts';
 const UNLISTABLE =
   /\b(?:refuted|ruled out|error|erroneous|nullified|cancell?ed|hold|held|suspended|paused)\b/i;
 const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
+/** A caption within a list, such as "Resolved concerns", and the label of one item. */
+const CAPTION =
+  /:$|^(?:\w+ )?(?:concerns|problems|conditions|diagnoses|medications|medicines|allergies)$|^(?:in)?active$/i;
+const ITEM_LABEL = /^\w+ #\d+$/;
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
 const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
 const NAME_LENGTH_MAX = 200;
@@ -27,15 +31,17 @@ export function quotedEntries(
   let caption = '';
   return rows.map((row) => {
     const { name, text, cells, isHeading } = row;
-    const isCaption = name === '' && (hasTable ? text === cells[0] : text.endsWith(':'));
+    const isCaption = name === '' && (hasTable ? text === cells[0] : CAPTION.test(text));
     if (isCaption) caption = text;
-    // A past medical history lists lasting conditions too.
-    const above = `${title} ${caption}`.replaceAll(/past medical/gi, '');
-    const isLeft = isHeading || isCaption || DENIAL.test(text) || text.includes(STRUCK_OUT);
-    const status = `${above} ${statusOf(row)}`;
-    if (isLeft || UNLISTABLE.test(status)) return undefined;
-    // Under "Current and past medicines", only the row can tell.
-    const isOver = OVER.test(/\b(?:active|current)\b/i.test(above) ? statusOf(row) : status);
+    const above = [title, caption];
+    const isLeft =
+      isHeading || isCaption || ITEM_LABEL.test(text) || DENIAL.test(text) || text.includes(STRUCK_OUT);
+    const status = statusOf(row);
+    if (isLeft || [...above, status].some((one) => UNLISTABLE.test(one))) return undefined;
+    // Under "Current and past medicines" or "Past medical history", only the row can tell.
+    const isOver =
+      OVER.test(status) ||
+      above.some((one) => OVER.test(one) && !/^active\b|\bcurrent\b|past medical/i.test(one));
     return entryOf(row, { kind, isOver, today });
   });
 }
@@ -66,7 +72,12 @@ function entryOf(
   const severity = SEVERITIES.find((one) => one === graded?.value.toLowerCase()) ?? '';
   const [dated] = [...inColumn('start'), ...fields.filter(({ heading }) => /^dates?$/i.test(heading))];
   const [start = '', periodEnd = ''] = dated?.value.split(/ (?:[–-]|to) /) ?? [];
-  const end = dateIn(inColumn('end')[0]?.value ?? periodEnd);
+  const ended = inColumn('end')[0]?.value ?? periodEnd;
+  // A year of two digits is too unsure for the form's date, but tells whether the entry is over.
+  const end = dateIn(
+    ended.replace(/^\d\d?\/\d\d?\/(\d\d)$/, (_, year: string) => `${year < '70' ? 20 : 19}${year}`),
+  );
+  const isNotCurrent = fields.some(({ heading, value }) => /^current/i.test(heading) && /^no$/i.test(value));
   // A clinician's name can reveal the clinic to readers who do not have the letter.
   const rest = fields.filter(
     (one) =>
@@ -83,7 +94,7 @@ function entryOf(
     severity,
     since: dateIn(start),
     ...(kind === 'drug' && end.length === today.length && { until: end }),
-    isOver: isOver || (end !== '' && end < today.slice(0, end.length)),
+    isOver: isOver || isNotCurrent || (end !== '' && end < today.slice(0, end.length)),
     note: name === '' && !isName ? text : rest.map(fieldText).join(', '),
     isNone: false,
   };

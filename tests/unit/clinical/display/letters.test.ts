@@ -93,6 +93,7 @@ describe('the banner', () => {
       'Egg (Effective dates: 1980 - 1990, Code: also nuts)',
     ],
     [['Name|Details', 'Codeine|Reaction: Nausea<br/>Status: Active'], 'Codeine (Nausea)'],
+    [['Name|Severity|Reaction', 'Egg|Mild|Rash', 'Egg (food allergy)||Rash (Mild)'], 'Egg (Rash, Mild)'],
     [['Codeine|Onset: 1980|Reaction: Hives'], 'Codeine (Hives)'],
     [['Substance|Status', 'Drug allergy|Resolved', 'Egg|Active'], 'Drug allergy (Resolved); Egg'],
     [['Substance|Reaction', 'No known allergies|Anaphylaxis'], 'No known allergies (Anaphylaxis)'],
@@ -165,6 +166,8 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', table('Medication|Directions', 'Iron|daily until completed'), { isOver: false }],
     ['drug', `Discontinued${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: true }],
     ['drug', table('Medication|Status', 'Iron|On hold'), undefined],
+    ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
+    ['condition', 'Resolved concerns<br/>Problem #1<br/>Gout', { name: 'Gout', isOver: true }],
     ['condition', table('Problem|Dates', 'Gout|Mar 2001 - 2003'), { since: '2001-03', isOver: true }],
   ] as const)('%s: %s', (kind, text, expected) => {
     const entry = buildKeyInformation(contextOf(letter(text)))

@@ -12,7 +12,8 @@ const allergyTo = (name: string) => ({
 });
 
 it('shows an imported letter as its author’s, and offers its rows unless it is restricted', async () => {
-  const { alice, doctors, ...scene } = await openScene();
+  using scene = await openScene();
+  const { alice, doctors } = scene;
   await doctors.import(
     letter(2019, allergyTo('Latex'), { header: `<effectiveTime value="20190412101500+0000"/>${AUTHOR}` }),
   );

@@ -111,6 +111,18 @@ it.each(INSTALLED_RELEASES)(
   },
 );
 
+it('keeps the wording of an extract by 0.6.0, until a new share', async () => {
+  using scene = await openScene();
+  const { own, world } = scene;
+  const { shared } = await scene.share('medication');
+  const old = (await releasedClient('0.6.0', world, 'pat')).chart();
+  await old.import(letter(2019, { Medicines: '<list><item><caption>week 2</caption>5 mg</item></list>' }));
+  await own.repairShares();
+  expect(JSON.stringify(await shared.keyInformation())).toContain('week 25 mg');
+  const next = await scene.share('medication');
+  expect(JSON.stringify(await next.shared.keyInformation())).toContain('week 2: 5 mg');
+});
+
 it('leaves the emergency summary up to date', async () => {
   using scene = await openScene();
   await scene.pat.emergencies.allow(scene.patient);
