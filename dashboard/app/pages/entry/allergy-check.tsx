@@ -34,12 +34,20 @@ interface Confirmation {
   onChange: (value: string) => void;
 }
 
+interface CheckInit {
+  chart: ChartLocation;
+  record?: string;
+  isWanted?: boolean;
+  /** The patient already takes the medicine, so an unread document is mentioned but needs no confirmation. */
+  isTaken?: boolean;
+}
+
 /**
  * Checks a medicine's name against the recorded allergies and the other medicines; an empty name has no warnings. See
  * `medicineWarnings` for `record`.
  */
 export function useAllergyCheck(
-  { chart, record, isWanted = true }: { chart: ChartLocation; record?: string; isWanted?: boolean },
+  { chart, record, isWanted = true, isTaken = false }: CheckInit,
   medicine: string,
   confirmed: Confirmation,
 ): AllergyCheck {
@@ -53,7 +61,9 @@ export function useAllergyCheck(
   const [rechecked, setRechecked] = useState<typeof live & { replaces: AllergenList | undefined }>();
   const known = rechecked !== undefined && rechecked.replaces === live.list ? rechecked : live;
   const warningsOf = (found: typeof live): MedicineWarning[] =>
-    medicineWarnings(medicine, record, { ...found, isWithheld: Boolean(treatment?.withheld.length) });
+    medicineWarnings(medicine, record, { ...found, isWithheld: Boolean(treatment?.withheld.length) }).filter(
+      ({ kind }) => !(isTaken && kind === 'unread'),
+    );
   const problemsOf = (found: typeof live): FieldError[] =>
     fieldErrorIf(
       !isConfirmed(medicine, warningsOf(found), confirmed.value),
@@ -85,7 +95,8 @@ export function useAllergyCheck(
       />
     </Notice>
   );
-  return { problems, recheck, warning };
+  const hint = isTaken && known.list?.lacksOnlyDocuments && <p class="hint">{t('entry.check.unread')}</p>;
+  return { problems, recheck, warning: warning ?? hint };
 }
 
 function WarningText({
@@ -100,7 +111,7 @@ function WarningText({
   return (
     <>
       {isTitled ? null : <p>{t(`entry.check.${kind}`)}</p>}
-      {kind === 'incomplete' ? null : <p>{t('entry.check.unreached.text')}</p>}
+      {kind === 'incomplete' || kind === 'unread' ? null : <p>{t('entry.check.unreached.text')}</p>}
     </>
   );
 }

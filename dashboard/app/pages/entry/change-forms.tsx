@@ -55,7 +55,11 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     onChange: (confirmedWarning: string) => form.set({ confirmedWarning }),
   };
   const [isDose, subject] = [action === 'dose', entry?.read ? resourceTitleText(entry.read) : name];
-  const allergyCheck = useAllergyCheck({ chart, isWanted: isDose }, isDose ? subject : '', confirmed);
+  const allergyCheck = useAllergyCheck(
+    { chart, isWanted: isDose, isTaken: entry?.read?.medicine?.isTaken === true },
+    isDose ? subject : '',
+    confirmed,
+  );
   if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
   if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
   if (entry === undefined && isDose && chart.treatment?.withheld.length)

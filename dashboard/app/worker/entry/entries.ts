@@ -90,6 +90,8 @@ export interface AllergenList {
   medicines: { name: Phrase; dose: Phrase; records: string[] }[];
   /** False if some allergies could not be found or read. */
   isComplete: boolean;
+  /** Set if the only doubt is a document outside the share that may name an allergy, such as a picture. */
+  lacksOnlyDocuments?: true;
 }
 
 export async function listAllergens(context: WorkerContext, input: ChartRef): Promise<AllergenList> {
@@ -108,6 +110,11 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
     ({ section }) => section === 'allergies' || section === 'alerts',
   );
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
+  const hasLists =
+    queued !== undefined &&
+    (share ? hasSafetyLists(share, groups) : complete) &&
+    found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable'));
+  const lacksDocuments = share !== undefined && found.some(hasUnsharedDocument);
   return {
     medicines: [...groups, ...pending]
       .flatMap(({ section, items }) =>
@@ -125,14 +132,15 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
       })),
       ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
     ]),
-    isComplete:
-      queued !== undefined &&
-      (share ? hasSafetyLists(share, groups) : complete) &&
-      found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
+    isComplete: hasLists && !lacksDocuments,
+    ...(hasLists && lacksDocuments && { lacksOnlyDocuments: true }),
   };
 }
 
-/** Whether nothing that a share lacks can be an allergy, an alert or a medicine. */
+const hasUnsharedDocument = ({ omitted }: KeyInformationGroup): boolean =>
+  omitted.some(({ reason }) => reason === 'not-shared');
+
+/** Whether a share has every allergy, alert and medicine, except for allergies in documents. */
 const hasSafetyLists = (
   share: NonNullable<RecordContext['share']>,
   groups: readonly KeyInformationGroup[],
@@ -141,10 +149,7 @@ const hasSafetyLists = (
   ['allergy', 'medication'].every(
     (list) => !share.incomplete.includes(list) && !mayBeWithheld(list, share),
   ) &&
-  groups.every(
-    ({ section, omitted }) =>
-      section === 'conditions' || omitted.every(({ reason }) => reason !== 'not-shared'),
-  );
+  groups.every((group) => ['conditions', 'allergies'].includes(group.section) || !hasUnsharedDocument(group));
 
 const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   id: crypto.randomUUID(),

@@ -84,6 +84,24 @@ it('a colleague treats a card patient with the usual forms, in one chart of his 
   expect((await bob('entry.listAllergens')).isComplete).toBe(false);
 });
 
+it('tells an unread picture apart from a withheld allergy, because only the second holds up a change of dose', async () => {
+  using scene = await openScene();
+  const { world, doctor } = scene;
+  const bob = pagesOf(await world.as('bob'), 'doctor', {
+    patient: toHex(scene.patient),
+    grant: toHex(scene.grant),
+  });
+  await doctor.create({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    content: [{ attachment: { contentType: 'image/png', data: btoa('picture') } }],
+  });
+  await doctor.keepUp();
+  expect(await bob('entry.listAllergens')).toMatchObject({ isComplete: false, lacksOnlyDocuments: true });
+  await doctor.withhold(await doctor.create(allergy('Abacavir')));
+  expect(await bob('entry.listAllergens')).not.toHaveProperty('lacksOnlyDocuments');
+});
+
 it('the patient and her doctor learn what the colleague changed and wrote', async () => {
   using scene = await openScene();
   const { world } = scene;
