@@ -94,7 +94,7 @@ async function stopNode({ signIn, run, capture }: TutorialDriver): Promise<Page>
 async function findAndTreat(bob: Page, { run, capture }: TutorialDriver): Promise<void> {
   await select(bob, 'Home');
   await openUrgentPatient(bob);
-  await select(bob, 'Timeline');
+  await select(bob, 'Search');
   await bob.getByLabel('Search this record').fill('metoprolol dose');
   await bob.keyboard.press('Enter');
   await bob.getByRole('heading', { name: /metoprolol dose/ }).waitFor();
@@ -130,7 +130,11 @@ async function review({ signIn, capture }: TutorialDriver): Promise<void> {
     await ove.getByRole('main').getByText(text).first().waitFor();
   await capture(ove, 'news');
   await select(ove, 'Sharing', 'Who has seen my data');
-  for (const line of [/Berg shared with Bob/, /Whitfield looked .* opened/, /Solberg looked .* opened/])
+  for (const line of [
+    /Berg shared with Bob/,
+    /Whitfield’s app searched .* opened/,
+    /Solberg searched .* opened/,
+  ])
     await ove.getByText(line).first().waitFor();
   await capture(ove, 'audit');
   await select(ove, 'Who can read my record');

@@ -45,13 +45,13 @@ export function PatientBanner({ banner, base }: { banner: BannerView; base?: str
           </dd>
         </div>
         {bloodGroup.length === 0 ? null : (
-          <div>
+          <div class="patient-detail">
             <dt>{formatPhrase({ word: 'section.blood-group' })}</dt>
             <dd>{listText(bloodGroup.map(formatPhrase), '; ')}</dd>
           </div>
         )}
         {contact === undefined ? null : (
-          <div>
+          <div class="patient-detail">
             <dt>{t('clinical.banner.contact')}</dt>
             <dd>
               <bdi dir="ltr" translate={false}>

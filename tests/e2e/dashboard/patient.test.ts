@@ -283,11 +283,11 @@ describe('who has seen my data', () => {
     await open('/patient/accesses', 'Who has seen my data');
     await page.getByLabel(uiText('patient.accesses.seen')).check();
     const line = page.getByRole('link', {
-      name: uiText('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
+      name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });
-    await page.getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield', count: 1 })).click();
+    await page.getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield’s app', count: 1 })).click();
     await page
-      .getByRole('link', { name: uiText('patient.act.access.search', { name: 'Bob Whitfield' }) })
+      .getByRole('link', { name: uiText('patient.act.access.search', { name: 'Bob Whitfield’s app' }) })
       .waitFor();
     await line.click();
     await heading(uiText('patient.line.title')).waitFor();

@@ -206,22 +206,49 @@ describe('every route', () => {
     expect(printed).toBe(8);
   });
 
-  it("shows a chart's allergies, medicines, vital signs and a result on the first screen, even below an urgent banner", async () => {
-    const page = await fixture.inEnglish('alice-berg');
-    await navigateAndWait(page, `/doctor/patients/${fixture.account('ove-lindqvist').id}`);
-    await page.locator('.banner[data-level=urgent]').waitFor();
-    for (const selector of [
-      '[data-section=allergies]',
-      '[data-section=drugs]',
-      '.vitals',
-      '.lab-results tbody tr',
-    ]) {
-      const bottom = await page
-        .locator(selector)
-        .first()
-        .evaluate((element) => element.getBoundingClientRect().bottom + scrollY);
-      expect(bottom, selector).toBeLessThan(800);
-    }
+  it.each([
+    ['below an urgent banner', 'alice-berg', 'ove-lindqvist', '.banner[data-level=urgent]'],
+    [
+      'with eight medicines and twelve conditions',
+      'noor-jansen',
+      'tomasz-nowak',
+      '[data-section=conditions] > [data-kind=entry]:nth-child(12)',
+    ],
+  ])(
+    "shows a chart's lists and vital signs on the first screen, even %s",
+    async (_, doctor, patient, awaited) => {
+      const page = await fixture.inEnglish(doctor);
+      await navigateAndWait(page, `/doctor/patients/${fixture.account(patient).id}`);
+      await page.locator(awaited).waitFor();
+      for (const selector of [
+        '[data-section=allergies]',
+        '[data-section=drugs]',
+        '[data-section=conditions]',
+        '.vitals',
+      ]) {
+        const bottom = await page
+          .locator(selector)
+          .first()
+          .evaluate((element) => element.getBoundingClientRect().bottom + scrollY);
+        expect(bottom, selector).toBeLessThan(800);
+      }
+      await navigateAndWait(page, '/recover');
+    },
+  );
+
+  it('shows a hospital letter with its author and tables, and starts an entry from its row', async () => {
+    const page = await fixture.inEnglish('noor-jansen');
+    await navigateAndWait(page, `/doctor/patients/${fixture.account('mei-tanaka').id}`);
+    await page.locator('.patient-banner').getByText('Cefalexin (Swollen lips, Moderate)').waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    const letter = await page.locator('.result-letters a').getAttribute('href');
+    await page.getByRole('link', { name: 'Add to the list: Pyelonephritis' }).press('Enter');
+    expect(await page.locator('#name').inputValue()).toBe('Pyelonephritis');
+    expect(await page.locator('.workspace').getByRole('checkbox').isChecked()).toBe(true);
+    await navigateAndWait(page, letter ?? '');
+    await page.locator('.letterhead').getByText('Dr Paula Imhof').waitFor();
+    await page.getByRole('row', { name: 'Ferritin 6 µg/L' }).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
     await navigateAndWait(page, '/recover');
   });
 

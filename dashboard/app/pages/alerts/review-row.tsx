@@ -81,7 +81,6 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
               </ListRow>
             ))}
           </List>
-          {settled.length === 0 ? null : <p class="soft small">{t('urgent.unreviewed')}</p>}
           {left === 0 ? null : <p class="soft">{t('urgent.review.left', { left })}</p>}
           {results.length + settled.length + left === 0 ? (
             <p class="soft">{t('urgent.review.gone')}</p>

@@ -171,9 +171,7 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
 function RepeatNote({ alert: { episodes } }: Pick<ChartAlert, 'alert'>) {
   const repeats = episodes.flatMap(({ state, repeatMs }) => (state === 'continuing' ? (repeatMs ?? []) : []));
   return repeats.length === 0 ? null : (
-    <span class="episode">
-      {t('urgent.repeat', { duration: durationText(Math.max(...repeats)) })} {t('urgent.unreviewed')}
-    </span>
+    <span class="episode">{t('urgent.repeat', { duration: durationText(Math.max(...repeats)) })}</span>
   );
 }
 

@@ -70,7 +70,7 @@ function Asked(about: About) {
 function AskForm(props: About & { asked: RequestRecipient[] }) {
   const form = useDraft(`request:${props.patient}`, { to: '', message: '' });
   const { message } = form.values;
-  const to = props.asked.find(({ id }) => id === form.values.to)?.id;
+  const to = props.asked.find(({ id }) => id === form.values.to || props.asked.length === 1)?.id;
   if (props.asked.length === 0) return <EmptyState title={t('doctor.request.nobody')} />;
   const check = (): FieldError[] => [
     ...fieldErrorIf(to === undefined, 'to', t('doctor.request.to.missing')),

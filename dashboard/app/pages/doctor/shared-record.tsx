@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Disclosure, Literal } from '../../design/index.ts';
+import { Disclosure, Link, Literal } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedChartView, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -16,6 +16,7 @@ import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
 import { ShareEndedNotice } from '../record/access-guard.tsx';
+import { WholeHistory } from '../record/measurements/latest-coverage.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 
 /**
@@ -54,13 +55,18 @@ function Share({ share }: { share: SharedChartView }) {
     </div>
   );
   return isRunning ? (
-    <>
+    <WholeHistory.Provider
+      value={[share, ...others].flatMap((one) => (one.isWholeHistory ? one.categories : []))}
+    >
       <PatientChart
         chart={chart}
         categories={categories}
         notices={terms}
         actions={
           <>
+            <Link to={`${chart.base}?tab=timeline`} kind="secondary" icon="search">
+              {t('doctor.patient.search')}
+            </Link>
             <PrintButton />
             {treatment && <AddMenu chart={chart} />}
           </>
@@ -68,7 +74,7 @@ function Share({ share }: { share: SharedChartView }) {
         tabs={[{ id: 'advice', label, content: consultPanel }]}
       />
       <ShareReceipts grant={grant} />
-    </>
+    </WholeHistory.Provider>
   ) : (
     <>
       {terms}

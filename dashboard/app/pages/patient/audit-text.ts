@@ -27,9 +27,20 @@ export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward 
   return personNameText('', actor);
 }
 
+const isReading = ({ kind, action }: AuditEntryView): boolean =>
+  kind === 'access.request' ||
+  kind === 'access.search' ||
+  (kind === 'access.report' && (action === 'open' || action === 'search'));
+
+/** A clinician's app also opens entries by itself, to check them, so the log cannot say that a person looked. */
+const readerText = (row: AuditEntryView): string =>
+  !row.isOwn && !row.recipient && ['doctor', 'staff'].includes(row.actorRole)
+    ? t('patient.accesses.app', { name: actorText(row) })
+    : actorText(row);
+
 /** An audit entry as a sentence. */
 export function auditEntryText(row: AuditEntryView): string {
-  const name = actorText(row);
+  const name = isReading(row) ? readerText(row) : actorText(row);
   const subject = row.team?.name ?? (row.subject === '' ? '' : personNameText(row.subjectName, row.subject));
   const variant = row.kind === 'key.request' && row.team !== null ? 'team' : row.action;
   const names = [row.act, variant === '' ? row.kind : `${row.kind}.${variant}`];
@@ -43,7 +54,7 @@ export function auditEntryText(row: AuditEntryView): string {
 export function visitText(newest: AuditEntryView, visit: readonly AuditEntryView[]): string {
   const { records, hasSearch } = summarizeVisit(visit);
   if (!hasSearch || records.length === 0) return auditEntryText({ ...newest, records });
-  return textFor(newest.ward, 'patient.accesses.visit', { name: actorText(newest), count: records.length });
+  return textFor(newest.ward, 'patient.accesses.visit', { name: readerText(newest), count: records.length });
 }
 
 const PURPOSES = ['TREAT', 'ETREAT', 'HPAYMT', 'HOPERAT', 'HRESCH', 'PUBHLTH', 'PATRQT'] as const;

@@ -5,8 +5,9 @@ import { patientBase } from '../../router/profile-paths.ts';
 import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
-import { LabResults } from '../record/measurements/lab-results.tsx';
+import { FurtherResults } from '../record/measurements/lab-results.tsx';
 import { LatestCoverage } from '../record/measurements/latest-coverage.tsx';
+import { ResultLetters } from '../record/measurements/result-letters.tsx';
 import { useLatest } from '../record/measurements/use-latest.ts';
 import { Vitals } from '../record/measurements/vitals.tsx';
 
@@ -17,6 +18,7 @@ export function PrintableSummary({ patient, onClose }: { patient: string; onClos
   const isLoaded =
     latest.wider?.kind !== 'loading' &&
     [facts, latest.state].every((state) => state.kind === 'ready' && state.isPart !== true);
+  const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
   const base = patientBase(patient);
   return (
     <>
@@ -31,7 +33,7 @@ export function PrintableSummary({ patient, onClose }: { patient: string; onClos
         </div>
       </FocusOnMount>
       <CallResult state={facts}>
-        {({ banner, sections, proof }) =>
+        {({ banner, sections, proof, resultLetters }) =>
           banner.gap === 'coming' ? (
             <Loading />
           ) : (
@@ -41,20 +43,28 @@ export function PrintableSummary({ patient, onClose }: { patient: string; onClos
                 {t('record.summary.as-of')} <Literal>{minuteText(Date.now())}</Literal>
               </p>
               <GapNotice proof={proof} />
-              <KeyInformationSections sections={sections} gap={banner.gap} />
+              <KeyInformationSections
+                sections={sections}
+                gap={banner.gap}
+                vitals={view?.vitals.length ? <Vitals view={view} base={base} /> : null}
+                results={
+                  <CallResult state={latest.state}>
+                    {(ready) => (
+                      <>
+                        {ready.proof.unavailable === undefined ? null : <GapNotice proof={ready.proof} />}
+                        {ready.results.length === 0 ? null : (
+                          <FurtherResults view={ready} {...{ base, sections }} />
+                        )}
+                        <ResultLetters letters={resultLetters} base={base} />
+                        <LatestCoverage latest={latest} view={ready} />
+                      </>
+                    )}
+                  </CallResult>
+                }
+              />
             </>
           )
         }
-      </CallResult>
-      <CallResult state={latest.state}>
-        {(view) => (
-          <>
-            {view.proof.unavailable === undefined ? null : <GapNotice proof={view.proof} />}
-            {view.vitals.length === 0 ? null : <Vitals view={view} base={base} />}
-            {view.results.length === 0 ? null : <LabResults view={view} base={base} />}
-            <LatestCoverage latest={latest} view={view} />
-          </>
-        )}
       </CallResult>
     </>
   );

@@ -9,8 +9,13 @@ import type { BannerView } from '../../worker/record/key-information.ts';
 const VIEWPORT_SHARE_MAX = 0.25;
 
 /** The patient and the chart's actions, fixed to the top of the window. */
-export function ChartHeader(props: { banner: BannerView; base: string; actions?: ComponentChildren }) {
-  const { banner, base, actions } = props;
+export function ChartHeader(props: {
+  banner: BannerView;
+  base: string;
+  isOwn: boolean;
+  actions?: ComponentChildren;
+}) {
+  const { banner, base, isOwn, actions } = props;
   const header = useRef<HTMLDivElement>(null);
   const [isFixed, setFixed] = useState(false);
   useLayoutEffect(() => {
@@ -23,7 +28,10 @@ export function ChartHeader(props: { banner: BannerView; base: string; actions?:
     return () => observer.disconnect();
   }, []);
   return (
-    <div class={isFixed ? 'chart-header is-fixed' : 'chart-header'} ref={header}>
+    <div
+      class={['chart-header', isFixed && 'is-fixed', isOwn && 'is-own'].filter(Boolean).join(' ')}
+      ref={header}
+    >
       <PatientBanner {...{ banner, base }} />
       {actions === undefined ? null : <div class="actions">{actions}</div>}
     </div>

@@ -1,6 +1,7 @@
 import './key-information.css';
+import { Fragment, type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { attributionPhrase, authorNamePhrase, withoutFirstPhrase } from '#client/clinical';
+import { withoutFirstPhrase } from '#client/clinical';
 import { ChangeLinks, ConfirmMedication, CorrectionAnswers, type ActionScope } from './entry-actions.tsx';
 import { useCall } from '../../state/use-call.ts';
 import {
@@ -26,11 +27,13 @@ import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import type { ChartFormKind } from '../entry/chart-forms.ts';
 import { MedicineDose, MedicineName } from './medicine-line.tsx';
-import { Quote } from './quote.tsx';
+import { withSources, type SourcedLine } from './common-source.ts';
+import { isWideRow, Quote } from './quote.tsx';
 import { RemovedEntries } from './removed-entries.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
-const SHOWN_FIRST = 8;
+/** The lines that a section shows before "Show more", on the first screen and below it. */
+const SHOWN_FIRST = { above: 16, below: 8 };
 /** The sections in display order, with their icons. Unlisted sections come last. */
 const SECTION_ICONS = new Map<string, IconName>([
   ['directives', 'urgent'],
@@ -57,6 +60,17 @@ const rankOf = ({ section }: KeyInformationSectionView): number =>
 /** The safety-critical sections, where missing an entry could harm the patient. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
+const COLUMNS = ['risks', 'drugs', 'conditions'] as const;
+
+/** The column of the first screen that has a section. The others follow the results. */
+function columnOf({ section, lines }: KeyInformationSectionView): (typeof COLUMNS)[number] | 'wide' | 'rest' {
+  const rows = section === 'drugs-quoted' ? lines.flatMap(({ table }) => table?.rows ?? []) : [];
+  if (rows.length > SHOWN_FIRST.above || rows.some(isWideRow)) return 'wide';
+  if (section.startsWith('drugs')) return 'drugs';
+  if (GRAVE.includes(section) || section === 'pregnancy') return 'risks';
+  return section === 'conditions' || section === 'devices' ? 'conditions' : 'rest';
+}
+
 /** The form that an empty section offers. */
 const ENTRY_FORMS = new Map<string, ChartFormKind>([
   ['allergies', 'allergy'],
@@ -64,7 +78,13 @@ const ENTRY_FORMS = new Map<string, ChartFormKind>([
   ['conditions', 'condition'],
 ]);
 
-interface KeyInformationProps {
+/** The other panels of an overview, which take their places among the sections. */
+interface OverviewParts {
+  vitals?: ComponentChildren;
+  results?: ComponentChildren;
+}
+
+interface KeyInformationProps extends OverviewParts {
   sections: readonly KeyInformationSectionView[];
   /** Why entries may be missing. */
   gap?: MissingReason | null;
@@ -83,13 +103,15 @@ interface KeyInformationProps {
  * The key information of an open chart. Authors' names load separately, so that they do not delay the
  * entries.
  */
-export function ChartKeyInformation(props: {
-  chart: ChartLocation;
-  view: KeyInformationView;
-  sections?: readonly KeyInformationSectionView[];
-  /** Whether the page has a notice for the gap in `view.proof`. */
-  hasGapNotice?: boolean;
-}) {
+export function ChartKeyInformation(
+  props: OverviewParts & {
+    chart: ChartLocation;
+    view: KeyInformationView;
+    sections?: readonly KeyInformationSectionView[];
+    /** Whether the page has a notice for the gap in `view.proof`. */
+    hasGapNotice?: boolean;
+  },
+) {
   const { chart, view, sections = view.sections, hasGapNotice = false } = props;
   const authors = sections.flatMap(({ lines }) => lines.flatMap((line) => line.authors ?? []));
   const unnamed = ['patient', 'device', ...(chart.reader === 'colleague' ? ['guardian'] : [])];
@@ -104,6 +126,8 @@ export function ChartKeyInformation(props: {
         gap={hasGapNotice && view.proof?.gap !== undefined ? null : view.banner.gap}
         base={chart.base}
         hasBanner
+        vitals={props.vitals}
+        results={props.results}
         withheld={view.withheld}
         scope={view.rights && { ...view.rights, chart }}
         names={names.kind === 'ready' ? names.value : undefined}
@@ -113,33 +137,61 @@ export function ChartKeyInformation(props: {
 }
 
 /** The key information of any date, grouped by section. */
-export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInformationProps) {
+export function KeyInformationSections({
+  sections,
+  gap = null,
+  vitals,
+  results,
+  ...rest
+}: KeyInformationProps) {
   // Each empty section normally has its own message. A share omits most sections, so a single message covers
   // all the omitted ones.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
   const seen = sections.flatMap(({ records = [] }) => records);
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
-  return (
-    <div class="holds">
-      {gap === null || gap === 'unshared' || gap === 'unopened' || !isPart ? null : (
-        <p class="holds-gap soft small">{t(`clinical.gap.rest.${gap}`)}</p>
-      )}
-      {sections
-        .toSorted((a, b) => rankOf(a) - rankOf(b))
-        .map((section) =>
-          unshared.includes(section) ? null : section.section === 'other' &&
-            section.lines.every(({ kind }) => kind === 'omitted') ? (
+  const columns = Object.groupBy(
+    sections.filter((one) => !unshared.includes(one)).toSorted((a, b) => rankOf(a) - rankOf(b)),
+    columnOf,
+  );
+  const column = (name: keyof typeof columns) =>
+    columns[name] && (
+      <div key={name} class="holds" data-column={name}>
+        {columns[name].map((view) =>
+          view.section === 'other' && view.lines.every(({ kind }) => kind === 'omitted') ? (
             <Disclosure
               key="other"
               label={t('record.not-listed')}
-              lines={section.lines.map(({ text }) => formatPhrase(text))}
+              lines={view.lines.map(({ text }) => formatPhrase(text))}
             />
           ) : (
-            <Section key={section.section} view={section} seen={seen} {...rest} />
+            <Section key={view.section} view={view} seen={seen} {...rest} />
           ),
         )}
-      {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
+        {name === 'drugs' && columns.wide && <Notice tone="wait" text={t('record.quote.below')} />}
+      </div>
+    );
+  return (
+    <div class="key-information stack">
+      {gap === null || gap === 'unshared' || gap === 'unopened' || !isPart ? null : (
+        <p class="soft small">{t(`clinical.gap.rest.${gap}`)}</p>
+      )}
+      {names === '' ? null : (
+        <div class="holds">
+          <Notice tone="busy" text={t('record.unshared', { names })} />
+        </div>
+      )}
+      <div class="first-screen">
+        <div class={COLUMNS.every((name) => columns[name]) ? 'chart-columns is-full' : 'chart-columns'}>
+          {COLUMNS.map(column)}
+          <div class="stack" data-column="vitals">
+            {vitals}
+          </div>
+        </div>
+      </div>
+      {results}
+      {column('wide')}
+      {column('rest')}
     </div>
   );
 }
@@ -171,6 +223,15 @@ function withoutInteractionsNote(line: KeyInformationSectionView['lines'][number
   return text === '' ? [] : [{ ...line, text }];
 }
 
+/** The number of a section's entries and quotes that precede "Show more". */
+function shownFirst(section: string, items: KeyInformationSectionView['lines'], hasBanner: boolean): number {
+  // The banner names the allergens of every letter, so the older letters make way for the vital signs.
+  if (section === 'allergies' && hasBanner)
+    return items.findIndex(({ table, isNote }) => table && !isNote) + 1 || items.length;
+  if (GRAVE.includes(section) || section === 'drugs' || section === 'drugs-quoted') return items.length;
+  return SHOWN_FIRST[section === 'conditions' ? 'above' : 'below'];
+}
+
 /** `seen`: the entries of the whole medication list. */
 function Section({
   view,
@@ -189,9 +250,9 @@ function Section({
   const { remarks: stated, reasons } = splitRemarks(view, isMarkedAbove);
   // The medicine form says this when it matters. A summary has no form, so it keeps the remark.
   const remarks = base === undefined ? stated : stated.flatMap(withoutInteractionsNote);
-  const listed = [...items, ...remarks];
-  const shown =
-    isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
+  const { lines: listed, common } = withSources([...items, ...remarks], context.names);
+  const lastEntry = listed.findLastIndex(({ kind }) => kind === 'entry');
+  const shown = isExpanded ? items.length : shownFirst(section, items, hasBanner);
   const title = formatPhrase({ word: `section.${section}` });
   const form = ENTRY_FORMS.get(section);
   // Only a share's lists have `isPartial`. A colleague adds entries through the menu, if he may.
@@ -230,15 +291,21 @@ function Section({
           data-grave={isGrave && items.some(({ isNote }) => isNote !== true) ? '' : undefined}
         >
           {listed.map((line, i) => (
-            <li
-              key={lineKey(listed, i)}
-              data-kind={line.kind}
-              data-correction={line.isCorrection ? '' : undefined}
-              class={line.isItem && i >= shown ? 'print-only' : undefined}
-            >
-              {line.kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
-              <Line line={line} section={section} {...context} scope={isReadOnly ? undefined : scope} />
-            </li>
+            <Fragment key={lineKey(listed, i)}>
+              <li
+                data-kind={line.kind}
+                data-correction={line.isCorrection ? '' : undefined}
+                class={line.isItem && i >= shown ? 'print-only' : undefined}
+              >
+                {line.kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
+                <Line line={line} section={section} {...context} scope={isReadOnly ? undefined : scope} />
+              </li>
+              {i === lastEntry && common !== '' && (
+                <li data-kind="source">
+                  <span class="sentence">{common}</span>
+                </li>
+              )}
+            </Fragment>
           ))}
         </ul>
       )}
@@ -258,18 +325,18 @@ function lineKey(lines: KeyInformationSectionView['lines'], at: number): string 
 }
 
 /** One entry, with its author and the actions available to the reader. */
-function Line(props: LineContext & { line: KeyInformationSectionView['lines'][number]; section: string }) {
-  const { line, base, scope, names, withheld = [], section } = props;
-  const { kind, text, head, record, isItem, entryKind, isCorrection, table, merged = [record] } = line;
+function Line(props: LineContext & { line: SourcedLine; section: string }) {
+  const { line, base, scope, withheld = [], section } = props;
+  const { source, text, head, record, isItem, entryKind, isCorrection, table, merged = [record] } = line;
   const href = record === '' || base === undefined ? undefined : `${base}/records/${record}`;
   const isTaken = section === 'drugs' && !isCorrection;
   const keptOut = merged.filter((id) => withheld.includes(id)).length;
-  const authors = line.authors?.map((one) => ({ ...one, name: names?.[one.writer] ?? '' })) ?? [];
   return (
     <>
       {table ? (
         <Quote
           quote={table}
+          hasRoom={section === 'drugs-quoted'}
           href={href}
           scope={table.records.some((id) => withheld.includes(id)) ? undefined : scope}
         />
@@ -282,13 +349,9 @@ function Line(props: LineContext & { line: KeyInformationSectionView['lines'][nu
           <LineText {...line} isTaken={isTaken} />
         </a>
       )}
-      {authors.length === 0 ? null : (
+      {line.authors === undefined && source === '' ? null : (
         <div class="held-meta">
-          <span class="sentence">
-            {table && authors[0]
-              ? t('record.quote.added', { who: formatPhrase(authorNamePhrase(authors[0])) })
-              : formatPhrase(attributionPhrase({ kind, authors }))}
-          </span>
+          {source === '' ? null : <span class="sentence">{source}</span>}
           {keptOut === 0 ? null : (
             <Tag>{t(keptOut < merged.length ? 'sharing.withheld.partly' : 'sharing.withheld')}</Tag>
           )}
@@ -329,11 +392,13 @@ function LineText(
   // Search for the name, because an Arabic line begins with a direction mark.
   const start = text.indexOf(head);
   if (head === '' || start === -1) return <>{text}</>;
+  const [, comma, rest] = /^([,:،] )?(.*)$/s.exec(text.slice(start + head.length)) ?? [];
   return (
     <>
       {text.slice(0, start)}
       <b>{head}</b>
-      {text.slice(start + head.length)}
+      {comma}
+      <span class={comma === ', ' ? 'held-rest' : undefined}>{rest}</span>
     </>
   );
 }

@@ -26,7 +26,7 @@ import { LastNote } from './last-note.tsx';
 import { ChartKeyInformation } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { OutageNotice } from './outage-notice.tsx';
-import { LabResults } from './measurements/lab-results.tsx';
+import { FurtherResults } from './measurements/lab-results.tsx';
 import { LatestCoverage } from './measurements/latest-coverage.tsx';
 import { LatestResults } from './measurements/latest-results.tsx';
 import { ObservationTable } from './measurements/observation-table.tsx';
@@ -87,7 +87,12 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
     <>
       <OutdatedResult.Provider value={outdatedOf(state)}>
         {banner === undefined ? null : (
-          <ChartHeader banner={banner} base={chart.base} actions={props.actions} />
+          <ChartHeader
+            banner={banner}
+            base={chart.base}
+            isOwn={chart.reader === 'patient'}
+            actions={props.actions}
+          />
         )}
       </OutdatedResult.Provider>
       {props.notices}
@@ -233,7 +238,7 @@ type OverviewProps = ReturnType<typeof useOverviewCalls> & {
   onCheck: () => void;
 };
 
-/** Key information beside the latest measurements, the last note and appointments. */
+/** The lists and vital signs, followed by the results, the last note and appointments. */
 function Overview({ chart, keyInformation, latest, appointments, onCheck }: OverviewProps) {
   const { reader, chartRef, base } = chart;
   const { sections, lastNote, checkpoint } = keyInformation;
@@ -241,43 +246,57 @@ function Overview({ chart, keyInformation, latest, appointments, onCheck }: Over
   const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
   const note = useCall('record.recordView', { ...chartRef, record: lastNote ?? '' }, lastNote !== undefined);
-  return (
-    <div class="chart-columns">
-      <ChartKeyInformation chart={chart} view={keyInformation} sections={cards} hasGapNotice />
-      <div class="stack">
-        <RecordAccessGuard state={latest.state} chart={chart}>
-          {(view) => {
-            const { vitals, observations, results, proof, unopened } = view;
-            const isComplete = proof.gap === undefined;
-            const isPart = Boolean(unopened || keyInformation.unopened);
-            return (
-              <>
-                {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
-                {isShared && !view.periods?.vitals.shared?.length && vitals.length === 0 ? null : (
-                  <Vitals view={view} base={base} mayAdd={!isShared || chart.treatment !== undefined} />
-                )}
-                {isShared && !view.periods?.results.shared?.length && results.length === 0 ? null : (
-                  <LabResults view={view} base={base} />
-                )}
-                <ResultLetters letters={keyInformation.resultLetters} base={base} />
-                <LatestCoverage latest={latest} view={view} />
-                {observations === undefined ? null : <ObservationTable {...observations} base={base} />}
-                {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
-                {isShared ? null : (
-                  <OutdatedResult.Provider value={outdatedOf(appointments)}>
-                    <AppointmentsPanel state={appointments} base={base} isComplete={isComplete} />
-                  </OutdatedResult.Provider>
-                )}
-                <ProofStatus {...(keyInformation.proof !== null && !isPart && proof)}>
-                  {checkpoint && mayCheck(chart, keyInformation) ? (
-                    <CheckpointNote {...{ checkpoint, onCheck }} />
-                  ) : null}
-                </ProofStatus>
-              </>
-            );
-          }}
-        </RecordAccessGuard>
+  const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
+  const isUnshared = (list: 'vitals' | 'results'): boolean =>
+    isShared && !view?.periods?.[list].shared?.length && view?.[list].length === 0;
+  const vitals = (
+    <RecordAccessGuard state={latest.state} chart={chart}>
+      {(ready) => (
+        <>
+          {ready.proof.unavailable === undefined ? null : <GapNotice proof={ready.proof} />}
+          {isUnshared('vitals') ? null : (
+            <Vitals view={ready} base={base} mayAdd={!isShared || chart.treatment !== undefined} />
+          )}
+        </>
+      )}
+    </RecordAccessGuard>
+  );
+  const results = view && (
+    <OutdatedResult.Provider value={outdatedOf(latest.state)}>
+      {isUnshared('results') ? null : <FurtherResults {...{ view, base, sections }} />}
+      <ResultLetters letters={keyInformation.resultLetters} base={base} />
+      <LatestCoverage latest={latest} view={view} />
+      <div class="overview-panels">
+        {view.observations && <ObservationTable {...view.observations} latest={view.vitals} base={base} />}
+        <div class="stack">
+          {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
+          {isShared ? null : (
+            <OutdatedResult.Provider value={outdatedOf(appointments)}>
+              <AppointmentsPanel state={appointments} base={base} isComplete={view.proof.gap === undefined} />
+            </OutdatedResult.Provider>
+          )}
+        </div>
       </div>
+    </OutdatedResult.Provider>
+  );
+  const isPart = Boolean(view?.unopened || keyInformation.unopened);
+  return (
+    <div class={reader === 'doctor' || isShared ? 'stack is-for-clinician' : 'stack'}>
+      <ChartKeyInformation
+        {...{ chart, vitals, results }}
+        view={keyInformation}
+        sections={cards}
+        hasGapNotice
+      />
+      {view && (
+        <OutdatedResult.Provider value={outdatedOf(latest.state)}>
+          <ProofStatus {...(keyInformation.proof !== null && !isPart && view.proof)}>
+            {checkpoint && mayCheck(chart, keyInformation) ? (
+              <CheckpointNote {...{ checkpoint, onCheck }} />
+            ) : null}
+          </ProofStatus>
+        </OutdatedResult.Provider>
+      )}
     </div>
   );
 }

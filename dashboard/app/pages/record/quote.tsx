@@ -8,7 +8,16 @@ import { formPath } from './chart-location.ts';
 import type { ActionScope } from './entry-actions.tsx';
 import { blocksOf, continuesTable, LetterTable } from './letter.tsx';
 
+/** The most columns that fit in a third of the screen. */
+const COLUMNS_MAX = 3;
+
+/** Whether a row can be shown only as part of a wide table. */
+export const isWideRow = ({ name, cells }: QuotedRowView): boolean =>
+  name === '' && cells.length > COLUMNS_MAX;
+
 interface QuoteProps {
+  /** Without room, a wide table's rows wrap as text, because scrolling would hide a status. */
+  hasRoom: boolean;
   quote: QuoteView;
   /** The letter's page. */
   href: string | undefined;
@@ -16,7 +25,7 @@ interface QuoteProps {
   scope: ActionScope | undefined;
 }
 
-export function Quote({ quote: { source, rows, isRepeat }, href, scope }: QuoteProps) {
+export function Quote({ quote: { source, rows, isRepeat }, href, scope, hasRoom }: QuoteProps) {
   const add = ({ proposal, name, cells }: QuotedRowView) =>
     proposal &&
     scope?.canCorrect &&
@@ -35,12 +44,14 @@ export function Quote({ quote: { source, rows, isRepeat }, href, scope }: QuoteP
     (row, above) => row.name + above.name === '' && continuesTable(row, above),
   ).map((block, i) => {
     const [row] = block;
-    return row.name === '' && row.cells.length > 1 ? (
+    return row.name === '' && row.cells.length > 1 && (hasRoom || !block.some(isWideRow)) ? (
       <LetterTable key={i} rows={block} {...(block.some(add) && { action: add })} />
     ) : (
-      <div key={i} class="quote-row">
-        <QuotedRow row={row} /> {add(row)}
-      </div>
+      block.map((one, at) => (
+        <div key={`${i} ${at}`} class="quote-row">
+          <QuotedRow row={one} /> {add(one)}
+        </div>
+      ))
     );
   });
   return (
@@ -63,10 +74,10 @@ export function Quote({ quote: { source, rows, isRepeat }, href, scope }: QuoteP
 export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowView }) => (
   <Literal>
     {name === '' ? (
-      cells.join(', ')
+      cells.join(' · ')
     ) : (
       <>
-        <b>{name}</b> {details.join(' · ')}
+        <b>{name}</b> <span class="quote-details">{details.join(' · ')}</span>
       </>
     )}
   </Literal>

@@ -14,7 +14,7 @@ import { TabShown } from '../../design/tab-shown.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentPath, currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { RecordListView } from '../../worker/record/record-list.ts';
+import type { RecordListRow, RecordListView } from '../../worker/record/record-list.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { lastSearch, lastSearchIn, type ChartSearch } from './last-search.ts';
@@ -115,7 +115,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
             {words === '' && list.hasErasures ? <RemovedEntries chart={chart} category={category} /> : null}
             {list.rows.length + list.coming + list.left > 0 ? (
               <RecordRows
-                list={category + words === '' ? withoutCopies(list) : list}
+                list={category + words === '' ? withoutPaperwork(list) : list}
                 base={chart.base}
                 onEarlier={() => setCount(Math.max(count, list.rows.length) + RECORDS_PER_PAGE)}
               />
@@ -127,6 +127,9 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
             ) : (
               <UnreadFiles files={list.unreadFiles} base={chart.base} />
             )}
+            {category + words === '' && list.rows.some(isBill) ? (
+              <p class="soft small">{t('record.list.bills', { category: categoryName('administrative') })}</p>
+            ) : null}
             {list.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
           </>
         )}
@@ -174,13 +177,18 @@ function NothingFound({
   );
 }
 
+const BILLS = new Set(['Claim', 'ClaimResponse', 'ExplanationOfBenefit', 'Invoice']);
+const isBill = ({ category, read }: Pick<RecordListRow, 'category' | 'read'>): boolean =>
+  category === 'administrative' && BILLS.has(read?.type ?? '');
+
 /**
- * Hides copies of sharing terms and emergency summaries, which the pages generate. They appear under their
+ * Hides bills, and the copies of sharing terms and emergency summaries that the pages generate. They appear under their
  * own categories.
  */
-function withoutCopies(list: RecordListView): RecordListView {
+function withoutPaperwork(list: RecordListView): RecordListView {
   const rows = list.rows.filter(
     ({ category, read }) =>
+      !isBill({ category, read }) &&
       !(category === 'administrative' && read?.type === 'Consent') &&
       !(category === 'emergency' && read?.type === 'Bundle'),
   );

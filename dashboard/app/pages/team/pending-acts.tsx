@@ -31,6 +31,9 @@ export function Page() {
   return (
     <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
       <PendingActs />
+      <p>
+        <a href="/administrator/approvals">{t('team.pending.applications')}</a>
+      </p>
     </PageLayout>
   );
 }

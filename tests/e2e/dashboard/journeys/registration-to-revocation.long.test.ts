@@ -155,10 +155,10 @@ describe('from registration to revocation', () => {
     await navigateAndWait(of(maria), '/patient/accesses');
     await tickCheckbox(of(maria).getByLabel(uiText('patient.accesses.seen')));
     const line = of(maria).getByRole('link', {
-      name: uiText('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
+      name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });
     await activate(
-      of(maria).getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield', count: 1 })),
+      of(maria).getByText(uiText('patient.accesses.visit', { name: 'Bob Whitfield’s app', count: 1 })),
     );
     await activate(line);
     await of(maria)

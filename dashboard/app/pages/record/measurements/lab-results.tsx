@@ -1,11 +1,13 @@
 import './lab-results.css';
+import { useContext } from 'preact/hooks';
 import { Literal, Panel, ResultFlags, Table, UncheckedNote } from '../../../design/index.ts';
 import { rangeText } from '../../../design/plot/plot-series.ts';
 import type { LabResultView, LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
+import type { KeyInformationSectionView } from '../../../worker/record/key-information.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
-import { emptyText, latestTitle } from './latest-coverage.tsx';
+import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
 import { PreviousValue } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 import { InlineText } from '../text-lines.tsx';
@@ -16,7 +18,7 @@ import { InlineText } from '../text-lines.tsx';
  */
 export function LabResults({ view, base }: { view: LatestView; base: string }) {
   const { results } = view;
-  const caption = latestTitle(t('record.results.latest'), view, 'results');
+  const caption = latestTitle(t('record.results.latest'), view, 'results', useContext(WholeHistory));
   if (results.length === 0)
     return (
       <Panel title={caption} icon="laboratory">
@@ -67,6 +69,26 @@ export function LabResults({ view, base }: { view: LatestView; base: string }) {
         </UncheckedList>
       </div>
     </Panel>
+  );
+}
+
+/** An overview's results, without those that its vital signs or its blood group already show in full. */
+export function FurtherResults(props: {
+  view: LatestView;
+  base: string;
+  sections: readonly KeyInformationSectionView[];
+}) {
+  const { view, base, sections } = props;
+  const bloodGroups = sections.flatMap(({ section, lines }) => (section === 'blood-group' ? lines : []));
+  const byRecord = Map.groupBy(view.results, ({ record }) => record);
+  const isRepeat = ({ record, status, flags }: LabResultView): boolean =>
+    status === '' &&
+    byRecord.get(record)?.length === 1 &&
+    (view.vitals.some((one) => one.record === record && flags.every((flag) => one.flags.includes(flag))) ||
+      (flags.length === 0 && bloodGroups.some((one) => one.record === record)));
+  const results = view.results.filter((one) => !isRepeat(one));
+  return results.length === 0 && view.results.length > 0 ? null : (
+    <LabResults view={{ ...view, results }} base={base} />
   );
 }
 

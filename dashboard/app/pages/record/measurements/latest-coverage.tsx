@@ -1,5 +1,7 @@
 /** States which months a list of latest values covers, and what was left unopened. */
 import './latest-coverage.css';
+import { createContext } from 'preact';
+import { monthAt } from '#client/clinical';
 import { Button, Disclosure, Loading } from '../../../design/index.ts';
 import { partialDateText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
@@ -12,11 +14,24 @@ const STRETCHES_MAX = 3;
 
 type ListName = 'vitals' | 'results';
 
+/** The categories whose whole history is shared with the reader. */
+export const WholeHistory = createContext<readonly string[]>([]);
+
 /** A list's heading, with its months unless it covers all. */
-export function latestTitle(title: string, { periods }: LatestView, list: ListName): string {
+export function latestTitle(
+  title: string,
+  { periods }: LatestView,
+  list: ListName,
+  whole: readonly string[] = [],
+): string {
   const { since, shared = [] }: ListPeriod = periods?.[list] ?? {};
+  const isWhole = whole.includes(list === 'vitals' ? 'vital-signs' : 'laboratory');
   if (since !== undefined) return t('latest.title.since', { title, month: partialDateText(since) });
-  return shared.length > 0 ? t('latest.title.shared', { title, months: monthsText(shared) }) : title;
+  const last = shared.at(-1);
+  if (last === undefined || (isWhole && last >= monthAt(Date.now()))) return title;
+  return isWhole
+    ? t('latest.title.until', { title, month: partialDateText(last) })
+    : t('latest.title.shared', { title, months: monthsText(shared) });
 }
 
 function monthsText(months: readonly string[]): string {

@@ -11,6 +11,7 @@ import type {
   ObservationSet,
   ObservationValue,
 } from '../../../worker/record/measurements/observation-sets.ts';
+import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { BLOOD_PRESSURE, MANUAL_MEASURES } from '../../entry/observation-fields.ts';
 import { News2, News2Source } from './news2.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
@@ -28,11 +29,21 @@ const signsOf = (sets: readonly ObservationSet[]) =>
   SIGNS.filter(({ code }) => sets.some((set) => valueOf(set, code)));
 
 /** `earlier` is the number of older sets from this month and last month that are not shown. */
-export function ObservationTable(props: { sets: readonly ObservationSet[]; earlier: number; base: string }) {
+export function ObservationTable(props: {
+  sets: readonly ObservationSet[];
+  earlier: number;
+  latest: readonly VitalView[];
+  base: string;
+}) {
   const { earlier, base } = props;
   const [tables, setTables] = useState(1);
-  const sets = props.sets.filter((set) => signsOf([set]).length > 0);
-  // A single value is already shown in its tile.
+  // A value that stands alone in its row and its column is already among the latest vital signs.
+  const isAlone = (set: ObservationSet): boolean =>
+    !set.news2 &&
+    set.values.length === 1 &&
+    props.latest.some(({ record }) => record === set.values[0]?.record) &&
+    props.sets.every((other) => other === set || !valueOf(other, set.values[0]?.code ?? ''));
+  const sets = props.sets.filter((set) => signsOf([set]).length > 0 && !isAlone(set));
   if (sets.length * signsOf(sets).length < 2) return null;
   const shown = sets.slice(0, tables * SETS_A_TABLE);
   return (

@@ -1,5 +1,6 @@
 import '../record.css';
 import './vitals.css';
+import { useContext } from 'preact/hooks';
 import { Link, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
@@ -7,7 +8,7 @@ import { measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { formPath } from '../chart-location.ts';
-import { emptyText, latestTitle } from './latest-coverage.tsx';
+import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
 import { PreviousValue, ReadingTime } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 
@@ -22,8 +23,9 @@ export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean
       {props.mayAdd === true ? <Link to={formPath(base, 'reading')}>{t('entry.reading.title')}</Link> : null}
     </span>
   );
+  const title = latestTitle(t('record.latest'), view, 'vitals', useContext(WholeHistory));
   return (
-    <Panel title={latestTitle(t('record.latest'), view, 'vitals')} icon="vital-signs" actions={actions}>
+    <Panel title={title} icon="vital-signs">
       {vitals.length === 0 ? (
         <p class="soft">{emptyText(view, 'vitals')}</p>
       ) : (
@@ -35,6 +37,7 @@ export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean
           </div>
         </UncheckedList>
       )}
+      {actions}
     </Panel>
   );
 }
@@ -43,20 +46,24 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
   const { code, value, flags, doubted, origin } = vital;
   return (
     <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
-      <span>{measurementName(code)}</span>
-      <span class="vital-value">
-        <Literal>{formatPhrase(value)}</Literal>
+      <span class="vital-name">{measurementName(code)}</span>
+      <span class="vital-reading">
+        <span class="vital-value">
+          <Literal>{formatPhrase(value)}</Literal>
+        </span>
+        <ResultFlags flags={flags} />
+        <UncheckedNote reason={vital.unchecked} />
       </span>
-      <ResultFlags flags={flags} />
-      <UncheckedNote reason={vital.unchecked} />
       <span class="vital-time soft small">
-        <ReadingTime reading={vital} />{' '}
-        {origin === 'sensed' ? <span>{t('record.origin.sensed')}</span> : null}
+        <ReadingTime reading={vital} />
       </span>
       {doubted === 0 ? null : (
         <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
       )}
-      <PreviousValue of={vital.previous} />
+      <span class="vital-more soft">
+        {origin === 'sensed' ? <span>{t('record.origin.sensed')} </span> : null}
+        <PreviousValue of={vital.previous} />
+      </span>
     </a>
   );
 }

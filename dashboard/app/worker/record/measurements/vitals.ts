@@ -31,6 +31,8 @@ export interface ReadingView {
 export interface VitalView extends ReadingView {
   /** The LOINC code; the panel's for a blood pressure. */
   code: string;
+  /** The hex id of its record. */
+  record?: string | undefined;
   /** Typed in by somebody, or measured by a device. */
   origin: 'sensed' | 'entered';
   flags: readonly ResultFlag[];
@@ -83,6 +85,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[], isGapless: IsGaple
   return {
     ...readingOf(newest),
     code,
+    record: readings[0]?.recordId,
     origin: readings.find((one) => one !== undefined)?.origin ?? 'entered',
     flags: outside,
     ...(unchecked && { unchecked }),
