@@ -38,7 +38,10 @@ export function SkippedRowsTable({ rows }: { rows: readonly SkippedRow[] }) {
   const unread = rows.filter(isUnread).map(({ about }) => about?.column ?? '');
   return (
     <div class="stack">
-      <Reasons rows={rows.filter((row) => !isUnread(row))} />
+      <Reasons rows={rows.filter((row) => !isUnread(row) && row.code !== 'document-alone')} />
+      {rows.some(({ code }) => code === 'document-alone') && (
+        <p class="sentence">{reasonText('document-alone', {})}</p>
+      )}
       {unread.length === 0 ? null : (
         <p>
           {t('patient.import.unread')} <Literal>{listText(unread)}</Literal>
