@@ -55,11 +55,8 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
     onChange: (confirmedWarning: string) => form.set({ confirmedWarning }),
   };
   const [isDose, subject] = [action === 'dose', entry?.read ? resourceTitleText(entry.read) : name];
-  const allergyCheck = useAllergyCheck(
-    { chart, isWanted: isDose, isTaken: entry?.read?.medicine?.isTaken === true },
-    isDose ? subject : '',
-    confirmed,
-  );
+  const check = { chart, isWanted: isDose, isTaken: entry?.read?.medicine?.isTaken === true };
+  const allergyCheck = useAllergyCheck(check, isDose ? subject : '', confirmed);
   if (entry === undefined && !isMedicine) return <Notice tone="wait" title={t('entry.unavailable')} />;
   if (entry?.read?.struck) return <Notice tone="wait" title={t('entry.change.outdated')} />;
   if (entry === undefined && isDose && chart.treatment?.withheld.length)
