@@ -6,7 +6,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { QuotedRow } from '../record/quote.tsx';
+import { QuotedRow } from '../record/quoted-row.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 
 type FromLetterProps = ChartFormProps & {

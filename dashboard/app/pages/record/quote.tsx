@@ -1,5 +1,5 @@
 /** The rows that a list quotes from a letter. */
-import { Link, Literal } from '../../design/index.ts';
+import { Link } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import type { QuotedRowView, QuoteView } from '../../worker/record/quote-view.ts';
@@ -7,6 +7,7 @@ import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
 import { formPath } from './chart-location.ts';
 import type { ActionScope } from './entry-actions.tsx';
 import { blocksOf, continuesTable, LetterTable } from './letter.tsx';
+import { QuotedRow } from './quoted-row.tsx';
 
 /** The most columns that fit in a third of the screen. */
 const COLUMNS_MAX = 3;
@@ -70,15 +71,3 @@ export function Quote({ quote: { source, rows, isRepeat }, href, scope, hasRoom 
     </>
   );
 }
-
-export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowView }) => (
-  <Literal>
-    {name === '' ? (
-      cells.join(' · ')
-    ) : (
-      <>
-        <b>{name}</b> <span class="quote-details">{details.join(' · ')}</span>
-      </>
-    )}
-  </Literal>
-);

@@ -1,0 +1,14 @@
+import { Literal } from '../../design/index.ts';
+import type { QuotedRowView } from '../../worker/record/quote-view.ts';
+
+export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowView }) => (
+  <Literal>
+    {name === '' ? (
+      cells.join(' · ')
+    ) : (
+      <>
+        <b>{name}</b> <span class="quote-details">{details.join(' · ')}</span>
+      </>
+    )}
+  </Literal>
+);
