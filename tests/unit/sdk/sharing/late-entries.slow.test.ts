@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeRecordHeader } from '#crypto';
+import { decodeRecordHeader, slotFor } from '#crypto';
 import { withPurpose } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { DAY_MS, outcomeOf } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
@@ -53,6 +53,43 @@ describe('a running treatment share of the whole history', () => {
     });
     for (const reader of [chart, (await releasedClient('0.6.0', world, 'bob')).chart({ grant })])
       expect((await textIn(reader)).match(/Hip|Knee/g)).toHaveLength(2);
+  });
+
+  it.each(['expired', 'revoked'])('opens no booking once it is %s', async (end) => {
+    using scene = await openLateScene();
+    const { world, patient, alice, share } = scene;
+    const { chart, grant } = await share('cover', { categories: ['encounter'], mayTreat: false });
+    const { sharing } = await world.as('bob');
+    const held = [];
+    for (const { id } of (await chart.receivedShare())!.parts)
+      held.push(...(await sharing.open(id)).terms.compartments);
+    const start = ago(-150);
+    const book = async (writer, description) => {
+      const { recordId } = await writer.create({
+        resourceType: 'Appointment',
+        status: 'booked',
+        start,
+        description,
+      });
+      return (await alice.records.get(recordId)).hit;
+    };
+    const fitsHisKeys = ({ header }) =>
+      held.some(
+        ({ compartment }) =>
+          slotFor(decodeRecordHeader(world.network.blocks.get(header.toString())!), compartment) >= 0,
+      );
+    const early = await book(alice, 'Hip');
+    expect(fitsHisKeys(early)).toBe(true);
+
+    if (end === 'revoked') await alice.revoke(grant);
+    else world.wait(40);
+    expect(await outcomeOf(sharing.openShared({ grant, hits: [early] }))).toContain(end);
+    for (const writer of [(await releasedClient('0.6.0', world, 'alice')).chart({ patient }), alice])
+      expect(fitsHisKeys(await book(writer, 'Knee'))).toBe(false);
+    expect(await outcomeOf(chart.search())).toContain('share is over');
+    const next = await share('opinion', { categories: ['allergy'] });
+    const together = (await world.as('bob')).chart({ grant: next.grant, withOtherShares: true });
+    expect(await textIn(together)).not.toMatch(/Hip|Knee/);
   });
 
   it('gives a backdated result no further slot', async () => {
