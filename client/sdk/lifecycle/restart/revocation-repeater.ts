@@ -6,7 +6,12 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 import { isAbandoned, isLater } from '../../network/ledger/position.ts';
 import type { JournalEntry } from '../../network/journal/journal-entry.ts';
 import { inspectRevocation, isJobChange, isOpposite } from '../../network/journal/revocations.ts';
-import { JOURNAL_AGE_MS_MAX, type WriteJournal } from '../../network/journal/write-journal.ts';
+import {
+  JOURNAL_AGE_MS_MAX,
+  type JournalPart,
+  type JournalRow,
+  type WriteJournal,
+} from '../../network/journal/write-journal.ts';
 import type { ClientCore } from '../phr-client.ts';
 
 /** Backoff after a failed attempt, so that a network that cannot commit does not delay every read. */
@@ -75,19 +80,23 @@ export class RevocationRepeater {
 
   async #runOnce(term: number, options: CallOptions): Promise<boolean> {
     if (term <= this.#doneTerm) return true;
-    const earlier = (await this.#journal.rows('revocations'))
-      .flatMap((row) => (row.term < term ? (row.open() ?? []) : []))
-      .filter(({ isRepeated }) => !isRepeated);
-    if (earlier.length > 0) await this.#repeatAll(earlier, options);
+    const rows = await this.#journal.rows('revocations').catch(async (error: unknown) => {
+      // Those in memory must not wait for the store, because they end with this client.
+      const unstored = dueIn(await this.#journal.rows('revocations', 'unstored'), term);
+      if (unstored.length > 0) await this.#repeatAll(unstored, 'unstored', options);
+      throw error;
+    });
+    const earlier = dueIn(rows, term);
+    if (earlier.length > 0) await this.#repeatAll(earlier, 'all', options);
     this.#doneTerm = term;
     return earlier.length > 0;
   }
 
-  async #repeatAll(entries: readonly JournalEntry[], options: CallOptions): Promise<void> {
+  async #repeatAll(entries: readonly JournalEntry[], from: JournalPart, options: CallOptions): Promise<void> {
     const core = this.#createCore();
     const { connection, client } = core;
     const restarts = await connection.state.restarts(options);
-    const changes = (await this.#journal.rows('changes')).flatMap((row) => row.open() ?? []);
+    const changes = (await this.#journal.rows('changes', from)).flatMap((row) => row.open() ?? []);
     changes.push(...entries.filter(isJobChange));
     const patients: Uint8Array[] = [];
     const teams: Uint8Array[] = [];
@@ -123,6 +132,9 @@ export class RevocationRepeater {
     }
   }
 }
+
+const dueIn = (rows: readonly JournalRow[], term: number): JournalEntry[] =>
+  rows.flatMap((row) => (row.term < term ? (row.open() ?? []) : [])).filter(({ isRepeated }) => !isRepeated);
 
 /** @returns false when it is refused */
 async function send(

@@ -28,6 +28,8 @@ const MARKS = { dismissed: '0', checked: '1', pruned: '2' } as const;
 /** Hex digits of each number in a row's id: term, height and time. Ids therefore sort in the order of the ledger. */
 const DIGITS = 12;
 
+export type JournalPart = 'all' | 'unstored';
+
 export interface JournalRow extends Position {
   readonly id: string;
   readonly bytes: number;
@@ -39,6 +41,7 @@ export interface JournalRow extends Position {
 /** Entries are sealed under the person's root key. Several people, tabs and processes may share one store. */
 export class WriteJournal {
   readonly #entries: SealedTable<JournalEntry>;
+  readonly #unstored: SealedTable<JournalEntry>;
   readonly #marks: SealedTable<Position>;
   readonly #unconfirmed: SealedTable<JournalEntry>;
   #added = 0;
@@ -46,8 +49,10 @@ export class WriteJournal {
   isConfirmationDue = true;
 
   constructor(durable: OfflineStore, chainId: Uint8Array, keys: PersonKeys) {
-    const store = withMemoryFallback(durable);
+    const memory = vaultJournalStore({});
+    const store = withMemoryFallback(durable, memory);
     this.#entries = new SealedTable({ chainId, keys }, { store, kind: 'acknowledged write' });
+    this.#unstored = new SealedTable({ chainId, keys }, { store: memory, kind: 'acknowledged write' });
     this.#marks = new SealedTable({ chainId, keys }, { store, kind: 'journal mark' });
     this.#unconfirmed = new SealedTable({ chainId, keys }, { store, kind: 'unconfirmed revocation' });
   }
@@ -71,9 +76,9 @@ export class WriteJournal {
   }
 
   async #addUnconfirmed(entry: JournalEntry): Promise<boolean> {
-    const isNew = (await this.#unconfirmed.sealed(toHex(entry.id))).length === 0;
+    const earlier = await this.#unconfirmed.sealed(toHex(entry.id)).catch(() => undefined);
     await this.#unconfirmed.put(toHex(entry.id), entry);
-    return isNew;
+    return earlier?.length === 0;
   }
 
   /** The revocations that were sent without a known outcome. Each has the position at which it was sent. */
@@ -104,9 +109,9 @@ export class WriteJournal {
     await this.#entries.put(SECTIONS[section].digit + numbers.join('') + toHex(entry.id).slice(0, 16), entry);
   }
 
-  /** Oldest first. */
-  async rows(section: Section): Promise<JournalRow[]> {
-    const rows = await this.#entries.sealed(SECTIONS[section].digit);
+  /** Oldest first. It rejects if the store does, unless it is asked only for the rows that the store did not take. */
+  async rows(section: Section, from: JournalPart = 'all'): Promise<JournalRow[]> {
+    const rows = await (from === 'all' ? this.#entries : this.#unstored).sealed(SECTIONS[section].digit);
     return rows
       .toSorted((a, b) => (a.id < b.id ? -1 : 1))
       .map((row) => {
@@ -157,8 +162,7 @@ const isFinalRefusal = (error: unknown): boolean =>
     : !isLedgerRefusal(error, 'nonce-used');
 
 /** Keeps entries in memory, for the client's lifetime, if the store is full or missing. */
-function withMemoryFallback(store: OfflineStore): OfflineStore {
-  const memory = vaultJournalStore({});
+function withMemoryFallback(store: OfflineStore, memory: OfflineStore): OfflineStore {
   return {
     list: async (prefix) => new Map([...(await store.list(prefix)), ...(await memory.list(prefix))]),
     put: (name, box) =>

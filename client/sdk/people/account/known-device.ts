@@ -40,7 +40,7 @@ export async function recallHardening(
   secrets: AccountSecrets,
 ): Promise<Hardening | undefined> {
   const name = entryName(account);
-  const entry = (await account.offlineStore?.list(name))?.get(name);
+  const entry = (await account.offlineStore?.list(name).catch(() => undefined))?.get(name);
   if (entry?.length !== KNOWN_DEVICE_BYTES) return undefined;
   return maskHardening(secrets, { publicKey: entry.subarray(0, KEY_BYTES), tag: entry.subarray(KEY_BYTES) });
 }

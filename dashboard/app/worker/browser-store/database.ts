@@ -31,6 +31,13 @@ export type SealedStore = (typeof SEALED_STORES)[number];
 
 export type StoreName = SealedStore | 'heights' | 'reports';
 
+/** The browser gives these pages no storage at all. Unlike after a failure, no row can be overwritten unseen. */
+export class NoStorageError extends Error {
+  constructor() {
+    super('no storage');
+  }
+}
+
 let connected: StoreRequest<StoreName> | undefined;
 
 /** Sets who runs the worker's requests; see `page-database.ts`. */
@@ -39,4 +46,4 @@ export function connectDatabase(request: StoreRequest<StoreName> | undefined): v
 }
 
 export const storeRequest: StoreRequest<StoreName> = (...request) =>
-  connected?.(...request) ?? Promise.reject(new Error('no storage'));
+  connected?.(...request) ?? Promise.reject(new NoStorageError());

@@ -20,9 +20,12 @@ const run = indexedDbRequests<StoreName>(NAME, VERSION, (database) => {
     database.createObjectStore('reports', { keyPath: 'name' });
 });
 
+const isForbidden = (error: unknown): boolean =>
+  (error instanceof DOMException && error.name === 'SecurityError') || !('indexedDB' in globalThis);
+
 /** Never rejects, and answers even if the database does not. */
 export const answerStoreQuestion = ({ id, request }: StoreQuestion): Promise<StoreAnswer> =>
   run(...request).then(
     (result) => ({ kind: 'stored', id, result }),
-    () => ({ kind: 'stored', id, hasFailed: true }),
+    (error: unknown) => ({ kind: 'stored', id, failure: isForbidden(error) ? 'forbidden' : 'failed' }),
   );

@@ -1,6 +1,6 @@
 /** Carries the worker's storage requests to the page. */
 import type { StoreRequest } from '#client/sdk';
-import { connectDatabase, type StoreName } from './database.ts';
+import { connectDatabase, NoStorageError, type StoreName } from './database.ts';
 
 export interface StoreQuestion {
   kind: 'store';
@@ -12,7 +12,7 @@ export interface StoreAnswer {
   kind: 'stored';
   id: number;
   result?: unknown;
-  hasFailed?: true;
+  failure?: 'forbidden' | 'failed';
 }
 
 /** @returns the receiver of the page's answers */
@@ -22,9 +22,9 @@ export function openStoreChannel(send: (question: StoreQuestion) => void): (answ
   connectDatabase(async <T>(...request: StoreQuestion['request']): Promise<T> => {
     const id = ++lastId;
     send({ kind: 'store', id, request });
-    const { result, hasFailed } = await new Promise<StoreAnswer>((resolve) => void waiting.set(id, resolve));
+    const { result, failure } = await new Promise<StoreAnswer>((resolve) => void waiting.set(id, resolve));
     waiting.delete(id);
-    if (hasFailed) throw new Error('storage failed');
+    if (failure) throw failure === 'forbidden' ? new NoStorageError() : new Error('storage failed');
     return result as T;
   });
   return (answer) => waiting.get(answer.id)?.(answer);

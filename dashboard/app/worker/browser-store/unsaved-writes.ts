@@ -43,12 +43,13 @@ const list = async (table: SealedTable<UnsavedWrite>): Promise<UnsavedWrite[]> =
 
 export const countUnsavedWrites = async (): Promise<number> => (await browserOfflineStore.list(TAG)).size;
 
+/** Leaves the reminders as they are if they cannot be read. */
 export async function forgetWrites(
   client: PhrClient,
   matches: (write: UnsavedWrite) => boolean,
 ): Promise<void> {
   const table = tableOf(client);
-  for (const write of await list(table)) if (matches(write)) await table.delete(write.id);
+  for (const write of await list(table).catch(() => [])) if (matches(write)) await table.delete(write.id);
 }
 
 export const unsavedWriteCalls = {

@@ -5,7 +5,7 @@
  */
 import { toHex, utf8 } from '#crypto';
 import { ClientError, mapPerClient, SealedTable, type ImportJournal, type PhrClient } from '#client/sdk';
-import { strictOfflineStore } from '../browser-store/offline-store.ts';
+import { browserOfflineStore } from '../browser-store/offline-store.ts';
 
 /** The number of journal lines per page, chosen to fit into a 256 KiB view or row. */
 const PAGE_LINES = 3000;
@@ -71,7 +71,7 @@ export async function openBrowserJournal(
   name: string,
   isImporting = false,
 ): Promise<ImportJournal> {
-  const table = new SealedTable<string[]>(client, { store: strictOfflineStore, kind: 'import-page' });
+  const table = new SealedTable<string[]>(client, { store: browserOfflineStore, kind: 'import-page' });
   const readPage = async (id: string): Promise<string[] | undefined> =>
     (inMemory(client).get(id) as string[] | undefined) ?? (await table.list(id)).get(id);
   const view = `import/${name}`;

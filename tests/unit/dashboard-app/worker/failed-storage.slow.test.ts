@@ -1,17 +1,17 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { STATE } from '#consensus/ledger';
 import { createClient } from '#client/sdk';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { listAllergens } from '../../../../dashboard/app/worker/entry/entries.ts';
+import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';
 import { outboxCalls } from '../../../../dashboard/app/worker/record/outbox.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
 
-it('saves without storage, but never takes an unread outbox for an empty one', async () => {
-  const { network, maria } = await openClinic();
-  const { keys, backend } = maria;
-  const client = createClient({
+const signIn = (network, { keys, backend }) =>
+  createClient({
     baseUrl: 'http://node.test',
     genesis: network.genesisBytes,
     fetch: network.fetchOf(),
@@ -21,8 +21,18 @@ it('saves without storage, but never takes an unread outbox for an empty one', a
     backend,
     offlineStore: browserOfflineStore,
   });
+
+/** Fails every listing until it is disposed of. Writes still succeed, so they could destroy what was not read. */
+const failReads = () =>
+  vi.spyOn(IDBKeyRange, 'bound').mockImplementation(() => {
+    throw new DOMException('failed', 'DataError');
+  });
+
+it('saves without storage, but never takes an unread outbox for an empty one', async () => {
+  const { network, maria } = await openClinic();
+  const client = signIn(network, maria);
   const page = fakeWorkerContext(client);
-  const entry = { patient: keys.id, resources: [allergyFixture('Latex')] };
+  const entry = { patient: maria.keys.id, resources: [allergyFixture('Latex')] };
   expect(await client.outbox.create(entry)).toMatchObject({ kind: 'stored' });
   await expect(outboxCalls['outbox.list'](page)).rejects.toThrow('storage');
   await expect(outboxCalls['outbox.count'](page)).rejects.toThrow('storage');
@@ -31,4 +41,62 @@ it('saves without storage, but never takes an unread outbox for an empty one', a
   using _ = useBrowserStorage(new Map());
   expect(await outboxCalls['outbox.list'](page)).toEqual([]);
   expect(await listAllergens(page, { patient: '' })).toMatchObject({ isComplete: true });
+});
+
+it('neither settles nor clears a restart while its journal is unreadable', async () => {
+  using _ = useBrowserStorage(new Map());
+  const { network, maria, bob } = await openClinic();
+  const client = signIn(network, maria);
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: network.timeMs + 86_400_000 };
+  const { grant } = await maria.chart().share(terms);
+  const restore = network.backUp();
+  await client.chart().revoke(grant);
+  restore();
+  {
+    using _failure = failReads();
+    await client.chart().create(allergyFixture('Latex'));
+    await expect(client.restarts.check()).rejects.toThrow('storage');
+    await expect(client.restarts.dismiss({ term: network.term })).rejects.toThrow('storage');
+  }
+  expect(await client.restarts.check()).toMatchObject({ repeated: [{ kind: 'grant.revoke' }] });
+  expect(STATE.grant.read((key) => network.state.get(key), grant)!.revokedHeight).not.toBeNull();
+});
+
+it('reports a restart in a browser that forbids storage', async () => {
+  using _ = useBrowserStorage(new Map());
+  vi.spyOn(indexedDB, 'open').mockImplementation(() => {
+    throw new DOMException('forbidden', 'SecurityError');
+  });
+  const { network, maria } = await openClinic();
+  const [client, restore] = [signIn(network, maria), network.backUp()];
+  await client.createResource(allergyFixture('Latex'));
+  restore();
+  expect(await client.restarts.check()).toMatchObject({ lostRecords: [{ reason: 'undone' }] });
+});
+
+it('keeps the audit lines and reminders that it cannot read', async () => {
+  using _ = useBrowserStorage(new Map());
+  const { network, maria, alice } = await openClinic();
+  const client = signIn(network, alice);
+  const page = fakeWorkerContext(client, 'doctor');
+  {
+    using _failure = failReads();
+    for (const id of ['01', '02']) {
+      await client.records.printed(maria.keys.id, []).catch(() => undefined);
+      await outboxCalls['outbox.beginWrite'](page, { id, change: id, patient: '' });
+    }
+    await expect(client.records.pendingReports()).rejects.toThrow('storage');
+    await expect(outboxCalls['outbox.listWrites'](page)).rejects.toThrow('storage');
+  }
+  expect(await client.records.pendingReports()).toBe(2);
+  expect(await outboxCalls['outbox.listWrites'](page)).toHaveLength(2);
+});
+
+it('does not replace an undo journal that it cannot read', async () => {
+  using _ = useBrowserStorage(new Map());
+  const { maria } = await openClinic();
+  const lines = Array.from({ length: 3001 }, (_line, i) => String(i));
+  await (await openBrowserJournal(maria, 'export.zip', true)).append(lines);
+  using _failure = failReads();
+  await expect(openBrowserJournal(maria, 'export.zip', true)).rejects.toThrow('storage');
 });

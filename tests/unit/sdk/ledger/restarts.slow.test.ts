@@ -336,6 +336,21 @@ describe('a client after an agreed network restart', () => {
     expect((await maria.restarts.check())?.repeated).toMatchObject([{ person: clinic.bob.keys.id }]);
   });
 
+  it('resends a revocation from memory while its store does not answer', async () => {
+    const clinic = await openClinic();
+    const { network } = clinic;
+    const fail = () => Promise.reject(new Error('blocked'));
+    const maria = network.client(clinic.maria.keys, {
+      offlineStore: { list: fail, put: fail, delete: fail },
+    });
+    const grant = await share(clinic);
+    const restore = network.backUp();
+    await maria.chart().revoke(grant);
+    restore();
+    await read(maria);
+    expect(await maria.chart().shares()).toMatchObject([{ state: 'revoked' }]);
+  });
+
   it('limits its journal by size and age, never evicts revocations for other entries, and reports truncation', async () => {
     const clinic = await openClinic();
     const { network } = clinic;
