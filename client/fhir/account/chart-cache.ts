@@ -5,6 +5,7 @@ import {
   CATEGORIES,
   exportEntriesOf,
   isObject,
+  isShared,
   markStaffEntry,
   originOf,
   textOf,
@@ -28,7 +29,6 @@ import { parseExactJson } from '../format/exact-json.ts';
 import { marked, withReportedAsSent } from '../write/meta-tags.ts';
 import { DeskNumbers, hasDeskNumber } from './desk-numbers.ts';
 import { findRepeatedViews } from './repeated-views.ts';
-import { isShared } from './subjects.ts';
 import {
   buildResourceView,
   buildResourceViews,

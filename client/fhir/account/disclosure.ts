@@ -2,6 +2,7 @@
  * Writes audit lines for the data that leaves the server. A line is written only for the patients whose data
  * the response reveals.
  */
+import { isShared } from '#client/clinical';
 import { mapConcurrently } from '#client/sdk';
 import { FhirError } from '../fhir-error.ts';
 import { isWrittenHere } from '../write/meta-tags.ts';
@@ -9,7 +10,6 @@ import { LINES_TOGETHER } from './account.ts';
 import { EMPTY_CHART, type ChartViews } from './chart-cache.ts';
 import type { RecordSet } from './record-set.ts';
 import { newestResource, NO_PATIENT, type ResourceView } from './resource-view.ts';
-import { isShared } from './subjects.ts';
 
 /** The data that a response reveals. */
 interface Revealed {

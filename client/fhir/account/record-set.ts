@@ -1,5 +1,5 @@
 import { fromHex, toHex } from '#crypto';
-import { parseReference, referencesIn } from '#client/clinical';
+import { isNeverPersonal, isSharedType, parseReference, referencesIn } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
@@ -27,7 +27,6 @@ import {
   type ResourceView,
 } from './resource-view.ts';
 import type { SharedStore } from './shared-store.ts';
-import { isNeverPersonal, isSharedType } from './subjects.ts';
 import { EVERYTHING, type WriteTurn } from '../write/write-queue.ts';
 
 /** The form of the ids of accounts and records. */

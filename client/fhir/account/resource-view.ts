@@ -3,14 +3,19 @@ import {
   categoryOf,
   createRecordContext,
   describeEntry,
+  hasSeveralSubjects,
   isObject,
   isSamePerson,
+  isShared,
+  mapSubjects,
   markCorrection,
   mayCollide,
   objectsOf,
   originOf,
   parseReference,
   PERSON_SYSTEM,
+  subjectPathOf,
+  subjectReferences,
   textOf,
   toR4,
   withDescription,
@@ -29,7 +34,6 @@ import {
   isWrittenHere,
   withoutServerTags,
 } from '../write/meta-tags.ts';
-import { hasSeveralSubjects, isShared, mapSubjects, subjectPathOf, subjectReferences } from './subjects.ts';
 
 /** One stored version of a resource. */
 export interface StoredResourceVersion {

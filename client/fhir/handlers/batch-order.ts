@@ -1,6 +1,5 @@
 /** Decides the order in which a batch's entries, and its groups of linked entries, run. */
-import { isObject, type Resource } from '#client/clinical';
-import { isSharedType } from '../account/subjects.ts';
+import { isObject, isSharedType, type Resource } from '#client/clinical';
 import { canonicalJson } from '../format/exact-json.ts';
 import { unstoredPredicate } from '../write/conditions.ts';
 import { entryType, isReadEntry, tryParseWriteEntry, type BundleEntry } from './bundle-entries.ts';

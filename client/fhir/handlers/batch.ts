@@ -2,8 +2,7 @@
  * Processes a batch, whose entries are independent and each get their own response:
  * http://hl7.org/fhir/R4/http.html#brules
  */
-import { at, isObject, parseReference, textOf } from '#client/clinical';
-import { isShared, isSharedType } from '../account/subjects.ts';
+import { at, isObject, isShared, isSharedType, parseReference, textOf } from '#client/clinical';
 import { fhirError, toFhirError } from '../fhir-error.ts';
 import { listReferences, splitVersion } from '../format/exact-json.ts';
 import { isByIdentifier, unstoredPredicate } from '../write/conditions.ts';

@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { HOUR_MS } from '#base';
-import type { Resource } from '#client/clinical';
+import { isShared, type Resource } from '#client/clinical';
 import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import type { ResourceView } from '../account/resource-view.ts';
-import { isShared } from '../account/subjects.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, operationOutcome, toFhirError, type OutcomeIssue } from '../fhir-error.ts';

@@ -6,14 +6,15 @@ import { hash, randomUUID } from 'node:crypto';
 import {
   at,
   elementsOf,
+  hasSeveralSubjects,
   isObject,
   objectsOf,
+  subjectReferences,
   textOf,
   type JsonObject,
   type Resource,
 } from '#client/clinical';
 import { PatientNumbers } from '../account/patient-matching.ts';
-import { hasSeveralSubjects, subjectReferences } from '../account/subjects.ts';
 import { fhirError, operationOutcome } from '../fhir-error.ts';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { normalizeLists } from '../format/structure.ts';

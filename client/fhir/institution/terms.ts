@@ -1,9 +1,15 @@
 /** The terms under which the index lists a record. They select records to open; the search itself decides what matches. */
 import { equalBytes } from '#crypto';
-import { objectsOf, parseReference, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  isShared,
+  objectsOf,
+  parseReference,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import { isRecordOwner, patientAliases, type ResourceView } from '../account/resource-view.ts';
-import { isShared } from '../account/subjects.ts';
 import { listReferences } from '../format/exact-json.ts';
 import { tokenValues } from '../search/element-values.ts';
 import { parameterValues, parseToken, unescaped } from '../search/matchers.ts';

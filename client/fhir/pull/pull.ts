@@ -1,6 +1,5 @@
 /** Pulls a Bulk Data export from another FHIR server into the records of the patients whom our server knows. */
-import { at, objectsOf, textOf, type Resource } from '#client/clinical';
-import { isSharedType } from '../account/subjects.ts';
+import { at, isSharedType, objectsOf, textOf, type Resource } from '#client/clinical';
 import { Destination } from './destination.ts';
 import {
   awaitManifest,

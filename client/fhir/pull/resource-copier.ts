@@ -4,8 +4,16 @@
  * source, the source id and the patient.
  */
 import { hash } from 'node:crypto';
-import { at, isObject, parseReference, textOf, type Resource } from '#client/clinical';
-import { isShared, isSharedType, subjectReferences } from '../account/subjects.ts';
+import {
+  at,
+  isObject,
+  isShared,
+  isSharedType,
+  parseReference,
+  subjectReferences,
+  textOf,
+  type Resource,
+} from '#client/clinical';
 import { canonicalJson, mapReferences } from '../format/exact-json.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { PULLED_ID_PREFIX } from '../write/clinician-edits.ts';

@@ -1,7 +1,14 @@
-import { elementsOf, isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  elementsOf,
+  isObject,
+  isShared,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { chartAsOf, latestUpdateMs, type ChartViews } from '../account/chart-cache.ts';
 import { withoutCopies, type ResourceView } from '../account/resource-view.ts';
-import { isShared } from '../account/subjects.ts';
 import type { AccessScopes } from '../auth/access.ts';
 import { fhirError } from '../fhir-error.ts';
 import { splitVersion } from '../format/exact-json.ts';

@@ -2,8 +2,8 @@
  * Checks that a transaction is atomic. The ledger commits a patient's records in anchors of limited size, and
  * cannot undo one anchor if the next fails.
  */
+import { isShared } from '#client/clinical';
 import { NO_PATIENT } from '../account/resource-view.ts';
-import { isShared } from '../account/subjects.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { PlannedWrite } from './write-plan.ts';
 

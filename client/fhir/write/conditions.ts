@@ -1,8 +1,7 @@
 /** The searches in conditional creates, updates, deletes and references. */
-import type { Resource } from '#client/clinical';
+import { isNeverPersonal, isShared, type Resource } from '#client/clinical';
 import type { RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
-import { isNeverPersonal, isShared } from '../account/subjects.ts';
 import { AccessScopes } from '../auth/access.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';

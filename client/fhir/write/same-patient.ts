@@ -2,8 +2,7 @@
  * Decides which references must point to a resource about the same patient. A mismatch means that the
  * reference or the subject is wrong.
  */
-import { objectsOf, textOf, type Resource } from '#client/clinical';
-import { hasSeveralSubjects, subjectReferences } from '../account/subjects.ts';
+import { hasSeveralSubjects, objectsOf, subjectReferences, textOf, type Resource } from '#client/clinical';
 import { listReferences } from '../format/exact-json.ts';
 
 /** Types for people, and for resources that a family shares. */

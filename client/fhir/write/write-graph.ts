@@ -1,16 +1,19 @@
 /** Resolves the references in the resources of one transaction, and finds the patient of each. */
-import { parseReference, textOf, type JsonObject, type Resource } from '#client/clinical';
-import { DECLARE_SYSTEM, singlePatient } from '../account/patient-matching.ts';
-import type { RecordSet } from '../account/record-set.ts';
-import { isRecordOwner, NO_PATIENT, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 import {
   hasSeveralSubjects,
   isNeverPersonal,
   isShared,
   isSharedType,
+  parseReference,
   subjectPathOf,
   subjectReferences,
-} from '../account/subjects.ts';
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
+import { DECLARE_SYSTEM, singlePatient } from '../account/patient-matching.ts';
+import type { RecordSet } from '../account/record-set.ts';
+import { isRecordOwner, NO_PATIENT, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson, listReferences, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';

@@ -1,6 +1,6 @@
 /** Turns a resolved transaction into the versions to store in each record. Nothing is written yet. */
 import { equalBytes, utf8 } from '#crypto';
-import { isObject, markStaffEntry, textOf, type Resource } from '#client/clinical';
+import { isObject, isShared, mapSubjects, markStaffEntry, textOf, type Resource } from '#client/clinical';
 import { tryParseStoredResource, type ChartView } from '../account/chart-cache.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import {
@@ -11,7 +11,6 @@ import {
   patientAliases,
   type ResourceView,
 } from '../account/resource-view.ts';
-import { isShared, mapSubjects } from '../account/subjects.ts';
 import { fhirError } from '../fhir-error.ts';
 import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
