@@ -16,38 +16,25 @@ import { partReferencesOf } from '../parts.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { numberOf, sourceOf, subjectIdsOf, subjectNumberOf } from './file-people.ts';
 import type { ParsedItem } from './import-item.ts';
+import { LinkList, nameIn, type Digest, type Links, type Name } from './link-list.ts';
 
 type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
-type Owner = 'chosen' | 'other';
-
-/** A resource's name, which is unique only within its source. */
-interface Name {
-  readonly source: string;
-  readonly key: string;
-}
-
-interface Links {
-  readonly names: readonly Name[];
-  readonly targets: readonly Name[];
-  readonly isShared: boolean;
-}
-
-/** An entry that names no patient. */
-interface Unnamed extends Links {
-  readonly file: FileOwners;
-  owner?: Owner;
-}
+const OWNERS = ['other', 'chosen'] as const;
+type Owner = (typeof OWNERS)[number];
 
 interface FileOwners {
   /** The owners of the file's entries. */
   readonly all: Set<Owner>;
   /** The owners of the accounts that it was exported from. */
   readonly accounts: Set<Owner>;
+  /** Its entries that name no patient. */
+  readonly unnamed: LinkList;
   hasPatient: boolean;
 }
 
 /** The longest chain of entries without a patient that is sure to be followed. */
 const LINK_DEPTH_MAX = 16;
+const PATH_STEPS_MAX = 4;
 
 /** For an input that was not surveyed: takes everything but other people's entries, and the attachments that follow them. */
 export function ownersInOnePass(chosen: readonly string[] | undefined): (item: RecordItem) => Owner {
@@ -81,13 +68,15 @@ function statedOwner(item: RecordItem, chosen: readonly string[]): Owner | undef
 export class Ownership {
   readonly #chosen: readonly string[];
   readonly #others: ReadonlySet<string>;
-  readonly #unnamed = new Map<string, Unnamed>();
+  /** The entries without a patient whose owner was found. */
+  readonly #settled = { chosen: new DigestSet(), other: new DigestSet() };
   readonly #files = new Map<string, FileOwners>();
-  readonly #defined = new NameSet();
+  /** The names of the entries that `add` could give to nobody. */
+  readonly #unowned = new DigestSet();
   /** The names that several sources define. */
-  readonly #ambiguous = new NameSet();
-  readonly #owned = { chosen: new NameSet(), other: new NameSet() };
-  readonly #used = { chosen: new NameSet(), other: new NameSet() };
+  readonly #ambiguous = new DigestSet();
+  readonly #owned = { chosen: new DigestSet(), other: new DigestSet() };
+  readonly #used = { chosen: new DigestSet(), other: new DigestSet() };
   #hasChosen = false;
 
   /** Takes the ids of the people whose records are imported, and of everybody else. */
@@ -97,15 +86,19 @@ export class Ownership {
   }
 
   add(item: RecordItem, fileName: string): void {
-    const file = this.#files.get(fileName) ?? { all: new Set(), accounts: new Set(), hasPatient: false };
+    const file = this.#files.get(fileName) ?? {
+      all: new Set(),
+      accounts: new Set(),
+      unnamed: new LinkList(),
+      hasPatient: false,
+    };
     this.#files.set(fileName, file);
     const links = linksOf(item);
-    for (const name of links.names) {
-      if (this.#defined.hasKey(name.key) && !this.#defined.has(name)) this.#ambiguous.add(name);
-      this.#defined.add(name);
-    }
+    for (const { bare, inSource } of links.names)
+      if (this.#isDefined(bare) && !this.#isDefined(inSource)) this.#ambiguous.add(...bare);
     const owner = this.#statedOwner(item);
-    if (owner === undefined) return void this.#unnamed.set(identityOf(item), { ...links, file });
+    if (owner === undefined || links.isShared) addNames(this.#unowned, links.names);
+    if (owner === undefined) return file.unnamed.add({ ...links, identity: identityOf(item) });
     this.#assign(links, owner);
     this.#hasChosen ||= owner === 'chosen';
     file.all.add(owner);
@@ -116,30 +109,34 @@ export class Ownership {
 
   /** Other people's links are followed first, so that they win. */
   settle(): void {
-    for (const owner of ['other', 'chosen'] as const)
+    for (const owner of OWNERS)
       for (let depth = 0, isChanged = true; isChanged && depth < LINK_DEPTH_MAX; depth += 1) {
         isChanged = false;
-        for (const entry of this.#unnamed.values()) {
-          if (entry.owner !== undefined || !this.#belongsTo(entry, owner)) continue;
-          entry.owner = owner;
-          this.#assign(entry, owner);
-          isChanged = true;
-        }
+        for (const file of this.#files.values())
+          for (const entry of file.unnamed) {
+            if (this.#settledOwner(entry.identity) || !this.#belongsTo(entry, file, owner)) continue;
+            this.#settled[owner].add(...entry.identity);
+            this.#assign(entry, owner);
+            isChanged = true;
+          }
       }
   }
 
   /** Undefined if nothing shows whose entry it is. */
   ownerOf(item: RecordItem): Owner | undefined {
-    const stated = this.#statedOwner(item);
-    if (stated !== undefined) return stated;
-    const entry = this.#unnamed.get(identityOf(item));
-    return entry && (entry.owner ?? (this.#isUsedBy(entry, 'other') ? 'other' : undefined));
+    const owner = this.#statedOwner(item) ?? this.#settledOwner(identityOf(item));
+    return owner ?? (this.#isUsedBy(linksOf(item), 'other') ? 'other' : undefined);
   }
 
   /** Whether a loose document is an attachment of other people's entries, or lies among only their records. */
   excludesDocument(path: string): boolean {
-    const name = path.slice(path.lastIndexOf('/') + 1).toWellFormed();
-    return !this.#hasChosen || [name, encodeURI(name)].some((one) => this.#used.other.hasKey(`file:${one}`));
+    // Patients' folders may hold files of the same name, so the longest match decides.
+    const [owner] = endingsOf(path.toWellFormed()).flatMap((ending) =>
+      OWNERS.filter((one) =>
+        [ending, encodeURI(ending)].some((name) => this.#used[one].has(...digest64(`file:${name}`))),
+      ),
+    );
+    return !this.#hasChosen || owner === 'other';
   }
 
   #statedOwner(item: RecordItem): Owner | undefined {
@@ -148,53 +145,44 @@ export class Ownership {
     return statedOwner(item, this.#chosen) ?? (this.#chosen.includes(number) ? 'chosen' : undefined);
   }
 
-  #assign(links: Links, owner: Owner): void {
-    if (!links.isShared) for (const name of links.names) this.#owned[owner].add(name);
-    for (const target of links.targets) this.#used[owner].add(target);
+  #settledOwner(identity: Digest): Owner | undefined {
+    return OWNERS.find((owner) => this.#settled[owner].has(...identity));
   }
 
-  #belongsTo(entry: Unnamed, owner: Owner): boolean {
-    const { all, accounts, hasPatient } = entry.file;
+  #isDefined(name: Digest): boolean {
+    return this.#unowned.has(...name) || OWNERS.some((owner) => this.#owned[owner].has(...name));
+  }
+
+  #assign(links: Links, owner: Owner): void {
+    if (!links.isShared) addNames(this.#owned[owner], links.names);
+    addNames(this.#used[owner], links.targets);
+  }
+
+  #belongsTo(entry: Links, { all, accounts, hasPatient }: FileOwners, owner: Owner): boolean {
     const inFile = accounts.size > 0 || !hasPatient ? accounts : all;
     if (inFile.size === 1 && inFile.has(owner)) return true;
     if (entry.isShared) return owner === 'chosen' && this.#isUsedBy(entry, owner);
     const owned = this.#owned[owner];
     return (
       this.#isUsedBy(entry, owner) ||
-      entry.targets.some((target) =>
-        this.#defined.has(target) ? owned.has(target) : owned.hasKey(target.key),
-      )
+      entry.targets.some(({ bare, inSource }) => owned.has(...(this.#isDefined(inSource) ? inSource : bare)))
     );
   }
 
   #isUsedBy({ names }: Links, owner: Owner): boolean {
     const used = this.#used[owner];
     return names.some(
-      (name) => used.has(name) || (used.hasKey(name.key) && !this.#ambiguous.hasKey(name.key)),
+      ({ bare, inSource }) => used.has(...inSource) || (used.has(...bare) && !this.#ambiguous.has(...bare)),
     );
   }
 }
 
-/** Keeps digests, because a practice's export has millions of names. */
-class NameSet {
-  readonly #digests = new DigestSet();
-
-  add({ source, key }: Name): void {
-    for (const text of [key, `${source}\0${key}`]) this.#digests.add(...digest64(text));
-  }
-
-  has({ source, key }: Name): boolean {
-    return this.hasKey(`${source}\0${key}`);
-  }
-
-  /** Whether any source has this key. */
-  hasKey(key: string): boolean {
-    return this.#digests.has(...digest64(key));
-  }
+function addNames(set: DigestSet, names: readonly Name[]): void {
+  for (const { bare, inSource } of names) for (const digest of [bare, inSource]) set.add(...digest);
 }
 
-const identityOf = (item: RecordItem): string =>
-  `${sourceOf(item)} ${item.origin?.fullUrl} ${digestHex(digest64(item.bytes))}`;
+const identityOf = (item: RecordItem): Digest =>
+  digest64(`${sourceOf(item)} ${item.origin?.fullUrl} ${digestHex(digest64(item.bytes))}`);
 
 function linksOf(item: RecordItem): Links {
   const { resource, origin } = item;
@@ -203,7 +191,7 @@ function linksOf(item: RecordItem): Links {
     references.flatMap((text) => {
       if (text === undefined) return [];
       const { key, server = source } = text.includes('?') ? { key: text } : parseReference(text);
-      return { source: server, key };
+      return nameIn(server, key);
     });
   const byNumber = (type: string, number: string | undefined): string | undefined =>
     number && `${type}?identifier=${number}`;
@@ -214,20 +202,33 @@ function linksOf(item: RecordItem): Links {
       origin?.fullUrl ?? (id && `urn:uuid:${id}`),
       ...objectsOf(resource['identifier']).map((one) => byNumber(resource.resourceType, numberOf(one))),
     ]),
-    targets: namesIn([
-      ...referencesIn(resource),
-      ...partReferencesOf(resource),
-      ...fileNamesIn(resource).map((name) => `file:${name}`),
-      byNumber('Patient', subjectNumberOf(resource)),
-    ]),
+    targets: [
+      ...namesIn([
+        ...referencesIn(resource),
+        ...partReferencesOf(resource),
+        byNumber('Patient', subjectNumberOf(resource)),
+      ]),
+      ...filePathsIn(item).map((path) => nameIn(source, `file:${path}`)),
+    ],
     isShared: isShared(resource),
   };
 }
 
-/** The last step of each URL in a resource, which may name a file beside the records. */
-function fileNamesIn(resource: JsonObject): string[] {
-  const elements = [resource];
+/** The last steps of a path, from the longest ending to the file's name. */
+const endingsOf = (path: string): string[] =>
+  path
+    .split(/[/\\]/)
+    .filter((step) => step !== '.')
+    .slice(-PATH_STEPS_MAX)
+    .map((_, i, steps) => steps.slice(i).join('/'));
+
+/** The endings of each URL in a resource, which may name a file beside the records. */
+function filePathsIn({ resource, origin }: RecordItem): string[] {
+  const folder = origin?.file?.slice(0, origin.file.lastIndexOf('/') + 1) ?? '';
+  const elements: JsonObject[] = [resource];
   for (const element of elements)
     for (const inner of Object.values(element).flatMap(objectsOf)) elements.push(inner);
-  return elements.flatMap(({ url }) => textOf(url)?.split(/[/\\]/).at(-1) ?? []);
+  return elements
+    .flatMap(({ url }) => textOf(url) ?? [])
+    .flatMap((url) => (url.includes(':') ? endingsOf(url).slice(-1) : endingsOf(folder + url)));
 }

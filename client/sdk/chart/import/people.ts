@@ -49,12 +49,19 @@ export async function findPeopleInFiles(
   }
   const own = idIn(subject);
   const everybody = all.list(all.list([], own).length === 0 ? [] : await knownOf(), own);
-  const byFile = counts.map((inFile) =>
-    everybody.flatMap((person) => {
-      const records = filePersonIds([person]).reduce((sum, id) => sum + (inFile.get(id) ?? 0), 0);
-      return records === 0 ? [] : { ...person, records };
-    }),
+  const places = Map.groupBy(
+    everybody.flatMap((person, place) => filePersonIds([person]).map((id) => ({ id, person, place }))),
+    ({ id }): string | undefined => id,
   );
+  const byFile = counts.map((inFile) => {
+    const found = [...inFile.keys()]
+      .flatMap((id) => places.get(id) ?? [])
+      .toSorted((a, b) => a.place - b.place);
+    return [...Map.groupBy(found, ({ person }) => person)].map(([person, ids]) => ({
+      ...person,
+      records: ids.reduce((sum, { id }) => sum + (inFile.get(id) ?? 0), 0),
+    }));
+  });
   return { everybody, byFile };
 }
 
