@@ -126,10 +126,11 @@ export async function importFilesAs(
     stepDays: await surveySteps(files, answers, io.signal),
   };
   const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
-  const { everybody, byFile, reportDates } = await surveyFiles(files, init, () =>
+  const { everybody, byFile, reportDates, isOnePerson } = await surveyFiles(files, init, () =>
     knownPatients(client, fromHex(patientId), waiting),
   );
-  const taken = files.length > 1 ? await choosePeopleOnce(args, everybody, answers) : undefined;
+  const isChosenOnce = files.length > 1 && (!isOnePerson || answers.people !== undefined);
+  const taken = isChosenOnce ? await choosePeopleOnce(args, everybody, answers) : undefined;
   const ownership = taken && (await ownershipIn(files, init, everybody, taken));
   let failed = 0;
   for (const [i, file] of files.entries()) {

@@ -1,6 +1,12 @@
 import { lstatSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { seekableFolderFile, sortFolder, type FolderFile, type SortedFolder } from '#client/clinical';
+import {
+  seekableFolderFile,
+  sortFolder,
+  withEarlierParts,
+  type FolderFile,
+  type SortedFolder,
+} from '#client/clinical';
 import { UsageError } from '../../command.ts';
 import { localFile } from '../../files/local-file.ts';
 
@@ -13,6 +19,8 @@ export interface ImportInputFile {
   readonly size: number;
   /** For a data file: the file as a member of the whole import, with what the other files say about it. */
   readonly member?: FolderFile;
+  /** For a data file: the path of the file or folder that was named on the command line. */
+  readonly argument?: string;
   /** Set for an input that groups non-data files: documents and skipped files. */
   readonly rest?: SortedFolder;
   /** For a group of files that were named one by one: those files. Each document has its journal beside its own file. */
@@ -48,7 +56,15 @@ export async function listImportInputs(cwd: string, names: readonly string[]): P
   }
   const sorted = await sortFolder(files, chosenPart);
   const data = new Map(sorted.data.map((file) => [file.name, file]));
-  const documents = new Map(sorted.documents.map((one) => [one.files[0]?.name, one]));
+  const folders = new Map(
+    files.map(({ name, argument }) => [name, argument.isFolder ? argument.path : undefined]),
+  );
+  const documents = new Map(
+    sorted.documents.map((one) => [
+      one.files[0]?.name,
+      withEarlierParts(one, ({ name }) => folders.get(name)),
+    ]),
+  );
   const skipped = new Map(sorted.skipped.map((one) => [one.name, one]));
   // A named file that is empty or cannot be opened is an error, which the import reports.
   for (const file of files)
@@ -81,6 +97,7 @@ const inputOf = (member: LocalFile): ImportInputFile => ({
   name: member.name.slice(member.argument.parent.length),
   size: member.size,
   member,
+  argument: member.argument.path,
 });
 
 function groupOf(

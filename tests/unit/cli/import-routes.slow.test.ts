@@ -1,6 +1,14 @@
 /** The same files give the same chart and the same share, however they arrive. The pages pass them to `chart.import`. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { gzipSync, unzipSync, zipSync } from 'fflate';
@@ -298,6 +306,103 @@ it.each([[['SE1/IM1', 'SE2/IM1']], [['SE1', 'SE2']]])(
   },
 );
 
+const documentsOf = async (person) => (await person.chart().search({ type: 'DocumentReference' })).entries;
+
+it("tells her attachment from a stranger's of the same name", async () => {
+  const { maria, files } = await openScene({
+    'all.json': bundle([MARIA, ULF, letter('1', HER, '1/scan.png'), letter('2', HIM, '2/scan.png')]),
+    '1/scan.png': picture(1),
+    '2/scan.png': picture(2),
+  });
+  expect((await maria.chart().import(folderOf(files))).documents).toMatchObject([{ name: '1/scan.png' }]);
+});
+
+describe('DICOM series that 0.6.0 packed differently', () => {
+  const files = Object.fromEntries(
+    ['SE1/IM1', 'SE1/IM2', 'SE2/IM1', 'SE2/IM2', 'SE3/IM1'].map((path, image) => [
+      path,
+      dicomFile({ image }),
+    ]),
+  );
+  const series = (name) =>
+    Object.fromEntries(Object.entries(files).filter(([path]) => path.startsWith(name)));
+  const importEarlier = async ({ network, maria, cwd }, path, folder) => {
+    const journal = await openJournalFile({ path: join(cwd, 'in', path) }, toHex(maria.keys.id), {});
+    await (await releasedClientOf('0.6.0', network, maria.keys)).chart().import(folder, { journal });
+  };
+
+  it('adds only a new folder beside an erased and a withheld one, and undoes them all', async () => {
+    const scene = await openScene(files);
+    const { maria, phr } = scene;
+    await importEarlier(scene, 'SE1/', folderOf(series('SE1')));
+    await maria.chart().erase((await documentsOf(maria))[0].id);
+    await importEarlier(scene, 'SE2/', folderOf(series('SE2')));
+    const [{ id }] = await documentsOf(maria);
+    await maria.chart().withhold(id);
+    const names = ['in/SE1', 'in/SE2', 'in/SE3'];
+    await phr(names);
+    const added = (await documentsOf(maria)).filter((one) => one.id !== id);
+    expect(added.map(({ resource }) => resource.content[0].attachment.size)).toEqual([
+      files['SE3/IM1'].length,
+    ]);
+    await phr(names, { undo: true });
+    expect(await documentsOf(maria)).toEqual([]);
+  });
+
+  it('packs named images anew only after an undo', async () => {
+    const scene = await openScene(files);
+    const { maria, phr } = scene;
+    await importEarlier(scene, 'SE1/IM1', folderOf(files, basename));
+    const names = Object.keys(files).map((path) => `in/${path}`);
+    await phr(names);
+    await maria.chart().erase((await documentsOf(maria))[0].id);
+    await phr(names);
+    expect(await documentsOf(maria)).toEqual([]);
+    await phr(names, { undo: true });
+    await phr(names);
+    expect(await documentsOf(maria)).toHaveLength(1);
+  });
+});
+
+it('keeps a document erased when its copy has another date', async () => {
+  const { network, maria, cwd, files, phr } = await openScene({ 'zq-a.png': picture(1) });
+  const earlier = await releasedClientOf('0.6.0', network, maria.keys);
+  await earlier.chart().import(folderOf(files));
+  await earlier.chart().erase((await documentsOf(earlier))[0].id);
+  utimesSync(join(cwd, 'in/zq-a.png'), new Date('2020-02-02'), new Date('2020-02-02'));
+  await phr(['in']);
+  expect(await documentsOf(maria)).toEqual([]);
+});
+
+describe('two named files with different patient ids', () => {
+  const [first, second] = [
+    entry('Condition/1', 'a', { subject: HER }),
+    entry('Procedure/1', 'b', { subject: HIM }),
+  ];
+  const pair = (a, b) => ({ 'a.json': bundle([...a, first]), 'b.json': bundle([...b, second]) });
+  const called = (given, family) => ({
+    ...ULF,
+    birthDate: MARIA.birthDate,
+    name: [{ given: [given], family }],
+  });
+
+  it.each([
+    ['no names', pair([], []), 'a b'],
+    ['one name, on a terminal', pair([MARIA], []), 'a b', async () => ''],
+    ['her earlier name', pair([MARIA], [called('Maria', 'Bianchi')]), 'a b'],
+    ['her twin', pair([MARIA], [called('Lucia', 'Rossi')]), 'a'],
+    ['one source', byType([MARIA, first, second]), 'a'],
+  ])('judges files with %s', async (_, files, chart, ask?) => {
+    const { maria, phr } = await openScene(files);
+    await phr(
+      Object.keys(files).map((path) => `in/${path}`),
+      {},
+      ask,
+    );
+    expect(await markersIn(maria.chart())).toBe(chart);
+  });
+});
+
 describe('undoing one of several documents', () => {
   const files = { 'zq-a.png': picture(1), 'zq-b.png': picture(2), 'zq-c.png': picture(3) };
   const [a, b, c] = Object.keys(files).map((name) => `in/${name}`);
@@ -321,5 +426,7 @@ describe('undoing one of several documents', () => {
     expect(await markersIn(maria.chart())).toBe('a b c');
     await phr([c, b, a], { undo: true });
     expect(await markersIn(maria.chart())).toBe('');
+    await phr([a, b, c]);
+    expect(await markersIn(maria.chart())).toBe('a b c');
   });
 });

@@ -191,7 +191,7 @@ async function exportedFiles(files: readonly FolderFile[]): Promise<Map<string, 
   return byBundle;
 }
 
-function commonFolder([first, ...others]: readonly [FolderFile, ...FolderFile[]]): string {
+export function commonFolder([first, ...others]: readonly [FolderFile, ...FolderFile[]]): string {
   let folder = folderOf(first.name);
   for (const { name } of others) while (!name.startsWith(folder)) folder = folderOf(folder.slice(0, -1));
   return folder;

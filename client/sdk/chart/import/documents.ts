@@ -21,7 +21,11 @@ export async function findOtherDocuments(
   options: CallOptions,
 ): Promise<AttachedFile[]> {
   const known = new Set<string>();
-  for (const document of documents) known.add(await identifyFile(await document.open(), options));
+  for (const document of documents) {
+    const parts = (await document.earlierParts?.()) ?? [];
+    for (const form of [document, ...parts.map(({ earlier }) => earlier)])
+      known.add(await identifyFile(await form.open(), options));
+  }
   const { hits } = await records.find({ categories: ['document'] }, options);
   const imported = hits.filter(({ recordId }) => record.has(toHex(recordId)));
   return listAttachedFiles(await records.open(imported, options)).filter(({ file }) => !known.has(file));

@@ -1,6 +1,7 @@
 import { equalBytes, fromHex, recordIdOf, release, toHex, webBodies } from '#crypto';
-import { ERASE_RECORDS_MAX, readRecord, readWriters, stateKeys } from '#consensus/ledger';
+import { ERASE_RECORDS_MAX, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
+import { uniqueBy } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import {
   decodeManifest,
@@ -71,20 +72,20 @@ export class Files {
     return await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, run);
   }
 
-  /** Whether any of the patient's writers uploaded this file here, and its entry has been erased. @internal */
-  async wasErased(
-    { patient, file, category, month }: FileLocation & { patient: Uint8Array },
-    options: CallOptions = {},
-  ): Promise<boolean> {
-    const { connection, keyrings, records } = this.#client;
-    await keyrings.loadToSeal(patient, options);
-    const { get } = await connection.state.read([stateKeys.writers(patient)], options);
-    const ids = keyrings.compartments(patient, [category], [month]).flatMap((compartment) => {
-      const nonce = partNonceOf(compartment, fromHex(file), REFERENCE_INDEX, 0);
-      return readWriters(get, patient).map((writer) => recordIdOf(patient, writer, nonce));
-    });
-    const entries = ids.length === 0 ? [] : await records.anchored(ids, options);
-    return entries.some((entry) => entry && entry.erasedHeight !== null);
+  /** Returns a test of whether a file was uploaded as a document, under any date, and then erased. @internal */
+  async findErased(patient: Uint8Array, options: CallOptions = {}): Promise<(file: string) => boolean> {
+    const { keyrings, records } = this.#client;
+    const query = { patient, categories: ['document'], keywords: 'type:DocumentReference', isErased: true };
+    const { hits } = await records.search(query, options);
+    const erased = new Set(hits.map(({ recordId }) => toHex(recordId)));
+    const lanes = uniqueBy(hits, ({ writer, compartment }) => `${toHex(writer)} ${compartment.period}`);
+    return (file) =>
+      lanes.some(({ writer, compartment: { category, period } }) =>
+        keyrings.compartments(patient, [category], [period]).some((compartment) => {
+          const nonce = partNonceOf(compartment, fromHex(file), REFERENCE_INDEX, 0);
+          return erased.has(toHex(recordIdOf(patient, writer, nonce)));
+        }),
+      );
   }
 
   /** Opens a file of a patient whose keys the caller holds. @throws ClientError `not-found`, `no-access` */
