@@ -52,8 +52,9 @@ const ENDINGS: Readonly<Record<string, string>> = {
 };
 
 /** Words of a header that `MEDIA_TYPES` lacks (HL7 tables 0191, 0291 and 0299). */
-const HEADER_WORD =
-  /^(?:a|ap|au|im|ns|sd|si|tx|ft|application|image|audio|multipart|docx?|msword|dicom|tif|bmp|htm|zip|octet-stream)$/;
+const HEADER_WORD = /^(?:a|ap|au|im|ns|sd|si|tx|ft|application|image|audio|multipart)$/;
+const OTHER_SUBTYPE = /^(?:docx?|msword|dicom|tif|bmp|htm|zip|octet-stream)$/;
+const isSubtype = (word: string): boolean => word in MEDIA_TYPES || OTHER_SUBTYPE.test(word);
 /** Shorter data without a declared encoding may be an ordinary word, which is also valid base64. */
 const ENCODED_LENGTH_MIN = 40;
 /** The number of parts, and of characters, in which the end of a file is sought. */
@@ -150,8 +151,8 @@ function partOf(ed: Field): FilePart {
   const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
   // A last component that only names a type is a header without its file.
   const word = data.toLowerCase().replace(/^(?:application|image|text)\//, '');
-  const isUnknownType = at < 3 && /^[\w.-]{1,15}$/.test(word) && !types.some((one) => one in MEDIA_TYPES);
-  const namesType = word in MEDIA_TYPES || HEADER_WORD.test(word) || isUnknownType;
+  const isUnknownType = at < 3 && /^[\w.-]{1,15}$/.test(word) && !types.some(isSubtype);
+  const namesType = isSubtype(word) || HEADER_WORD.test(word) || isUnknownType;
   const isHeader = named < 0 && at < 4 && (at > 0 ? namesType : data === 'MIME');
   return {
     subtype: subtype ?? (encoding === 'A' ? 'plain' : ''),
@@ -179,7 +180,7 @@ function continuesPart(first: FilePart, tail: readonly FilePart[], next: FilePar
     // A part may begin with a picture inside an unfinished file, or with the next member of an Office file.
     const mayBeInside =
       nextKind === 'zip'
-        ? /^(?:word|xl|ppt|docProps)\//.test(headOf(next).slice(30))
+        ? /^(?:word|xl|ppt|docProps|customXml|_rels)\//.test(headOf(next).slice(30))
         : (kind === 'pdf' || kind === 'zip') && ['jpeg', 'png', 'xml'].includes(nextKind);
     return mayBeInside && hasEnded(first, tail) === false;
   }

@@ -201,12 +201,20 @@ describe('an embedded file', () => {
   const letters = ['PK\u0003\u0004', '\u00D0\u00CF\u0011\u00E0'].flatMap((mark) =>
     ['a', 'b'].map((one) => mark + one.repeat(13_000)),
   );
+  const members = ['[Content_Types].xml..', '_rels/.rels'].map((name) => 'PK\u0003\u0004'.padEnd(30) + name);
+  const word = btoa(members.join(''));
   const padded = pdf + '\0'.repeat(2_000);
 
   it.each<[string, string[], string[]]>([
     ['a PDF whose second part begins with a picture', encoded('PDF', start, picture), [start + picture]],
     ['a picture after a whole PDF', encoded('PDF', pdf, picture), [pdf, picture]],
     ['several Word files', encoded('MSWORD', ...letters), letters],
+    ['a Word file that is cut between its members', encoded('DOCX', ...members), [atob(word)]],
+    [
+      'a Word file with a short last part',
+      [word.slice(0, -9), word.slice(-9, -1)].map((part) => file(`^DOCX^${part}`)),
+      [atob(word)],
+    ],
     ['a padded PDF', encoded('PDF', padded), [padded]],
     ['a word after a PDF', [file(whole), file('POSITIVE')], [pdf, 'POSITIVE']],
     ['a short text', [file('^TEXT^^No fracture')], ['No fracture']],
