@@ -5,7 +5,7 @@ import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { tokenValues } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
-import { includedBy, searchCharts, stablePage } from '../search/search.ts';
+import { coversIncludes, includedBy, searchCharts, stablePage } from '../search/search.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import {
   parseFhirSearch,
@@ -148,9 +148,9 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
       const matches = groupByCode(all).flatMap((group) => group.slice(0, Number(max)));
       const included = includedBy(charts, matches, query);
       const whole = { ...query, count: matches.length, offset: 0 };
-      const bundle = searchBundle(request, whole, { all: matches, matches, included, untilMs }, [
-        ...charts.values(),
-      ]);
+      const found = { all: matches, matches, included, untilMs };
+      const searched = restrictedUnless(coversIncludes(access, query, found), charts);
+      const bundle = searchBundle(request, whole, found, searched);
       return { sent: [...matches, ...included], named: query.patients, resource: bundle };
     },
   );

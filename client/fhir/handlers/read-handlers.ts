@@ -26,7 +26,7 @@ import {
   parseTypes,
   type FhirSearchQuery,
 } from '../search/query-parser.ts';
-import { pageOf, searchCharts } from '../search/search.ts';
+import { coversIncludes, pageOf, searchCharts } from '../search/search.ts';
 import { rawBinaryResponse, wantsRawBinary } from './binary.ts';
 import { historyBundle, proofTagOf, searchBundle } from './response-bundles.ts';
 import { readUploadedFile } from './uploaded-files.ts';
@@ -162,10 +162,10 @@ export async function search(
   const [first, ...others] = queries;
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
   const query = { ...first, ignored: [...new Set(queries.flatMap(({ ignored }) => ignored))] };
-  const wanted = [...(asked ?? SUPPORTED_RESOURCE_TYPES), ...query.reverse.map(({ source }) => source)];
-  const isCovered = wanted.every((one) => access.allows(one, 's'));
+  const hasAllTypes = asked !== undefined || allowed.length === SUPPORTED_RESOURCE_TYPES.length;
   const { resource } = await discloseAmong(records, selected, (charts) => {
     const found = searchCharts({ charts, access }, query, others);
+    const isCovered = hasAllTypes && coversIncludes(access, query, found);
     return {
       sent: [...found.matches, ...found.included],
       counted: found.all,

@@ -61,6 +61,10 @@ export async function withUploadedFiles(
   const replaced = new Map<unknown, JsonObject>();
   let bytesLeft = INLINE_BYTES_MAX;
   for (const attachment of uploadsIn(line)) {
+    if (!records.caller.access.allows('Binary', 'r')) {
+      report('forbidden', 'is left out, because this token does not have the scope Binary.r');
+      continue;
+    }
     const { url: _, ...rest } = attachment;
     try {
       const file = await openUpload(records, view, attachment);

@@ -276,6 +276,23 @@ export function includedBy(
   return withoutCopies(included).filter(({ key }) => !matched.has(key));
 }
 
+/** Whether the caller may search every type that `_include` and `_revinclude` ask for on this page. */
+export function coversIncludes(
+  access: AccessScopes,
+  { includes, reverse }: FhirSearchQuery,
+  { matches, included }: Pick<SearchMatches, 'matches' | 'included'>,
+): boolean {
+  if (access.allows('*', 's')) return true;
+  const targets = includes.flatMap((include) =>
+    (include.isRepeated ? [...matches, ...included] : matches)
+      .filter(({ resource }) => resource.resourceType === include.source)
+      .flatMap((view) => parametersFor(include).flatMap((parameter) => referencesAt(view, parameter)))
+      .flatMap((reference) => referencedType({ reference }) ?? [])
+      .filter((type) => type === (include.target ?? type)),
+  );
+  return [...targets, ...reverse.map(({ source }) => source)].every((type) => access.allows(type, 's'));
+}
+
 const parametersFor = ({ source, parameter }: FhirSearchInclude): SearchParameter[] =>
   [...searchParametersFor(source).values()].filter(
     ({ name, kind }) => kind === 'reference' && (parameter === '*' || parameter === name),

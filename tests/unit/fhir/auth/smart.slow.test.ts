@@ -436,10 +436,23 @@ describe('an answer about a whole record', () => {
     const tagOf = async (path: string, scopes: string) =>
       (await ward.call('GET', path, { scopes })).body.meta.tag?.[0]?.code;
     const narrow = 'system/Patient.rs system/Observation.rs';
+    const subject = { reference: ward.a };
+    const specimen = { reference: await ward.create({ resourceType: 'Specimen', subject }) };
+    await ward.create({
+      resourceType: 'Observation',
+      status: 'final',
+      code: { text: 'Swab' },
+      subject,
+      specimen,
+    });
+    expect(await tagOf('Observation?_include=Observation:subject', narrow)).toBe('complete');
     for (const path of [
       `${ward.a}/$everything`,
       `${ward.a}/*`,
       'Patient?_revinclude=AllergyIntolerance:patient',
+      'Observation?_include=Observation:specimen',
+      'Observation/$lastn?_include=*',
+      'Observation/$lastn?_revinclude=DiagnosticReport:result',
     ])
       expect([await tagOf(path, narrow), await tagOf(path, 'system/*.rs')], path).toEqual([
         'incomplete',

@@ -32,18 +32,31 @@ beforeAll(async () => {
 });
 afterAll(() => server.router.close());
 
-it('exports an uploaded file inside its document, and reports each file that it leaves out', async () => {
+async function exported(scopes: string) {
   const { headers } = await server.call('GET', '$export?_type=DocumentReference', {
     headers: { prefer: 'respond-async' },
+    scopes,
   });
   const job = headers['content-location']!;
   await until(async () => expect((await server.get(job)).status).toBe(200));
   const manifest: unknown = JSON.parse((await server.get(job)).text);
-  const linesOf = async (list: string) =>
+  return async (list: string) =>
     (await server.get(textOf(at(manifest, list, 'url'))!)).text
       .trim()
       .split('\n')
       .map((line): unknown => JSON.parse(line));
+}
+
+it('exports no file to a caller who may not read Binary resources', async () => {
+  const linesOf = await exported('system/DocumentReference.rs');
+  expect(JSON.stringify(await linesOf('output'))).not.toContain(SMALL.toString('base64'));
+  expect(await linesOf('error')).toMatchObject(
+    [small, large, lost].map(() => ({ issue: [{ code: 'forbidden' }] })),
+  );
+});
+
+it('exports an uploaded file inside its document, and reports each file that it leaves out', async () => {
+  const linesOf = await exported('system/*.rs');
   const attachments = new Map(
     (await linesOf('output')).map((one) => [at(one, 'id'), at(one, 'content', 'attachment')]),
   );
@@ -70,4 +83,8 @@ it('serves a file only to a caller who may read its patient and Binary resources
   expect((await createFhirClient(server.router, ben).get(address)).status).toBe(404);
   expect((await server.call('GET', address, { principal: { teams: [] } })).status).toBe(404);
   expect((await server.call('GET', address, { scopes: 'system/Observation.rs' })).status).toBe(403);
+  const scopes = 'system/Binary.r system/DocumentReference.rs?category=clinical-note';
+  expect((await server.call('GET', address, { scopes })).status).toBe(404);
+  await server.call('DELETE', `DocumentReference/${small}`);
+  expect((await server.get(address)).status).toBe(404);
 });
