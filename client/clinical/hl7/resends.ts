@@ -20,17 +20,22 @@ export function keepDecisions(
   const changes = [...draft.changes].filter(([, { resourceType }]) => resourceType !== 'AllergyIntolerance');
   const edits = new Map(changes.map(([key]) => [key, draft.editOf(key)]));
   const isSameRevision = reports.length > 0 && reports.every((key) => keepsRevision(draft, key));
-  const isResend = (isSameRevision || [...edits.values()].some(Boolean)) && wasSent(draft, message, reports);
+  const repetition =
+    isSameRevision || [...edits.values()].some(Boolean) ? repetitionOf(draft, message, reports) : undefined;
+  const isResend = repetition === 'resend';
   const listed = new Set(reports.flatMap((key) => referencesOf(draft.before(key)?.['result'])));
+  const erased = changes.filter(([key]) => listed.has(key) && draft.before(key) === undefined);
   for (const [key, next] of changes) {
     const [stored, edit] = [draft.before(key), edits.get(key)];
-    const isErased = stored === undefined && listed.has(key);
+    // A repair may split a result in two.
+    const isErased = stored === undefined && erased.some(([, { code }]) => isEqual(code, next['code']));
     // The same ADT message can be news again, as when a patient returns to her bed.
     if (isResend && message.type === 'ADT' && stored && edit?.elements)
       draft.put({ ...next, ...pick(stored, edit.elements) });
     else if (isResend && (edit || isErased || (draft.isImport && key !== draft.subject)))
       draft.changes.delete(key);
-    else if (stored && edit && next.resourceType === 'Observation') draft.put(withEdit(next, stored, edit));
+    else if (stored && edit && next.resourceType === 'Observation')
+      draft.put(withEdit(next, stored, edit, repetition === 'earlier'));
   }
   if (!isResend || message.type === 'ADT') return false;
   const isRepaired = [...draft.changes].some(
@@ -58,19 +63,30 @@ function keepsRevision(draft: ChartDraft, key: string): boolean {
   return before !== undefined && before.status === after?.status && isSameIssue;
 }
 
-/** Whether the last message about each of these reports was this one. A sender may go back to an earlier value. */
-function wasSent(draft: ChartDraft, message: PatientMessage, reports: readonly string[]): boolean {
+/**
+ * Whether this message has come before. It is only `earlier` if it would replace a later one, because a sender may go back
+ * to an earlier value.
+ */
+function repetitionOf(
+  draft: ChartDraft,
+  message: PatientMessage,
+  reports: readonly string[],
+): 'resend' | 'earlier' | undefined {
   const originals = draft.stored('DocumentReference').filter(isOriginal);
   const content = contentOf(message.original);
-  const isTwin = (original: Resource): boolean => contentOf(originalBytes(original)) === content;
-  if (reports.length === 0) return originals.some(isTwin);
+  const about = (key: string): Resource[] =>
+    originals.filter((one) => referencesOf(at(one, 'context', 'related')).includes(key));
+  const twins = (reports[0] === undefined ? originals : about(reports[0])).filter(
+    (one) => contentOf(originalBytes(one)) === content,
+  );
+  if (twins.length === 0) return undefined;
   const timeOf = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') || 0;
-  const last = reports.flatMap((key) => {
-    const own = originals.filter((one) => referencesOf(at(one, 'context', 'related')).includes(key));
-    const lastMs = Math.max(...own.map(timeOf));
-    return own.length === 0 ? [undefined] : own.filter((one) => timeOf(one) === lastMs);
-  });
-  return [...new Set(last)].every((one) => one !== undefined && isTwin(one));
+  const lastMs = Math.max(...twins.map(timeOf));
+  const isLast = (key: string): boolean =>
+    about(key).every((one) => twins.includes(one) || timeOf(one) < lastMs);
+  const isOutdated = (key: string): boolean =>
+    (revisionOf(draft.get(key))?.sent ?? message.sent) !== message.sent;
+  return reports.every((key) => isLast(key) || isOutdated(key)) ? 'resend' : 'earlier';
 }
 
 /** A message without the two fields that an interface engine sets anew: MSH-7 and MSH-10. */
@@ -85,11 +101,17 @@ function contentOf(bytes: Uint8Array): string {
 /**
  * While the sender's value stays the same, a result keeps the clinician's version of each element that the sender has
  * not changed. A new value or a withdrawal replaces it.
+ * @param isReplayed whether the message has come before, so that even a superseded value is nothing new
  */
-function withEdit(next: Resource, stored: Resource, edit: ClinicianEdit): Resource {
-  const sent = edit.earlier
-    .filter((one, i) => i === 0 || edit.sent.includes(contentDigest(one)))
-    .findLast((one) => repeatsValue(next, one));
+function withEdit(next: Resource, stored: Resource, edit: ClinicianEdit, isReplayed: boolean): Resource {
+  const { earlier } = edit;
+  const isSent = (one: Resource): boolean => one === earlier[0] || edit.sent.includes(contentDigest(one));
+  const lastChange = earlier.findLastIndex(
+    (one, i) => isSent(one) && !repeatsValue(one, earlier[i - 1] ?? one),
+  );
+  const sent = earlier.findLast(
+    (one, i) => (isReplayed || i >= lastChange) && isSent(one) && repeatsValue(next, one),
+  );
   if (sent === undefined || isWithdrawn(next['status'])) return next;
   const changed = differingElements(next, sent);
   const isKept = (name: string): boolean => name.startsWith('value') || !changed.includes(name);

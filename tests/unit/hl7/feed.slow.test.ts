@@ -450,6 +450,52 @@ describe('a resend under a new control id', () => {
     expect(await results('Una', 'U2')).toEqual(['final 139 v1']);
   });
 
+  it('lets the laboratory go back to an earlier value after a correction', async () => {
+    await deliver(sent('U4', 10, '4.4'), sent('U4', 11, '4.5'));
+    const { id, resource } = await entryWith(4.5);
+    await doctors.update(id, { ...resource, valueQuantity: { value: 4.6, unit: 'mmol/L' } });
+    await deliver(sent('U4', 12, '4.4'));
+    expect(await results('Una', 'U4')).toEqual(['corrected 4.4 v4']);
+  });
+
+  it("keeps an erasure when all of an order's messages are replayed", async () => {
+    const history = [sent('U5', 10, '4.7'), sent('U5', 11, '4.8')].map((one) => message(one, sodium('138')));
+    await deliver(...history);
+    await own.erase(await entryWith(4.8));
+    expect(await deliver(...history.map(resent))).toEqual([]);
+    expect(await results('Una', 'U5')).toEqual(['final 138 v1']);
+  });
+
+  const entryNamed = async (name: string) =>
+    (await own.search({ type: 'Observation' })).entries.find(
+      ({ resource }) => at(resource, 'code', 'text') === name,
+    )!;
+
+  it('withholds a text that is split from a withheld file', async () => {
+    const line = (value: string): string => obx({ 2: 'TX', 3: 'HIV^HIV', 5: value, 6: '' });
+    const panel = message(sent('U6', 10, '4.9'), line(btoa('%PDF-1.4\n%%EOF\n')));
+    await deliver(panel);
+    await own.withhold((await entryNamed('HIV')).id);
+    expect(await deliver(resent(message(panel, line('POSITIVE'), sodium('137'))))).toEqual([]);
+    const { grant } = await own.share({
+      delegate: ward.bob.keys.id,
+      categories: ['laboratory'],
+      expiresAtMs: ward.network.timeMs + 86_400_000,
+    });
+    const shared = JSON.stringify(
+      (await ward.bob.chart({ grant }).search()).entries.map(({ resource }) => resource),
+    );
+    expect([shared.includes('"value":137'), shared.includes('POSITIVE')]).toEqual([true, false]);
+  });
+
+  it.each(['2-3', '<2.0'])('does not bring back the erased text %s with its unit', async (value) => {
+    const cells = (unit: string): string =>
+      message(msh(), pid('Una'), obr({ 3: value }), obx({ 2: 'ST', 3: 'C^Cells', 5: value, 6: unit }));
+    await deliver(cells(''));
+    await own.erase(await entryNamed('Cells'));
+    expect(await deliver(resent(cells('^^^/HPF^^L')))).toEqual(['erased']);
+  });
+
   it('does not bring back an erased result that was stored without its unit', async () => {
     await deliver(sent('U3', 10, '4.3').replace('mmol/L', ''));
     await own.erase(await entryWith(4.3));
