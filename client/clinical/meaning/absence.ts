@@ -90,10 +90,10 @@ const UNASKED =
 
 /**
  * Matches the denial of a single allergy, such as "No known latex allergy" or "Pas d'allergie à la
- * pénicilline".
+ * pénicilline". The denial must be a word of its own, unlike in "Novocaine allergy".
  */
 const ONE_DENIED =
-  /^(not?|keine?|aucune|pas d.|sin|geen) ?(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
+  /^((not?|keine?|aucune|sin|geen) |pas d. ?)(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
 
 /** Maximum length of an absence statement. A longer text is assumed to say more than "none". */
 const ABSENCE_LENGTH_MAX = 80;
