@@ -1,4 +1,4 @@
-/** HTML and SVG can run scripts, so they are saved as text. */
+/** HTML, SVG and other XML can run scripts, so they are saved as text. */
 const SUFFIXES = new Map([
   ['application/dicom', 'dcm'],
   ['application/json', 'json'],
@@ -9,7 +9,7 @@ const SUFFIXES = new Map([
   ['application/vnd.openxmlformats-officedocument.spreadsheetml.sheet', 'xlsx'],
   ['application/vnd.openxmlformats-officedocument.wordprocessingml.document', 'docx'],
   ['application/xhtml+xml', 'html.txt'],
-  ['application/xml', 'xml'],
+  ['application/xml', 'xml.txt'],
   ['application/zip', 'zip'],
   ['audio/mpeg', 'mp3'],
   ['audio/wav', 'wav'],
@@ -26,7 +26,7 @@ const SUFFIXES = new Map([
   ['text/markdown', 'md'],
   ['text/plain', 'txt'],
   ['text/rtf', 'rtf'],
-  ['text/xml', 'xml'],
+  ['text/xml', 'xml.txt'],
   ['video/mp4', 'mp4'],
 ]);
 
