@@ -5,7 +5,11 @@ import { NarrativeLines, type NarrativeRow } from './narrative-lines.ts';
 const BLOCK =
   /^(?:p|li|div|h[1-6r]|d[tdl]|[uo]l|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea)$/;
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
-const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?![!?]|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
+const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
+/** Word writes `text-line-through: none` for text that is not struck out. */
+const STRUCK_STYLE = /line-through(?!\s*:\s*none)/i;
+/** The Symbol font draws these characters as others. Word processors write `µg` with its `m`. */
+const SYMBOLS: Readonly<Record<string, string>> = { a: 'α', b: 'β', g: 'γ', m: 'µ', '£': '≤', '³': '≥' };
 /** The parser's work for each tag grows with the depth, so deeper markup is continued by a new parser. */
 const DEPTH_MAX = 256;
 
@@ -22,9 +26,13 @@ export function narrativeRows(html: string, { marksPictures = false } = {}): Nar
 
 class HtmlReader {
   readonly lines = new NarrativeLines();
-  /** The open elements, each with the style around it. One that was ended early has no name. */
-  readonly #elements: { readonly name: string; readonly style: NarrativeRow['style'] }[] = [];
-  readonly #struckClasses = new Set<string>();
+  /** The open elements, each with the style around it and its own font. One that was ended early has no name. */
+  readonly #elements: {
+    readonly name: string;
+    readonly style: NarrativeRow['style'];
+    readonly font?: string | undefined;
+  }[] = [];
+  readonly #struckSelectors = new Set<string>();
   readonly #marksPictures: boolean;
 
   constructor(marksPictures: boolean) {
@@ -54,11 +62,12 @@ class HtmlReader {
 
   #open(tag: string, attributes: Record<string, string>): void {
     const { lines } = this;
-    const { style = '', class: classes = '', type = '', value = '' } = attributes;
+    const { style = '', class: classes = '', id = '', face, type = '', value = '' } = attributes;
+    const selectors = ['', `#${id}`, ...classes.split(/\s+/).map((one) => `.${one}`)];
     const isStruck =
       /^(?:del|s|strike)$/.test(tag) ||
-      /line-through/i.test(style) ||
-      classes.split(/\s+/).some((one) => this.#struckClasses.has(one));
+      STRUCK_STYLE.test(style) ||
+      selectors.some((one) => this.#struckSelectors.has(one) || this.#struckSelectors.has(tag + one));
     const name = BLOCK.test(tag)
       ? 'paragraph'
       : tag === 'img' && this.#marksPictures
@@ -68,19 +77,23 @@ class HtmlReader {
           : tag;
     if (/^t[rdh]$/.test(tag)) this.#endOpen(/^t[dh]$/);
     if (tag === 'tr') this.#endOpen(/^tr$/);
-    this.#elements.push({ name, style: lines.style });
+    const font = /(?<!-)font-family:([^;]*)/i.exec(style)?.[1] ?? face ?? this.#elements.at(-1)?.font;
+    this.#elements.push({ name, style: lines.style, font });
     lines.open(name, (key) => (key === 'styleCode' && isStruck ? 'strike' : (attributes[key] ?? '')));
     if (/^h\d$/.test(tag)) lines.style = 'title';
     else if (tag === 'pre') lines.style = 'preformatted';
     else if (tag === 'input' && /^(?:checkbox|radio)$/i.test(type))
       lines.text('checked' in attributes ? ' ☑ ' : ' ☐ ');
+    else if (tag === 'option') lines.text('selected' in attributes ? '☑ ' : '☐ ');
     else if (tag === 'input' && type !== 'hidden') lines.text(` ${value} `);
   }
 
   #text(text: string): void {
-    const name = this.#elements.at(-1)?.name;
-    if (name === 'style') for (const one of struckClassesIn(text)) this.#struckClasses.add(one);
-    else if (name !== 'script') this.lines.text(text);
+    const { name, font = '' } = this.#elements.at(-1) ?? {};
+    const isSymbol = /^\W*symbol\b/i.test(font);
+    if (name === 'style') for (const one of struckSelectorsIn(text)) this.#struckSelectors.add(one);
+    else if (name !== 'script')
+      this.lines.text(isSymbol ? text.replaceAll(/./g, (one) => SYMBOLS[one] ?? one) : text);
   }
 
   #close(): void {
@@ -100,11 +113,21 @@ class HtmlReader {
   }
 }
 
-/** Word processors strike text out through a class in their style sheet. */
-const struckClassesIn = (css: string): string[] =>
-  css.split('}').flatMap((rule) => {
-    const [selectors = '', declarations = ''] = rule.split('{');
-    return /line-through/i.test(declarations)
-      ? selectors.split(',').flatMap((one) => /^\w*\.([\w-]+)$/.exec(one.trim())?.[1] ?? [])
-      : [];
-  });
+/** Word processors strike text out through their style sheet. Of `.list .old`, only the last class is compared. */
+const struckSelectorsIn = (css: string): string[] =>
+  css
+    .replaceAll(/<!--|\/\*.*?(?:\*\/|$)/gs, '')
+    .split('}')
+    .flatMap((rule) => {
+      const [declarations = '', selectors = ''] = rule.split('{').toReversed();
+      return STRUCK_STYLE.test(declarations)
+        ? selectors
+            .split(',')
+            .flatMap(
+              (one) =>
+                /^\w+$|(?<=^|[\s>])\w*[.#][\w-]+$/
+                  .exec(one.trim())?.[0]
+                  .replace(/^\w+/, (tag) => tag.toLowerCase()) ?? [],
+            )
+        : [];
+    });

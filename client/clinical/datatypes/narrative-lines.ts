@@ -40,7 +40,7 @@ interface Table {
   cells: string[];
   /** The lines inside the current row's cells. */
   content: Line[][];
-  /** Whether the current row has a `td` with text. */
+  /** Whether the current row has a `td`, other than the table's empty corner. */
   hasData: boolean;
   hasColumns: boolean;
   hasRows: boolean;
@@ -205,14 +205,19 @@ export class NarrativeLines {
       .filter(Boolean);
     for (let i = 0; i < columns; i += 1) table.below[table.cells.length + i] = rows - 1;
     table.cells.push(texts.join('\n') || CELL.empty, ...Array.from({ length: columns - 1 }, () => CELL.left));
-    if (texts.length === 0) return;
-    table.content.push(lines);
-    table.hasData ||= name === 'td';
+    if (texts.length > 0) table.content.push(lines);
+    table.hasData ||= name === 'td' && (table.hasRows || table.content.length > 0);
   }
 
   #endRow(table: Table): void {
     fillFromAbove(table);
-    const { cells, content, hasData } = table;
+    const { cells, content, hasData, below } = table;
+    // A short row also uses up the spans to its right, which would otherwise shift a later row.
+    const width = this.#isAsImported ? 0 : below.findLastIndex((left) => left > 0) + 1;
+    while (cells.length < width) {
+      cells.push(CELL.empty);
+      fillFromAbove(table);
+    }
     table.hasColumns ||= content.length > 1;
     const [only = []] = content;
     const isAlone = !table.hasColumns || cells.slice(1).every((cell) => cell === CELL.left);

@@ -39,10 +39,12 @@ const NAMES = [
 ];
 /** The first match counts. */
 const COLUMNS: readonly (readonly [RegExp, Column])[] = [
+  [/(?:status|severity|criticality) code/, 'other'],
   [/code|system|rx ?norm|snomed|icd|ndc/, 'code'],
   [/\bby$|author|clinician|informant|physician|prescriber|provider|source|location/, 'person'],
   [END_DATE, 'end'],
-  [/\bend\b/, 'other'],
+  [/^(?:effective|date) (?:to|end)(?: date)?$/, 'end'],
+  [/\b(?:end|to)\b/, 'other'],
   [/on ?set|start|begin|since|diagnosed|effective|reaction date/, 'start'],
   [/document|identif|record|report|enter|noted|creat|updat|modif|^dates?(?: and)?(?: time)?$/, 'recorded'],
   [/date|time$/, 'other'],

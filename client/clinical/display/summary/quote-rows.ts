@@ -25,7 +25,10 @@ export interface ShortRow extends NarrativeRow {
 
 /** Words by which a status, a caption or a title says that something is over. */
 export const OVER =
-  /\b(?:inactive|not active|resolved|completed?|no longer|stopped|ceased|discontinued|ended|expired|aborted|outgrown|former|past|previous|prior history|historic(?:al)?)\b/i;
+  /\b(?:inactive|not active|resolved|completed?|no longer|not tak(?:e|ing)|stop(?:ped)?|ceased|discontinued?|d\/c|ended|expired|aborted|outgrown|former|past|previous|prior history|historic(?:al)?)\b/i;
+/** Statuses that the form of an entry cannot express. */
+export const UNLISTABLE =
+  /\b(?:refuted|denied|tolerated|ruled? out|(?:entered.in.)?error|erroneous|deleted|removed|nullified|cancell?ed|not given|hold|held|suspended|paused)\b/i;
 
 const BLANK = /^[–…-]*$/;
 const CODE = /^\[?(?:rxnorm|snomed(?:.?ct)?|unii|icd-?\d+(?:-cm)?)?[\s:-]*\d*\]?$/i;
@@ -97,7 +100,8 @@ export const namedText = (name: string, fields: readonly Field[]): string =>
 /** A value, with its heading unless it explains itself. */
 export function fieldText({ heading, column, value }: Field): string {
   const isPlain =
-    ['reaction', 'severity', 'status'].includes(column) ||
+    column === 'status' ||
+    (['reaction', 'severity'].includes(column) && !(/status/i.test(heading) && hasStatus(value))) ||
     /^(?:directions?|instructions?|sig|dose|dosage|route|frequency)$/i.test(heading);
   return isPlain && !/^(?:yes|no|none|unknown|n\/a|\P{L}*)$/iu.test(value) ? value : `${heading}: ${value}`;
 }
@@ -110,14 +114,16 @@ export function isOneDate(text: string): boolean {
     numbers.length > 0 &&
     numbers.length <= 3 &&
     numbers.filter(({ length }) => length > 2).length <= 1 &&
-    !/^[–-]|[–-] ./.test(day) &&
+    !/^[–.<→-]|[–-] .|^(?:\d\d|\p{L}+)[–-](?:\d\d$|\p{L}+ \d)/u.test(day) &&
     (day.match(/\p{L}+/gu) ?? []).every((word) => DATE_WORD.test(word))
   );
 }
 
+const hasStatus = (text: string): boolean => OVER.test(text) || UNLISTABLE.test(text);
+
 function isRoutine({ column, value }: Field): boolean {
   if ((column === 'reaction' || column === 'severity') && /^n\/a$/i.test(value)) return true;
-  if (column === 'person') return isOneDate(/^\w+ on (.+)/.exec(value)?.[1] ?? '');
+  if (column === 'person') return !hasStatus(value) && isOneDate(/^\w+ on (.+)/.exec(value)?.[1] ?? '');
   if (column === 'start' || column === 'recorded') return isOneDate(value);
   return column === 'type' ? PLAIN_TYPE.test(value) : /^active$/i.test(value);
 }
@@ -146,7 +152,7 @@ function namedRow(
       );
     })
     .filter(({ column, value }) => !BLANK.test(value) && !(column === 'code' && CODE.test(value)));
-  const isCaption = fields.length === 0 && (OVER.test(name) || /allergies|:$/i.test(name));
+  const isCaption = fields.length === 0 && (hasStatus(name) || /allergies|:$/i.test(name));
   if (isCaption) return undefined;
   const rank = ({ column }: Field): number =>
     LEADING.includes(column) ? LEADING.indexOf(column) : LEADING.length;

@@ -3,12 +3,13 @@ import { parseHl7Date } from '../../cda/narrative.ts';
 import { STRUCK_OUT } from '../../datatypes/narrative-lines.ts';
 import type { KeyInformationEntry } from '../../fhir/key-information-entry.ts';
 import type { Column } from './quote-columns.ts';
-import { fieldText, isOneDate, OVER, type Field, type ShortRow } from './quote-rows.ts';
+import { fieldText, isOneDate, OVER, UNLISTABLE, type Field, type ShortRow } from './quote-rows.ts';
 import type { QuotedList } from './quoted-lists.ts';
 
-/** Statuses that the form cannot express. */
-const UNLISTABLE =
-  /\b(?:refuted|ruled out|error|erroneous|nullified|cancell?ed|hold|held|suspended|paused)\b/i;
+/** Words that outweigh those of `OVER`, as in "Current and past medicines" or "Not resolved". */
+const NOT_OVER =
+  /^active\b|(?<!not |longer )\b(?:current|continued?)\b|past medical|\b(?:not(?: yet)?|partly|partially) (?:resolved|complete|stop)/i;
+const RELATIVE = /\b(?:family|mother|father|sister|brother)/i;
 const DENIAL = /^\W*(?:no|not|none|nil|null|nkd?a|denie[sd]|this part has no text)\b/i;
 /** A caption within a list, such as "Resolved concerns", and the label of one item. */
 const CAPTION =
@@ -36,18 +37,16 @@ export function quotedEntries(
     const above = [title, caption];
     const isLeft =
       isHeading || isCaption || ITEM_LABEL.test(text) || DENIAL.test(text) || text.includes(STRUCK_OUT);
-    const status = statusOf(row);
-    if (isLeft || [...above, status].some((one) => UNLISTABLE.test(one))) return undefined;
-    // Under "Current and past medicines" or "Past medical history", only the row can tell.
-    const isOver =
-      OVER.test(status) ||
-      above.some((one) => OVER.test(one) && !/^active\b|\bcurrent\b|past medical/i.test(one));
+    const statuses = [...above, ...statusesOf(row)];
+    if (isLeft || RELATIVE.test(above.join()) || statuses.some((one) => UNLISTABLE.test(one)))
+      return undefined;
+    const isOver = statuses.some((one) => OVER.test(one) && !NOT_OVER.test(one));
     return entryOf(row, { kind, isOver, today });
   });
 }
 
 /** The cells that may be a row's status. Longer ones are prose, as in "until the course is completed". */
-function statusOf({ name, cells, fields }: ShortRow): string {
+function statusesOf({ name, cells, fields }: ShortRow): string[] {
   const stated = fields.filter(({ column }) => column === 'status').map(({ value }) => value);
   // A reaction that has resolved does not end its allergy.
   const others = cells.filter(
@@ -56,10 +55,12 @@ function statusOf({ name, cells, fields }: ShortRow): string {
   const parts = others.flatMap((cell) => cell.split(/[,;:()]| [/–-] /)).map((part) => part.trim());
   const isStatus = (part: string): boolean =>
     part !== name &&
+    // "Stop: 2031" only labels a date.
+    !/^(?:stop|discontinue)\b/i.test(part) &&
     [OVER, UNLISTABLE].some(
       (words) => words.test(part) && /^(?:on)?\P{L}*(?:active)?$/iu.test(part.replace(words, '')),
     );
-  return [...stated, ...parts.filter(isStatus)].join(' ');
+  return [...stated, ...parts.filter(isStatus)];
 }
 
 function entryOf(
@@ -71,13 +72,15 @@ function entryOf(
   const [graded] = kind === 'allergy' ? inColumn('severity') : [];
   const severity = SEVERITIES.find((one) => one === graded?.value.toLowerCase()) ?? '';
   const [dated] = [...inColumn('start'), ...fields.filter(({ heading }) => /^dates?$/i.test(heading))];
-  const [start = '', periodEnd = ''] = dated?.value.split(/ (?:[–-]|to) /) ?? [];
+  const [start = '', periodEnd = ''] = dated?.value.split(/ (?:[–-]|to) |(?<=^\d{4})[–-](?=\d{4}$)/) ?? [];
   const ended = inColumn('end')[0]?.value ?? periodEnd;
   // A year of two digits is too unsure for the form's date, but tells whether the entry is over.
   const end = dateIn(
     ended.replace(/^\d\d?\/\d\d?\/(\d\d)$/, (_, year: string) => `${year < '70' ? 20 : 19}${year}`),
   );
-  const isNotCurrent = fields.some(({ heading, value }) => /^current/i.test(heading) && /^no$/i.test(value));
+  const isNotCurrent =
+    /^(?:y|yes|true|x)$/i.test(ended) ||
+    fields.some(({ heading, value }) => /^current/i.test(heading) && /^no$/i.test(value));
   // A clinician's name can reveal the clinic to readers who do not have the letter.
   const rest = fields.filter(
     (one) =>

@@ -65,6 +65,21 @@ describe('the reader of markup', () => {
       ['Plan', 'A | 1', 'B | 2'],
     ],
     ['<table><tr><td><font>A<td><p>1<tr><td><s>B<td>2</table>', ['A | 1', '[struck out: B] | 2']],
+    ['<p>rash <?penicillin</p><p>Latex</p>', ['rash <?penicillin', 'Latex']],
+    ['<p style="text-line-through:none">No pain</p>', ['No pain']],
+    [
+      '<style><!-- /* a */ p SPAN.a, #b {text-decoration:line-through} --></style><p class=a><span class=a>No</span> pain <i id=b>now</i>',
+      ['[struck out: No] pain [struck out: now]'],
+    ],
+    [
+      '5 <font face=Symbol>m</font>g, 5 <b style="font-family:Symbol"><i>m</i></b>g, 5 mg',
+      ['5 µg, 5 µg, 5 mg'],
+    ],
+    ['<select><option>No<option selected>Yes</select>', ['☐ No', '☑ Yes']],
+    [
+      '<table><tr><td>A<td>1<td rowspan=2>2<tr><td>B<tr><td>C<td>3<td>4',
+      ['A | 1 | 2', 'B | – | ″', 'C | 3 | 4'],
+    ],
     ['<pre>Na   K\n     4.1</pre>', ['Na   K', '     4.1']],
     ['<input type=checkbox>Latex<input type=checkbox checked>Egg', ['☐ Latex ☑ Egg']],
     [
@@ -98,6 +113,13 @@ describe('the banner', () => {
     [['Substance|Status', 'Drug allergy|Resolved', 'Egg|Active'], 'Drug allergy (Resolved); Egg'],
     [['Substance|Reaction', 'No known allergies|Anaphylaxis'], 'No known allergies (Anaphylaxis)'],
     [['Substance|Reaction', 'No known allergies|'], ''],
+    [['Substance|Reaction', 'No latex allergy|'], ''],
+    [['Substance|Reaction', 'Novocaine allergy|', 'Sinemet allergy|'], 'Novocaine allergy; Sinemet allergy'],
+    [['Allergen|Source', 'Egg|Refuted on 1/2/2010'], 'Egg (Source: Refuted on 1/2/2010)'],
+    [['Allergen|Effective to', 'Egg|2003'], 'Egg (Effective to: 2003)'],
+    [['Allergen|Dates', 'Egg|Jan-Mar 2003'], 'Egg (Dates: Jan-Mar 2003)'],
+    [['Allergen|Status code', 'Egg|73425007'], 'Egg (Status code: 73425007)'],
+    [['Allergen|Reaction status|Status', 'Egg|Resolved|Active'], 'Egg (Reaction status: Resolved)'],
   ])('names the allergens of %j, also from an extract', (rows, shown) => {
     const one = letter(table(...rows));
     expect(red(one)).toBe(shown);
@@ -127,6 +149,18 @@ describe('the banner', () => {
     ],
   ])('keeps the whole quote of %s: %s', (title, text, shown) => {
     expect(red(letter(text, title))).toBe(`Letter, 2019, ${title}: “${shown}”`);
+  });
+
+  it('does not take a name that begins with "No" for a denial', () => {
+    expect(red({ resourceType: 'AllergyIntolerance', code: { text: 'Norco allergy' } })).toBe(
+      'Norco allergy',
+    );
+  });
+
+  it('keeps an allergen that heads an otherwise empty row', () => {
+    const div = '<table><tr><th>Substance<th>Reaction<tr><th>Penicillin</th><td></td></table>';
+    const section = [{ title: 'Allergies', text: { div } }];
+    expect(red({ resourceType: 'Composition', status: 'final', section })).toBe('Penicillin');
   });
 
   it('merges equal rows, and never lets the newest letter win', () => {
@@ -166,6 +200,15 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', table('Medication|Directions', 'Iron|daily until completed'), { isOver: false }],
     ['drug', `Discontinued${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: true }],
     ['drug', table('Medication|Status', 'Iron|On hold'), undefined],
+    ['drug', table('Medication|Status', 'Iron|Not taking'), { isOver: true }],
+    ['drug', table('Medication|Discontinued', 'Iron|Yes'), { isOver: true }],
+    ['drug', table('Medication|Dates', 'Iron|Start: 2020<br/>Stop: 2031'), { isOver: false }],
+    ['drug', `STOP taking these${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: true }],
+    ['drug', `Continue previous medicines${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: false }],
+    ['allergy', table('Substance|Reaction', 'Refuted|', 'Egg|Rash'), undefined],
+    ['allergy', `Her mother’s${table('Substance|Reaction', 'Egg|Rash')}`, undefined],
+    ['condition', table('Problem|Status', 'Gout|Not resolved'), { isOver: false }],
+    ['condition', table('Problem|Dates', 'Gout|2001-2003'), { since: '2001', isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
     ['condition', 'Resolved concerns<br/>Problem #1<br/>Gout', { name: 'Gout', isOver: true }],
     ['condition', table('Problem|Dates', 'Gout|Mar 2001 - 2003'), { since: '2001-03', isOver: true }],
