@@ -31,7 +31,7 @@ import {
   writeBackupManifest,
   type ContinuousManifest,
 } from './manifest.ts';
-import { collectRecords, heightsAfter } from './records.ts';
+import { collectRecords, dropErased, heightsAfter } from './records.ts';
 import { findAccountsDamage } from './reread.ts';
 import { copyFolder, manifestFault } from './stage-databases.ts';
 import { verifyRecords } from './verify-records.ts';
@@ -78,7 +78,7 @@ async function copyFiles(
   using paused = new DisposableStack();
   paused.defer(await lockContinuousBackup(source.directory, work));
   // The data from before a time jump serves only the continuous backup.
-  const { jump: _, ...list } = await updateLockedBackup({ ...source, rereads: false }, work);
+  const { jump, ...list } = await updateLockedBackup({ ...source, rereads: false }, work);
   paused.use(announceBackupPause(source.dataDir));
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { mode: 0o700 });
@@ -89,6 +89,11 @@ async function copyFiles(
   for await (const path of linkBlockstore(from.blocks, to.blocks, earlier && dataLayout(earlier).blocks)) {
     work.show?.(() => path);
     work.signal?.throwIfAborted();
+  }
+  if (jump) {
+    await using store = await openBlockstore(to.blocks, { mode: 'archive' });
+    await dropErased(store, from.ledger);
+    await store.compact({ signal: work.signal });
   }
   writeHints(directory, { packs: fingerprintPacks(source.directory, list) });
   writeBackupManifest(directory, list);
@@ -152,7 +157,10 @@ export async function dropUnlinkedBlocks(
   using ledger = openLedgerReader(layout.ledger, { isAtRest: true });
   const onDamage = (): void => recordFailedBackup(dataDir, directory, true);
   await using store = await openBlockstore(layout.blocks, { mode: 'archive', onDamage });
-  await collectRecords({ ledger, store, needed }, heightsAfter(copy.height, ledger.height, copy.gaps), work);
+  const heights = heightsAfter(copy.height, ledger.height, copy.gaps);
+  const { missing } = await collectRecords({ ledger, store, needed }, heights, work);
+  // The body of a damaged header would look unlinked.
+  if (missing.records + missing.ledgerBlocks > 0) return onDamage();
   const references = new BlockReferences(ledger);
   await deleteBlocks(
     store,

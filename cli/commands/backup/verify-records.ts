@@ -28,17 +28,23 @@ export async function verifyRecords(
 ): Promise<BackupFinding> {
   const [backup, staged] = [dataLayout(directory), dataLayout(place)];
   const damaged = new Set<string>();
+  let isIndexIntact = true;
   await using source = await openBlockstore(backup.blocks, {
     mode: 'read',
-    // Ignore a damaged pack index, because a restore rebuilds it from the packs.
-    onDamage: ({ file }) => void (file.endsWith(PACK_INDEX_FILE) || damaged.add(file)),
+    // A damaged pack index is no fault, because a restore rebuilds it from the packs.
+    onDamage: ({ file }) => {
+      if (file.endsWith(PACK_INDEX_FILE)) isIndexIntact = false;
+      else damaged.add(file);
+    },
   });
   const snapshot = list && !isContinuous(list) ? list : undefined;
   const options = blockCopyOptions(work, snapshot?.blocks.bytes);
   const { count, bytes } = await (copy ? copyBlocks(source, copy, options) : countBlocks(source, options));
   const gone = Math.max(0, (snapshot?.blocks.count ?? 0) - count);
   const original = snapshot ? undefined : backup.ledger;
-  const known = snapshot ?? (trustsManifest && list && hasSamePacks(directory, list) ? list : undefined);
+  // Without the index, damage at the end of a pack looks like an unfinished write.
+  const isTrusted = trustsManifest && isIndexIntact && list && hasSamePacks(directory, list);
+  const known = snapshot ?? (isTrusted ? list : undefined);
   const coverage: Coverage | undefined = !existsSync(staged.ledger)
     ? undefined
     : known?.missing && countMissing(known.missing) + gone + damaged.size === 0

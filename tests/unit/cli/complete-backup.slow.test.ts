@@ -16,11 +16,12 @@ import {
 } from '#storage';
 import { updateContinuousBackup } from '../../../cli/commands/backup/continuous.ts';
 import { changedLocalRows } from '../../../cli/commands/backup/changed-rows.ts';
-import { copyContinuousBackup } from '../../../cli/commands/backup/daily-copy.ts';
+import { BlockSet } from '../../../cli/commands/backup/block-set.ts';
+import { copyContinuousBackup, dropUnlinkedBlocks } from '../../../cli/commands/backup/daily-copy.ts';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import { findBackupManifest, readBackupManifest } from '../../../cli/commands/backup/manifest.ts';
 import type { BlockSupplier } from '../../../cli/commands/backup/records.ts';
-import { restoreBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
+import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import {
   announceBackupPause,
@@ -433,6 +434,17 @@ describe('a damaged continuous backup', () => {
     expect([(await restore()).problems, status()]).toEqual([[], undefined]);
   });
 
+  it.each(['deleted', 'truncated'] as const)(
+    'reports a damaged last record if the pack index is %s',
+    async (fault) => {
+      const { bodyCid } = decodeRecordHeader(clinic.network.everStored(await write())!);
+      await update();
+      FILE_FAULTS[fault](inBackup('blocks/index.sqlite'));
+      flipBytesIn(packFiles(inBackup('blocks')).at(-1)!, clinic.network.everStored(bodyCid)!);
+      expect((await restore()).problems).toMatchObject([{ part: 'records', state: 'failed' }]);
+    },
+  );
+
   it('stays marked as damaged after a failed verification until an update repairs it', async () => {
     packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
     expect(await run('verify')).toMatchObject({ code: 1, out: expect.stringContaining('next update') });
@@ -590,6 +602,13 @@ describe('a continuous backup after a clock jump', () => {
     },
   );
 
+  it('leaves the erased keys out of its daily copy', async () => {
+    const copy = `${directory}-copy`;
+    await copyContinuousBackup(init(), { directory: copy, earlier: undefined }, {});
+    expect([holds(key), holdsBytes(copy, clinic.network.everStored(key)!)]).toEqual([true, false]);
+    expect((await restore(copy)).problems).toEqual([]);
+  });
+
   it('deletes replaced keys once the chain has advanced by three days', async () => {
     await update();
     for (let minutes = 0; minutes < 3 * 24 * 60; minutes += 9) commitEmptyBlock(9 * 60_000);
@@ -656,6 +675,21 @@ describe('a daily copy of the continuous backup', () => {
       expect([holdsBytes(daily, bytes), holdsBytes(directory, bytes)]).toEqual([false, false]);
     expect([(await restore(fifth.directory)).problems, status()?.delaysErasure]).toEqual([[], undefined]);
   });
+
+  it.each([false, true])(
+    'spares a record that is newer than the verified copy (its header is damaged: %s)',
+    async (isDamaged) => {
+      const list = await update();
+      using needed = new BlockSet();
+      await verifyBackup({ ...init(), backend, list, needed }, undefined);
+      const newer = await write();
+      await update();
+      if (isDamaged)
+        flipBytesIn(packFiles(join(directory, 'blocks')).at(-1)!, clinic.network.everStored(newer)!);
+      await dropUnlinkedBlocks(init(), list, needed, {});
+      expect([header, newer].map((cid) => holdsBytes(directory, bodyOf(cid)))).toEqual([true, true]);
+    },
+  );
 
   it('keeps the last verified copy and raises an alarm while later ones fail', async () => {
     await rotate(1);
