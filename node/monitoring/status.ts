@@ -186,8 +186,10 @@ const listeningSinceMs = ({ head, joining, nowMs, startedAtMs }: NodeStatusInit)
   head.height === 0 || joining !== undefined ? nowMs : startedAtMs;
 
 /** Whether at least one honest member has moved on while no block arrived here. */
-function isLeftBehind({ consensus, head, nodes }: NodeStatusInit): boolean {
-  const ahead = consensus.lastSeen.filter(({ height }) => height > head.height + 1);
+function isLeftBehind({ consensus, head, nodes, nowMs }: NodeStatusInit): boolean {
+  const ahead = consensus.lastSeen.filter(
+    ({ height, seenAtMs }) => height > head.height + 1 && nowMs - seenAtMs <= UNRESPONSIVE_MS,
+  );
   return consensus.sinceCommitMs > UNRESPONSIVE_MS && ahead.length > faultBound(nodes.length);
 }
 

@@ -159,6 +159,16 @@ it.each([
   expect(networkAdvice(status)?.includes('restored on another machine') ?? false).toBe(heights.length === 0);
 });
 
+it('a pilot of three does not wait for blocks that only an absent member has claimed', async () => {
+  const lastSeen = [
+    { id: MEMBERS[1]!.id, height: 5, seenAtMs: 59_000 },
+    { id: MEMBERS[2]!.id, height: 99, seenAtMs: 1_000 },
+  ];
+  const consensus = { syncing: false, othersAheadMs: 0, sinceCommitMs: 60_000, lastSeen };
+  const status = await northAmong([OURS, OURS])(5, { startedAtMs: 0, nowMs: 60_000, consensus });
+  expect(status.condition).toBe('working');
+});
+
 it('indexing gives a warning, and changes neither the condition nor readiness', async () => {
   const indexing = { done: 1, all: 5 };
   const status = await statusHearing([5, 5, 5], { indexing });
