@@ -29,9 +29,14 @@ const SUFFIXES = new Map([
   ['text/xml', 'xml.txt'],
   ['video/mp4', 'mp4'],
 ]);
+/** Suffixes that a title may keep: those above, and others of recordings, scans and archives. */
+const INERT_SUFFIXES = [
+  ...SUFFIXES.values(),
+  ...'7z avi bam bin edf gz jpeg m4a mkv mov nii svs tar tif tsv vcf webm'.split(' '),
+];
 
 /** Turns a title into a file name, so that its author cannot control where the file is saved. */
-export const plainName = (title: string): string =>
+const plainName = (title: string): string =>
   title
     .replaceAll(/[^\p{L}\p{N} ._-]/gu, '_')
     .replace(/^[. ]+/u, '')
@@ -40,7 +45,7 @@ export const plainName = (title: string): string =>
 /** A file name whose suffix comes from our list, so that it never names a program. */
 export function fileName(title: string, mediaType: string): string {
   const name = plainName(title);
-  const isOwn = (suffix: string): boolean => name.toLowerCase().endsWith(`.${suffix}`);
-  const suffix = SUFFIXES.get(mediaType) ?? [...SUFFIXES.values()].find(isOwn) ?? 'bin';
-  return isOwn(suffix) ? name : `${name}.${suffix}`;
+  if (INERT_SUFFIXES.some((suffix) => name.toLowerCase().endsWith(`.${suffix}`))) return name;
+  const suffix = SUFFIXES.get(mediaType) ?? 'bin';
+  return `${name}.${suffix}`;
 }

@@ -5,14 +5,14 @@ import type { FileView } from '../../worker/record/stored-file.ts';
 import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
-import { fileName, plainName } from './file-name.ts';
+import { fileName } from './file-name.ts';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
 /** Describes a file that is too large to display, and offers to save it. */
 export function StoredFileDownload({ file, chartRef }: { file: FileView; chartRef: ChartRef }) {
   const save = useAction('record.saveStoredFile');
-  const name = nameOf(file);
+  const name = fileName(file.title, file.mediaType);
   const start = async (): Promise<void> => {
     let target: FileSystemFileHandle | undefined;
     try {
@@ -59,7 +59,3 @@ async function pick(suggestedName: string): Promise<FileSystemFileHandle | undef
   const { showSaveFilePicker } = globalThis as { showSaveFilePicker?: Picker };
   return await showSaveFilePicker?.call(globalThis, { suggestedName });
 }
-
-/** An uploaded file keeps its own suffix. */
-const nameOf = ({ title, mediaType }: FileView): string =>
-  /\.[a-z0-9]{1,8}$/i.test(plainName(title)) ? plainName(title) : fileName(title, mediaType);
