@@ -229,7 +229,11 @@ function shownFirst(section: string, items: KeyInformationSectionView['lines'], 
   if (section === 'allergies' && hasBanner)
     return items.findIndex(({ table, isNote }) => table && !isNote) + 1 || items.length;
   if (GRAVE.includes(section) || section === 'drugs' || section === 'drugs-quoted') return items.length;
-  return SHOWN_FIRST[section === 'conditions' ? 'above' : 'below'];
+  if (section !== 'conditions') return SHOWN_FIRST.below;
+  // The problem lists of older letters would push the results far down.
+  const newest = items.find(({ table, isNote }) => table && !isNote)?.record;
+  const end = newest ? items.findLastIndex(({ record }) => record === newest) + 1 : items.length;
+  return Math.min(end, SHOWN_FIRST.above);
 }
 
 /** `seen`: the entries of the whole medication list. */
