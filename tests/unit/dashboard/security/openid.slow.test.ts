@@ -396,8 +396,7 @@ describe('the configuration', () => {
       return found.map(({ state, text }) => `${state}: ${text}`).join('\n');
     };
     expect(await diagnose()).toMatch(/^failed: .* cannot be read$/);
-    for (const secret of ['', 'two\nlines'])
-      expect(await diagnose(secret)).toMatch(/^failed: .* one line/);
+    for (const secret of ['', 'two\nlines']) expect(await diagnose(secret)).toMatch(/^failed: .* one line/);
     expect(await diagnose('a\0b\0')).toMatch(/^failed: .* UTF-8/);
     expect(await diagnose('wrong')).toMatch(/^failed: .* does not accept this client/);
     expect(await diagnose(CLIENT.clientSecret)).toMatch(/^failed: .* refuses to begin a sign-in/);
