@@ -199,7 +199,7 @@ describe('an options file', () => {
   });
 
   it.each([
-    ['a passphrase', 'is not a JSON object'],
+    ['a passphrase', 'is not JSON: unexpected character at line 1'],
     ['[]', 'is not a JSON object'],
     ['{"__proto__": {}}', 'unknown option'],
     ['{"options": "more.json"}', 'unknown option'],

@@ -95,7 +95,8 @@ export function useAllergyCheck(
       />
     </Notice>
   );
-  const hint = isTaken && known.list?.lacksOnlyDocuments && <p class="hint">{t('entry.check.unread')}</p>;
+  const hint =
+    isTaken && known.list?.lacksOnlyDocuments ? <p class="hint">{t('entry.check.unread')}</p> : undefined;
   return { problems, recheck, warning: warning ?? hint };
 }
 

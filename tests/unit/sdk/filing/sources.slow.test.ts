@@ -138,15 +138,15 @@ it("keeps a prescription apart from another source's drug in an export without o
 });
 
 it.each([
-  ['an earlier file that uses it', 'zqknee', { a: psychiatry(), b: [knee('Binary/12')] }],
-  ['a later file that uses it', 'zqknee', { a: [knee('Binary/12')], b: psychiatry() }],
-  ['a file of its own', 'zqknee zqsecret', { a: [knee('Binary/12')], b: psychiatry().slice(0, 1) }],
-  ['another page', 'zqknee zqsecret', { page1: psychiatry(), page2: [knee('Binary/12')] }],
+  ['an earlier file that uses it', 'zqknee', () => ({ a: psychiatry(), b: [knee('Binary/12')] })],
+  ['a later file that uses it', 'zqknee', () => ({ a: [knee('Binary/12')], b: psychiatry() })],
+  ['a file of its own', 'zqknee zqsecret', () => ({ a: [knee('Binary/12')], b: psychiatry().slice(0, 1) })],
+  ['another page', 'zqknee zqsecret', () => ({ page1: psychiatry(), page2: [knee('Binary/12')] })],
 ])('with a Binary in %s, a folder shares %s', async (_, words, files) => {
   using scene = await openScene();
   const { shared } = await scene.share('imaging');
   await scene.own.import({
-    files: Object.entries(files).map(([name, all]) => ({
+    files: Object.entries(files()).map(([name, all]) => ({
       path: `in/${name}.json`,
       file: file(`${name}.json`, ...all),
     })),
