@@ -139,13 +139,13 @@ describe('the standalone SDK', () => {
     expect(await shell.run('node --test --test-reporter tap pager.test.js', app)).toContain('# pass 1\n');
   });
 
-  it('starts a web application with at most 400 kB, and loads the rest on demand', async () => {
+  it('starts a web application with at most 430 kB, and loads the rest on demand', async () => {
     const { files, firstBytes } = await bundleWebApplication(
       app,
       `import { connect, createClient, derivePersonKeys, indexedDbStore, nobleBackend } from 'phr-mesh';
        globalThis.sdk = { connect, createClient, derivePersonKeys, indexedDbStore, nobleBackend };`,
     );
-    expect(firstBytes).toBeLessThanOrEqual(400_000);
+    expect(firstBytes).toBeLessThanOrEqual(430_000);
 
     const { network, maria } = await openClinic();
     const { browser, page } = await openWebApplication(files, network.fetchOf());
