@@ -5,7 +5,7 @@ const PASSPHRASE_FILE_BYTES_MAX = 1024;
 export const PASSPHRASE_CHARACTERS_MIN = 12;
 const NEW_PASSPHRASE_ATTEMPTS_MAX = 3;
 const TOO_SHORT = `a passphrase needs at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
-/** What UTF-16 and code pages leave in a text that is read as UTF-8. */
+/** Characters that UTF-16 and code pages leave in a text that is read as UTF-8. */
 const GARBLED = /(?!\t)[\p{Cc}\uFFFD]/u;
 
 interface PassphraseRequest {

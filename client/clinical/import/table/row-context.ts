@@ -23,7 +23,7 @@ interface ContextCell {
   readonly text: string;
 }
 
-/** What a table leaves to be inferred. Earlier releases inferred it differently. */
+/** Inferred details of a table. Earlier releases inferred them differently. */
 export interface ContextRules {
   /** Whether each of these repeated columns stands before the value that it describes, and not after it. */
   precede(repeated: readonly ImportColumn[], layout: TableLayout): boolean;

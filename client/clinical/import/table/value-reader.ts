@@ -86,7 +86,7 @@ interface HalfPressure extends ValueCell {
   readonly quantity: CellQuantity | undefined;
 }
 
-/** What was read from one value, which may stand in several columns. */
+/** The reading of one value, which may stand in several columns. */
 export interface ReadValue {
   readonly columns: readonly ValueColumn[];
   readonly items: readonly ParsedItem[];
