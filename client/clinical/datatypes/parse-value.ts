@@ -89,7 +89,7 @@ export const minorUnit = (ucum: string): readonly [string, number] | undefined =
   lookupOwn(MINOR_UNITS, ucum);
 
 /** A quantity written in two units, converted to the smaller one. */
-function inParts(cell: string): CellQuantity | undefined {
+export function parseQuantityInParts(cell: string): CellQuantity | undefined {
   const [, whole = '', unit = '', rest = '', restUnit = ''] =
     IN_PARTS.exec(cell.replaceAll('’', "'").replaceAll(/''|”/g, '"')) ?? [];
   const [part, count] = minorUnit(knownUnit(unit) ?? '') ?? [];
@@ -111,7 +111,7 @@ export function parseQuantityCell(
 }
 
 function exactQuantity(cell: string, sign: VitalSign, mark?: DecimalMark): CellQuantity | undefined {
-  const parts = inParts(cell);
+  const parts = parseQuantityInParts(cell);
   if (parts) return parts;
   const match = QUANTITY.exec(cell);
   const value = match && parseNumberCell(match[1] ?? '', sign === STEPS, mark);

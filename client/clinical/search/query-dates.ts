@@ -28,6 +28,9 @@ const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
 /** The month's number, from 1; 0 if the word is not a month. */
 const monthOf = (name: string): number => MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
 
+/** The English name of a month that is named in one of the pages' languages. */
+export const englishMonthName = (name: string): string | undefined => MONTHS[monthOf(name) - 1]?.[0];
+
 /** Completes a day and month without a year to their most recent occurrence. */
 export function completeQueryYear(query: string, today: Date): string {
   const [, day, name = ''] = WITHOUT_YEAR.exec(query) ?? [];

@@ -6,6 +6,7 @@ import { t } from '../../i18n/translate.ts';
 import { useDraft, type FormState } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
+import { parseErrors } from '../common/typed-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
 import { parseLimit, parseResultValue } from './parse-result.ts';
 import { SavedNotice } from './saved-notice.tsx';
@@ -61,23 +62,25 @@ const EMPTY_RESULT = {
 export function ResultForm(props: ChartFormProps) {
   const form = useDraft(draftName(props, 'result'), EMPTY_RESULT);
   const { values, set, bind } = form;
-  const { test, name, unit, when } = values;
+  const { test, name, when } = values;
   const isOther = test === OTHER_TEST;
   const flag = FLAGS.find((one) => one === values.flag) ?? '';
-  const [result, low, high] = [
-    parseResultValue(values.value),
-    parseLimit(values.low),
-    parseLimit(values.high),
-  ];
+  const parsed = parseResultValue(values.value, isOther ? [values.unit.trim()] : unitsOf(test));
+  const result = parsed.value;
+  const unit = result?.unit ?? values.unit;
+  const limits = { low: parseLimit(values.low, unit), high: parseLimit(values.high, unit) };
+  const [low, high] = [limits.low.value, limits.high.value];
   const check = (): FieldError[] => [
     ...fieldErrorIf(test === '', 'test', t('entry.result.test.missing')),
     ...fieldErrorIf(isOther && isBlank(name), 'name', t('entry.name.missing')),
-    ...fieldErrorIf(result === undefined, 'value', t('entry.result.value.wrong')),
+    ...parseErrors('value', parsed),
     ...fieldErrorIf(
       unitsOf(test).length > 0 && unit === '' && typeof result?.value === 'number',
       'unit',
       t('entry.result.unit.missing'),
     ),
+    ...parseErrors('low', limits.low),
+    ...parseErrors('high', limits.high),
     ...fieldErrorIf(!((low ?? -Infinity) <= (high ?? Infinity)), 'low', t('entry.result.range.wrong')),
     ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.date.wrong')),
   ];
@@ -124,7 +127,10 @@ export function ResultForm(props: ChartFormProps) {
           label={t('entry.result.unit')}
           value={unit}
           onChange={(next) => set({ unit: next })}
-          options={[none, ...unitsOf(test).map((value) => ({ value, label: unitText(value) }))]}
+          options={[
+            none,
+            ...(result?.unit ? [unit] : unitsOf(test)).map((value) => ({ value, label: unitText(value) })),
+          ]}
         />
       )}
       {(['low', 'high'] as const).map((limit) => (

@@ -17,6 +17,8 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { localNow } from '../common/parse-input.ts';
+import { parseTypedDate } from '../common/typed-date.ts';
+import { parseErrors } from '../common/typed-text.ts';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { standsBeside } from './change-forms.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
@@ -74,23 +76,16 @@ function Correction(props: ChartFormProps) {
   return <CallResult state={state}>{(entry) => <EntryForm {...props} initial={entry} />}</CallResult>;
 }
 
-/** Accept Arabic-Indic digits too. */
-const plainDate = (text: string): string =>
-  text.trim().replaceAll(/[٠-٩]/g, (digit) => String(digit.charCodeAt(0) - 0x660));
-
 function problemsOf({ kind, name, since, until = '', isOver, isNone }: Entry): FieldError[] {
   if (isNone) return [];
-  const date = plainDate(since);
-  const isDate = /^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.test(date);
+  const start = parseTypedDate(since);
+  const date = start.value ?? '';
   const mayBeAhead = kind === 'drug' && !isOver;
   const isAllowed = (day: string): boolean => mayBeAhead || day <= localNow(Date.now()).slice(0, day.length);
   return [
     ...fieldErrorIf(name.trim() === '', 'name', t('entry.name.missing')),
-    ...fieldErrorIf(
-      date !== '' && !(isDate && isAllowed(date)),
-      'since',
-      t(mayBeAhead ? 'entry.since.invalid' : 'entry.since.wrong'),
-    ),
+    ...parseErrors('since', start),
+    ...fieldErrorIf(!isAllowed(date), 'since', t('entry.date.wrong')),
     ...(until < date.slice(0, until.length)
       ? [{ field: 'until', text: t('entry.until.wrong') }]
       : fieldErrorIf(!isAllowed(until), 'until', t('entry.date.wrong'))),
@@ -119,7 +114,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
   const { chartRef } = props.chart;
   const { confirmedWarning: _, ...values } = form.values;
   const { kind, name, detail, since, note, isNone } = values;
-  const entry = isNone ? { ...EMPTY, kind, isNone } : { ...values, since: plainDate(since) };
+  const entry = isNone ? { ...EMPTY, kind, isNone } : { ...values, since: parseTypedDate(since).value ?? '' };
   return (
     <DraftForm
       form={form}
@@ -214,9 +209,9 @@ function Fields({ form, allergyCheck }: { form: EntryState; allergyCheck: Allerg
         {...bind('since')}
         label={t('entry.since')}
         hint={t('entry.since.hint')}
-        width="short"
+        width="medium"
         isOptional
-        lengthMax={10}
+        lengthMax={40}
       />
       {kind === 'drug' ? <DateField {...bind('until')} label={t('entry.until')} isOptional /> : null}
       <CheckboxesField

@@ -1,29 +1,33 @@
-import { parseTypedNumber } from '../common/parse-input.ts';
+import { convertLabValue, parseLabUnit, type CellQuantity } from '#client/clinical';
+import { t } from '../../i18n/translate.ts';
+import { findUnit, parseTypedNumber, parseTypedQuantity } from '../common/typed-number.ts';
+import { plainText, type Parsed } from '../common/typed-text.ts';
 
-const COMPARATORS = ['<=', '>=', '<', '>'] as const;
-
-/**
- * Parses a number. "250,000" means 250 in some countries and 250 000 in others, so it is rejected as
- * ambiguous.
- */
-const parseNumber = (text: string): number =>
-  /^[1-9]\d{0,2},\d{3}$/.test(text.trim()) ? Number.NaN : parseTypedNumber(text);
-
-/** A limit of a reference range: undefined if blank, NaN if it is not a number. */
-export const parseLimit = (text: string): number | undefined =>
-  text.trim() === '' ? undefined : parseNumber(text);
+/** A limit of a reference range in the result's unit; undefined if blank. */
+export const parseLimit = (text: string, unit: string): Parsed<number | undefined> =>
+  text.trim() === '' ? { value: undefined } : parseTypedNumber(text, [unit]);
 
 /**
- * Parses a typed result such as "4,2", "<5" or free text. Returns undefined for a blank, and for a malformed
- * number such as "7.2 mmol", which would bypass all limit checks if stored as text.
+ * Parses a typed result such as "4,2", "<5 ng/L" or free text. A malformed number is refused, because it would
+ * bypass all limit checks if stored as text.
+ *
+ * @param units the test's usual units, to which a typed unit is matched
  */
 export function parseResultValue(
   typed: string,
-): { value: number | string; comparator?: (typeof COMPARATORS)[number] } | undefined {
-  const text = typed.trim();
-  const comparator = COMPARATORS.find((one) => text.startsWith(one));
-  const rest = text.slice(comparator?.length ?? 0).trim();
-  if (/^\p{L}/u.test(text) || /^\d?\++$|^1:\d+$/.test(text)) return { value: text };
-  const value = rest.startsWith('-') ? -parseNumber(rest.slice(1)) : parseNumber(rest);
-  return Number.isNaN(value) ? undefined : { value, ...(comparator && { comparator }) };
+  units: readonly string[] = [],
+): Parsed<Omit<CellQuantity, 'value'> & { value: number | string }> {
+  const text = plainText(typed);
+  if (text === '') return { error: t('entry.result.value.wrong') };
+  if (/^\p{L}|^\d?\++$|^1:\d+$/u.test(text)) return { value: { value: typed.trim() } };
+  const parsed = parseTypedQuantity(text);
+  if (parsed.value?.unit === undefined) return parsed;
+  const written = parsed.value.unit;
+  const unit =
+    findUnit(written, units) ??
+    units.find((one) => convertLabValue(1, written, one) === 1) ??
+    (parseLabUnit(written) && written);
+  return unit === undefined
+    ? { error: t('entry.unit.unknown', { unit: written }) }
+    : { value: { ...parsed.value, unit } };
 }

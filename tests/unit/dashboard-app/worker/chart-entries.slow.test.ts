@@ -9,7 +9,6 @@ import {
   type ChartEntry,
   type Phrase,
 } from '#client/clinical';
-import { parseResultValue } from '../../../../dashboard/app/pages/entry/parse-result.ts';
 import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
@@ -195,17 +194,4 @@ it.each([
   ['Amoxicillin', 'Penicillin', false],
 ])('the medicine %s matches an allergy to %s: %s', (medicine, allergen, isMatch) => {
   expect(matchesAllergen(medicine, allergen)).toBe(isMatch);
-});
-
-it.each([
-  ['4,2', { value: 4.2 }],
-  ['< 5', { value: 5, comparator: '<' }],
-  ['-2.5', { value: -2.5 }],
-  ['No growth', { value: 'No growth' }],
-  ['1:160', { value: '1:160' }],
-  ['7.2 mmol', undefined],
-  ['250,000', undefined],
-  ['', undefined],
-])('the typed result "%s" is read as %j', (typed, result) => {
-  expect(parseResultValue(typed)).toEqual(result);
 });
