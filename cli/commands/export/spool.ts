@@ -14,7 +14,7 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
-import { parseOrigin, textOf, type JsonObject } from '#client/clinical';
+import type { Origin } from '#client/clinical';
 import type { ExportSpool, Hit, RecordContent } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
@@ -141,8 +141,6 @@ function decodeRecord(hit: Hit, bytes: Uint8Array): RecordContent {
   const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
   const [mediaType = '', origin] = new TextDecoder().decode(bytes.subarray(2, end)).split('\n');
   const record = { hit, mediaType, resource: bytes.subarray(end) };
-  if (origin === undefined) return record;
-  const stored = JSON.parse(origin) as JsonObject;
-  const duplicate = textOf(stored['duplicate']);
-  return { ...record, origin: { ...parseOrigin(stored), ...(duplicate && { duplicate }) } };
+  // The origin was checked when the record was opened, and the box is authenticated.
+  return origin === undefined ? record : { ...record, origin: JSON.parse(origin) as Origin };
 }

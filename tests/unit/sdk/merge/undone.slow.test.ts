@@ -168,6 +168,8 @@ it('marks the copies in plots, scores and a resumed export, and a copy that is n
       await gp.chart({ patient: scene.patient }).export({ categories: ['laboratory'] }, { spool })
     ).bundle();
     spool.close({ isKept: true });
+    const inMemory = await gp.chart({ patient: scene.patient }).export({ categories: ['laboratory'] });
+    expect(entry[0].extension).toEqual((await inMemory.bundle()).entry[0].extension);
     const { vitals, observations, results } = await recordCalls['record.getLatestMeasurements'](page, {
       patient,
     });
