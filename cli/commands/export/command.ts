@@ -18,6 +18,10 @@ import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from 
 import { ProgressDisplay } from '../../terminal/progress.ts';
 import { gapWarning, readSelection, SELECTION_OPTIONS } from '../../filter-options.ts';
 
+/** The warning for a `partial` result. Only a summary has one, because an export whose search stops early fails. */
+const NARROWED_SUMMARY_WARNING =
+  'Warning: this summary leaves out allergies, medicines and conditions from other months, even current ones. Omit --from and --to to include them.\n';
+
 export const exportCommand: Command = {
   name: 'export',
   summary: 'decrypt records into a FHIR file or archive',
@@ -94,7 +98,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const isKept = isPartial && !spool.isEmpty;
   spool.close({ isKept });
   const ms = Math.round(performance.now() - begun);
-  for (const gap of report.gaps) io.err(gapWarning(gap));
+  for (const gap of report.gaps) io.err(gap === 'partial' ? NARROWED_SUMMARY_WARNING : gapWarning(gap));
   if (isKept)
     io.err(
       `Progress is saved, encrypted, in ${exportSpoolPath(file)}: move the export away and run the same command later to complete it, or delete that file.\n`,

@@ -76,6 +76,9 @@ it('warns that exporting the first grant of a multi-part share also includes its
   const run = await commandsOf(rita);
   expect((await run(`export --grant ${toHex(laterPart)} --out part.json`)).err).toContain(toHex(grant));
   expect((await run(`export --grant ${toHex(grant)} --out whole.json`)).err).not.toContain('one part');
+  expect(
+    (await run(`export --grant ${toHex(grant)} --format ips --from 2026-10 --out ips.json`)).err,
+  ).toContain('Omit --from');
 });
 
 describe('superseded versions', () => {

@@ -8,6 +8,7 @@ import {
   EntryLinker,
   exportEntriesOf,
   KEY_INFORMATION_CATEGORIES,
+  LIST_CATEGORIES,
   parseResource,
   PERSON_SYSTEM,
   purposeOf,
@@ -18,6 +19,7 @@ import {
   type EntryDescription,
   type ExportEntry,
   type ExportFile,
+  type RecordContext,
   type Resource,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -36,7 +38,7 @@ import { completenessOf, type ChartGap, type Completeness } from '../../reading/
 import { openChartFile } from '../../reading/entries/open-file.ts';
 import { oldestFirst, recordAuthorship, type RecordContent } from '../../records/store/versions.ts';
 import { readAuthorNames, readRestrictions } from './ledger-facts.ts';
-import { allowAbort, type Selection } from './select.ts';
+import { allowAbort, type ExportScope, type Selection } from './select.ts';
 
 const RECORDS_BETWEEN_ABORT_CHECKS = 512;
 
@@ -70,18 +72,26 @@ export class ChartExport implements Completeness {
   readonly count: number;
   readonly #context: ChartContext;
   readonly #selection: Selection;
+  readonly #scope: ExportScope;
   readonly #timeMs: number;
   readonly #options: CallOptions;
   #surveyed: Promise<References> | undefined;
   #describer: Describer | undefined;
   #unresolved = 0;
 
-  constructor(context: ChartContext, selection: Selection, timeMs: number, options: CallOptions) {
+  constructor(
+    context: ChartContext,
+    selection: Selection,
+    scope: ExportScope,
+    timeMs: number,
+    options: CallOptions,
+  ) {
     this.complete = selection.complete;
     this.missing = selection.missing;
     this.count = selection.hits.length;
     this.#context = context;
     this.#selection = selection;
+    this.#scope = scope;
     this.#timeMs = timeMs;
     this.#options = options;
   }
@@ -128,7 +138,8 @@ export class ChartExport implements Completeness {
   }
 
   /**
-   * Returns an International Patient Summary as JSON. It is incomplete too if a share lacks key information.
+   * Returns an International Patient Summary as JSON. It is incomplete too if a share or the export's scope
+   * may leave out key information.
    * @throws ClientError if key information is unavailable, because the summary would read as if there were none
    */
   async summary(): Promise<Completeness & { readonly bytes: Uint8Array }> {
@@ -155,10 +166,12 @@ export class ChartExport implements Completeness {
     });
     const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
     const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
-    const share = await records.share?.lists(this.missing, options);
+    const lists = await records.share?.lists(this.missing, options);
+    const narrowed = narrowedLists(this.#scope, lists);
+    const share = narrowed ?? lists;
     return {
       bytes: encodeSummary({ ...ids, timeMs, share, ...content }, await this.#describe()),
-      ...completenessOf(this.missing, unshared ?? []),
+      ...completenessOf(this.missing, unshared ?? [], narrowed ? [{ reason: 'partial', records: [] }] : []),
     };
   }
 
@@ -235,6 +248,21 @@ export class ChartExport implements Completeness {
   #survey(): Promise<References> {
     return (this.#surveyed ??= survey(this.records()));
   }
+}
+
+/**
+ * The lists that a narrowed summary can vouch for, or undefined if the scope leaves out no key information. A current
+ * allergy can be filed under any month.
+ */
+function narrowedLists(
+  { months, categories = KEY_INFORMATION_CATEGORIES }: ExportScope,
+  share: RecordContext['share'],
+): RecordContext['share'] {
+  if (months === undefined && KEY_INFORMATION_CATEGORIES.every((name) => categories.includes(name)))
+    return undefined;
+  const shared = (share?.shared ?? LIST_CATEGORIES).filter((name) => categories.includes(name));
+  const incomplete = months === undefined ? (share?.incomplete ?? []) : shared;
+  return { ...share, shared, incomplete, hasGaps: months !== undefined || share?.hasGaps === true };
 }
 
 async function survey(records: AsyncIterable<RecordContent>): Promise<References> {

@@ -47,7 +47,7 @@ export async function exportChart(
     ? selectEmergency(await readEmergency(client, emergency, options), scope)
     : await selectCurrent(records, scope, spool, options);
   await reportExport(context, selection.hits, options);
-  return new ChartExport(context, selection, timeMs, options);
+  return new ChartExport(context, selection, scope, timeMs, options);
 }
 
 /**

@@ -117,6 +117,17 @@ it.each(
   expect(new Set(entries.map(({ fullUrl }) => fullUrl)).size).toBe(entries.length);
 });
 
+it.each([
+  [{}, false],
+  [{ categories: CATEGORIES }, false],
+  [{ months: ['2022-01'] }, true],
+  [{ categories: ['medication'] }, true],
+])('says whether the scope %j may cut its lists short', async (scope, isCut) => {
+  const { bytes, complete } = await (await own.export(scope)).summary();
+  const narrative = JSON.stringify(parse(bytes).entry[0].resource.section);
+  expect([!complete, narrative.includes('share')]).toEqual([isCut, isCut]);
+});
+
 it('keeps a medicine that comes after hundreds of renewals of another', () => {
   const url = () => `urn:uuid:${crypto.randomUUID()}`;
   const [owner, ...entries] = [
