@@ -181,6 +181,8 @@ const open: Subcommand = async (client, { options, io }) => {
 /** Run by a reader after an emergency, to create a new key generation and a new deposit. */
 const renew: Subcommand = async (client, args) => {
   const patient = args.options.id('patient') ?? client.keys.id;
+  if ((await client.emergencies.summaryStatus(patient, { signal: args.io.signal })) === 'off')
+    throw new UsageError('nothing was changed: emergency access is off, and renewing would turn it on');
   const { moved, deposit } = await client.emergencies.renew({ patient }, { signal: args.io.signal });
   const text = `keys renewed, ${moved} records re-encrypted\n`;
   return printResult(args, { moved, height: deposit.height }, text);

@@ -146,6 +146,13 @@ describe('phr emergency', () => {
     ]);
   });
 
+  it('leaves emergency access off when asked to renew the keys', async () => {
+    const { maria } = clinic;
+    await maria.emergencies.unshare(maria.keys.id);
+    expect(await failing(step(maria, 'renew'))).toMatchObject({ code: 'usage' });
+    expect(await maria.emergencies.summaryStatus(maria.keys.id)).toBe('off');
+  });
+
   it('reports a wrong argument before contacting a node', async () => {
     const { bob } = clinic;
     const patient = toHex(clinic.maria.keys.id);
