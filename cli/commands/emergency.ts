@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
@@ -22,6 +22,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
+import { requireUnusedPath } from '../files/atomic-write.ts';
 import { gapWarning, PATIENT_OPTION } from '../filter-options.ts';
 
 const MINUTES_DEFAULT = 120;
@@ -145,7 +146,7 @@ const review: Subcommand = async (client, args) => {
 const open: Subcommand = async (client, { options, io }) => {
   const emergency = options.requiredId('emergency');
   const directory = options.requiredPath('out');
-  if (existsSync(directory)) throw new UsageError('--out already exists: name a new directory');
+  requireUnusedPath(directory);
   const given = options.list('keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });

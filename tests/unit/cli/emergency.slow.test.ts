@@ -164,6 +164,7 @@ describe('phr emergency', () => {
       ['countersign', {}, /emergency is missing/],
       ['review', { emergency: patient, verdict: 'fine' }, /justified, not-justified/],
       ['open', { emergency: patient }, /out is missing/],
+      ['open', { emergency: patient, out: 'absent/opened' }, /there is no folder/],
     ];
     for (const [verb, values, words] of wrong) {
       const error = await failing(step(bob, verb, values));
