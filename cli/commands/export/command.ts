@@ -61,7 +61,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const timeMs = Date.now();
   const { patient: named, grant, when } = readSelection(options, timeMs);
   if (grant && (format === 'everything' || format === 'archive'))
-    throw new UsageError('--format everything cannot be used with --grant');
+    throw new UsageError(`--format ${format} cannot be used with --grant`);
   requireUnusedPath(file);
   const client = await connectPerson(args);
   const isJson = options.flag('json');

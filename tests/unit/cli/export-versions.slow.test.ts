@@ -81,6 +81,13 @@ it('warns that exporting the first grant of a multi-part share also includes its
   ).toContain('Omit --from');
 });
 
+it('names the format that a grant cannot export', async () => {
+  const { err } = await phr(['export', '--grant', toHex(grant), '--format', 'archive', '--out', 'x'], {
+    cwd,
+  });
+  expect(err).toContain('--format archive cannot');
+});
+
 describe('superseded versions', () => {
   it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])(
     'phr export --format %s omits superseded versions',
