@@ -220,7 +220,7 @@ function leftOutText(code: RejectCode, lines: readonly number[]): string {
 }
 
 /** Reports the parts of a file that are not shown. Returns false if something could not be read. */
-function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boolean {
+export function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boolean {
   const faults = file.faults.length === 0 && isEmpty(file) ? [NOTHING_FOUND] : file.faults;
   const isRefused = file.faults.length > 0 && isEmpty(file);
   const leftOut = [...(isRefused ? [] : file.leftOut)].map(([code, lines]) => leftOutText(code, lines));

@@ -23,6 +23,7 @@ import type { CommandArgs } from '../../command.ts';
 import { formatUnmappedCode, parseUnmappedCode } from '../../local-codes.ts';
 import { parseImportOptions } from '../import/options.ts';
 import { readRecords } from '../import/read-records.ts';
+import { warnAboutHiddenContent } from '../read.ts';
 
 const LIST_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -67,10 +68,11 @@ export async function surveyResults(
     const listed = readServerList(resolve(io.cwd, name));
     for (const code of listed ?? []) if (!isMapped(code, local)) note(code);
     if (listed !== undefined) continue;
-    const { resources, faults, leftOut } = await readRecords(name, reading, io);
+    const read = await readRecords(name, reading, io);
+    const { resources, faults, leftOut, refusals } = read;
     if (leftOut.has('zone-missing')) faults.push('some times have no zone: give --zone');
-    for (const fault of faults) io.err(`${name}: ${fault}\n`);
-    isWhole &&= faults.length === 0;
+    // A message with a lesser problem, such as an unknown flag, is still surveyed.
+    isWhole = warnAboutHiddenContent(name, { ...read, problems: refusals }, io) && isWhole;
     const mapped = resources.map((resource) => withLocalCodes(resource, local));
     const context = createRecordContext(mapped, { nowMs: Date.now() });
     for (const resource of context.resources) {

@@ -34,6 +34,8 @@ export interface ReadRecords {
   readonly faults: string[];
   /** Problems in HL7 messages, with their line numbers. */
   readonly problems: string[];
+  /** The problems for which a whole message was left out. */
+  readonly refusals: string[];
 }
 
 export async function readRecords(
@@ -41,7 +43,14 @@ export async function readRecords(
   answers: Omit<ImportFileOptions, 'subject' | 'signal'>,
   io: CliIo,
 ): Promise<ReadRecords> {
-  const read: ReadRecords = { resources: [], deleted: [], leftOut: new Map(), faults: [], problems: [] };
+  const read: ReadRecords = {
+    resources: [],
+    deleted: [],
+    leftOut: new Map(),
+    faults: [],
+    problems: [],
+    refusals: [],
+  };
   const stat = statSync(resolve(io.cwd, name), { throwIfNoEntry: false });
   if (stat === undefined) return { ...read, faults: ['there is no such file'] };
   if (stat.isFile() && stat.size === 0) return { ...read, faults: ['it is empty'] };
@@ -91,7 +100,7 @@ async function listingOf(document: ImportDocument): Promise<Resource> {
   return documentReference({ ...place, subject: NO_ACCOUNT, title, contentType, date, period });
 }
 
-function take(item: ImportItem, { resources, deleted, leftOut, problems }: ReadRecords): void {
+function take(item: ImportItem, { resources, deleted, leftOut, problems, refusals }: ReadRecords): void {
   if (resources.length >= RECORDS_MAX)
     throw new UsageError(`it has more than ${RECORDS_MAX} records, and only these are shown`);
   if (item.kind === 'record') {
@@ -99,7 +108,9 @@ function take(item: ImportItem, { resources, deleted, leftOut, problems }: ReadR
     if (isObject(json)) resources.push(withOrigin(json as Resource, item.origin));
     if (item.unread) resources.push(item.unread);
   } else if (item.kind === 'reject' && ['hl7-refused', 'hl7-problem'].includes(item.code)) {
-    problems.push(`line ${item.line}: ${rejectText(item.code, item.about)}`);
+    const text = `line ${item.line}: ${rejectText(item.code, item.about)}`;
+    problems.push(text);
+    if (item.code === 'hl7-refused') refusals.push(text);
   } else if (item.kind === 'reject') {
     const code = item.code === 'not-json' ? 'not-a-resource' : item.code;
     const lines = leftOut.get(code) ?? [];

@@ -88,6 +88,19 @@ it('lists the codes and flags that the file lacks', async () => {
   );
 });
 
+const results = readFileSync(join(cwd, 'results.hl7'), 'utf8');
+it.each([
+  ['refused.hl7', 'MSH-9 must be', `${results}\r${results.replace('ORU^R01|M2', 'ZZZ^Z01|M3')}`],
+  ['dates.csv', 'day and month', 'date,test,value,unit\n03/04/2026,Zork,5,mmol/L\n'],
+  ['cut.ndjson', 'line 2', '{"resourceType":"Patient"}\n{"resou\n{"resourceType":"Patient"}\n'],
+])('reports the part of %s that was not surveyed', async (name, reason, text) => {
+  writeFileSync(join(cwd, name), text);
+  expect(await phr(['codes', 'unmapped', name], { cwd })).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(reason),
+  });
+});
+
 it('previews how the file would interpret results', async () => {
   const { out } = await phr(['read', '--as', 'list', '--local-codes', 'codes.json', 'results.hl7'], { cwd });
   expect(out).toMatch(/^ +Pot\. \(KS\): 7\.5.*critical, high/m);
