@@ -31,7 +31,7 @@ const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
 
 /** Each of these options is enough to identify the user. */
-const CREDENTIAL_OPTIONS = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
+export const CREDENTIAL_OPTIONS = ['account', 'recovery-code-file', 'keystore', 'vault'] as const;
 
 export const SIGN_IN_GROUP = 'Sign-in options:';
 export const NODE_OPTION = {

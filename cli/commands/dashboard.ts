@@ -14,7 +14,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
+import { connectPerson, CREDENTIAL_OPTIONS, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
 import { pagesManifest } from '../installed-paths.ts';
 
 const MANIFEST_BYTES_MAX = 1024 * 1024;
@@ -87,8 +87,7 @@ async function findDifferences(
 
 /** The release that this node's institution declared on the ledger, if credentials to read it were given. */
 async function declaredRelease(args: CommandArgs): Promise<string | null | undefined> {
-  if (args.options.text('keystore') === undefined && args.options.text('vault') === undefined)
-    return undefined;
+  if (CREDENTIAL_OPTIONS.every((name) => args.options.text(name) === undefined)) return undefined;
   const client = await connectPerson(args);
   const declared = await client.consortium.declaredDashboard(client.nodeId, { signal: args.io.signal });
   return declared === undefined ? null : toHex(declared.release);
@@ -143,7 +142,7 @@ export const dashboardCommand: Command = {
       summary: 'compare the pages that a node serves with a release',
       description: `
 Fetches every file of the release from --node and compares it. Builds are reproducible, so anyone who builds the release
-can check a node. With --keystore or --vault, also compares the release that the node's institution declared on the ledger.
+can check a node. If you also sign in, the command compares the release that the node's institution declared on the ledger.
 
 A dishonest node could serve different files to different clients. Run this from several places, including the network of
 anyone who suspects tampering.`,

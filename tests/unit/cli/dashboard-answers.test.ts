@@ -1,0 +1,31 @@
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { utf8 } from '#crypto';
+import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { phr } from './run-phr.ts';
+
+/** Verifies a release of one page at a server that answers with this status. */
+async function verify(status: number, ...words: string[]) {
+  const server = createServer((_, response) => void response.writeHead(status).end('page'));
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const manifest = join(scratchDirectory(), 'manifest.json');
+  writeFileSync(manifest, JSON.stringify(createBuildManifest(new Map([['/', utf8('page')]]))));
+  const node = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return await phr(['dashboard', 'verify', '--node', node, '--manifest', manifest, ...words]);
+}
+
+it.each(['--keystore', '--account', '--recovery-code-file'])(
+  'phr dashboard verify tries to sign in with %s',
+  async (option) => {
+    expect(await verify(200, option, 'maria')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('--genesis'),
+    });
+  },
+);
