@@ -20,6 +20,15 @@ async function verify(status: number, ...words: string[]) {
   return await phr(['dashboard', 'verify', '--node', node, '--manifest', manifest, ...words]);
 }
 
+it.each([
+  [200, 0],
+  [404, 1],
+  [429, 4],
+  [502, 4],
+])('phr dashboard verify turns the status %i into exit code %i', async (status, code) => {
+  expect(await verify(status)).toMatchObject({ code });
+});
+
 it.each(['--keystore', '--account', '--recovery-code-file'])(
   'phr dashboard verify tries to sign in with %s',
   async (option) => {
