@@ -7,6 +7,7 @@ import { readBackupJob } from '#node/backup/backup-jobs.ts';
 import { readContinuousBackup } from '#node/backup/backup-log.ts';
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { checkNodeKey } from '../check/command.ts';
+import { UsageError } from '../../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
 import { nodeKeysOf, readNodeKeyFile, type NodeKey } from '#node/node-key.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
@@ -32,7 +33,7 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
   };
   const config = attempt('config', () => loadConfig(configFile));
   if (config === undefined) return { diagnostics };
-  diagnostics.push(okDiagnostic('config', configFile));
+  diagnostics.push(okDiagnostic('config', configFile), ...(await localCodesDiagnostics(config)));
   const genesis = attempt('genesis', () => {
     const decoded = decodeGenesis(readGenesisFile(config.genesisFile));
     verifyGenesis(backend, decoded);
@@ -56,6 +57,23 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
     ...(genesis && { genesis }),
     ...(key && { self: toHex(nodeKeysOf(backend, key.root, key.lineage).id) }),
   };
+}
+
+async function localCodesDiagnostics({ localCodesFile }: Config): Promise<Diagnostic[]> {
+  if (localCodesFile === undefined) return [];
+  const { readLocalCodesFile } = await import('../../local-codes.ts');
+  const warnings: Diagnostic[] = [];
+  try {
+    readLocalCodesFile(
+      localCodesFile,
+      (text) => void warnings.push({ part: 'config', state: 'warning', text }),
+    );
+    return warnings;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const mend = `Correct ${localCodesFile}, or the setting localCodesFile. The node cannot start until then.`;
+    return [{ part: 'config', state: 'failed', text: error.message, mend }];
+  }
 }
 
 async function keyDiagnostic(

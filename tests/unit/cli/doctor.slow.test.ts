@@ -443,6 +443,13 @@ describe('phr doctor', () => {
     expect(await doctor()).toMatchObject({ code: 1, points: [{ part: 'config', state: 'failed' }] });
   });
 
+  it('finds a file of local codes that prevents a start', async () => {
+    change({ localCodesFile: 'codes.json' });
+    expect((await doctor()).code).toBe(1);
+    writeFileSync(join(directory, 'north', 'codes.json'), '{"version": 1, "limits": [], "limits": []}');
+    expect((await doctor()).of('config')).toMatchObject([{ state: 'ok' }, { state: 'warning' }]);
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
