@@ -34,6 +34,10 @@ export async function diagnoseApi(
       'Fix the other problems, then start it. If it stops again, the last line of its log says why.',
     );
   const { status } = answer;
+  if (self === undefined) {
+    const text = `${status.name} answers on port ${port}, but cannot be identified without the key`;
+    return { diagnostic: { part: 'api', state: 'skipped', text } };
+  }
   if (status.node === self)
     return { diagnostic: okDiagnostic('api', `the node answers on port ${port}`), status };
   return unanswered(

@@ -450,6 +450,13 @@ describe('phr doctor', () => {
     expect((await doctor()).of('config')).toMatchObject([{ state: 'ok' }, { state: 'warning' }]);
   });
 
+  it('finds no rival node merely because the key cannot be read', async () => {
+    await answering(soundStatus());
+    chmodSync(join(directory, 'north', 'node.key'), 0o644);
+    const { code, of } = await doctor();
+    expect([code, of('api')[0]?.state]).toEqual([1, 'skipped']);
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
