@@ -4,6 +4,7 @@ import { allowsRestart, describeClock, namesOf, networkAdvice } from '#node/moni
 import { findProblems, type Problem } from '#node/monitoring/problems.ts';
 import { describeDuration } from '#node/monitoring/time-text.ts';
 import { nodeVersion } from '#node/version.ts';
+import { DATA_LOSS_MESSAGES } from '../check/data-loss-messages.ts';
 import { describeNetworkCondition, isNetworkWell } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { diagnoseNetworkKey } from './network-key.ts';
@@ -18,13 +19,22 @@ const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set([
   'requests',
   'mail',
   'openid',
+  'disk',
+  'damage',
 ]);
 
 /** Findings that need a running node: the network, the other members' clocks, releases and rules. */
 export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
+  // Damaged files are left out, because `diagnoseStorage` names each of them.
+  const disk = status.disk && { disk: { ...status.disk, damaged: 0, unrepaired: 0 } };
   return [
     networkDiagnostic(status),
-    ...findProblems(status).filter(({ part }) => RELAYED_PARTS.has(part)),
+    ...findProblems({ ...status, ...disk }).filter(({ part }) => RELAYED_PARTS.has(part)),
+    ...(status.lost ?? []).map((part): Diagnostic => ({
+      part: 'damage',
+      state: 'warning',
+      text: DATA_LOSS_MESSAGES[part],
+    })),
     clockDiagnostic(status),
     releaseDiagnostic(status),
     rulesDiagnostic(status),

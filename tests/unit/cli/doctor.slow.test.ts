@@ -457,6 +457,14 @@ describe('phr doctor', () => {
     expect([code, of('api')[0]?.state]).toEqual([1, 'skipped']);
   });
 
+  it('finds the storage problems that only the running node knows', async () => {
+    const disk = { space: 'low', damaged: 0, unrepaired: 0 } as const;
+    await answering({ ...soundStatus(), disk, isFetchingAccounts: true, lost: ['blocks'] });
+    const { code, points } = await doctor();
+    expect(code).toBe(3);
+    expect(JSON.stringify(points)).toMatch(/nearly full.*still fetching its accounts.*records are gone/);
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
