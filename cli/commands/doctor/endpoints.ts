@@ -1,4 +1,4 @@
-import { createServer } from 'node:net';
+import { createServer, isIPv6 } from 'node:net';
 import type { NodeStatus } from '#client/sdk';
 import { lockHolderPid } from '#storage';
 import { parseListenAddress, type Config } from '#node/config';
@@ -48,8 +48,9 @@ export async function diagnoseApi(
 
 /** Checks that each port the node needs is free or already in use by it. */
 export async function diagnosePorts(config: Config, isRunning: boolean): Promise<Diagnostic[]> {
+  const forPeers = config.listen.map(parseListenAddress).filter((address) => address !== undefined);
   const wanted = [
-    ...config.listen.map(parseListenAddress).filter((address) => address !== undefined),
+    ...forPeers,
     config.api,
     ...(config.monitor === undefined ? [] : [config.monitor]),
     ...(config.api.tls === undefined ? [] : [config.api.tls]),
@@ -59,8 +60,9 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
   if (lockHolderPid(config.dataDir) !== undefined)
     return [{ part: 'ports', state: 'skipped', text: 'its ports are in use by a running node' }];
   return Promise.all(
-    wanted.map(async ({ host, port }): Promise<Diagnostic> => {
-      const code = await bindFault(host, port);
+    wanted.map(async ({ host, port }, i): Promise<Diagnostic> => {
+      // A listener for peers takes one address family, so that two can share a port.
+      const code = await bindFault(host, port, i < forPeers.length && isIPv6(host));
       if (code === undefined) return okDiagnostic('ports', `${port} is free`);
       if (code === 'EACCES' && port === config.api.tls?.port)
         return {
@@ -89,11 +91,11 @@ const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
   EACCES: ['needs root privileges', 'Choose a port above 1023.'],
 };
 
-function bindFault(host: string, port: number): Promise<string | undefined> {
+function bindFault(host: string, port: number, ipv6Only: boolean): Promise<string | undefined> {
   return new Promise((done) => {
     const server = createServer();
     server.once('error', (error: NodeJS.ErrnoException) => done(error.code ?? 'unknown'));
-    server.listen({ host, port, exclusive: true }, () => server.close(() => done(undefined)));
+    server.listen({ host, port, ipv6Only, exclusive: true }, () => server.close(() => done(undefined)));
   });
 }
 

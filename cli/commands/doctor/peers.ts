@@ -10,7 +10,7 @@ import { withTimeout } from '../../wait.ts';
 
 /** Timeout for resolving an address, and again for connecting to it. */
 const ADDRESS_TIMEOUT_MS = 3_000;
-const ADDRESS = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/([0-9]{1,5})$/;
+const ADDRESS = /^\/(?:ip|dns)([46]?)\/([^/]+)\/tcp\/([0-9]{1,5})$/;
 
 type Reachability = 'answers' | 'name-unknown' | 'refused' | 'silent' | 'no-address';
 const FAILURE_TEXTS: Readonly<
@@ -105,10 +105,10 @@ function listPeers(config: Config, genesis: Genesis | undefined): PeerTarget[] {
 }
 
 async function probePeer(address: string): Promise<Reachability> {
-  const [, name, port] = ADDRESS.exec(address) ?? [];
+  const [, family, name, port] = ADDRESS.exec(address) ?? [];
   if (name === undefined) return 'no-address';
   const host = await withTimeout(
-    lookup(name).then(
+    lookup(name, { family: Number(family) }).then(
       (found) => found.address,
       () => undefined,
     ),

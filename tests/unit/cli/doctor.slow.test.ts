@@ -465,6 +465,21 @@ describe('phr doctor', () => {
     expect(JSON.stringify(points)).toMatch(/nearly full.*still fetching its accounts.*records are gone/);
   });
 
+  it('finds ports and members in their own address family', async () => {
+    await listenOn(createServer(), ports['east']);
+    change({
+      listen: ['/ip4/0.0.0.0', '/ip6/::'].map((host) => `${host}/tcp/${ports['north']}`),
+      peers: ['4', '6'].map((family) => ({
+        node: family.repeat(64),
+        peerId: 'x',
+        addresses: [`/dns${family}/localhost/tcp/${ports['east']}`],
+      })),
+    });
+    const { of } = await doctor();
+    expect.soft(JSON.stringify(of('ports'))).not.toContain('is taken');
+    expect(of('member').slice(0, 2)).toMatchObject([{ state: 'ok' }, { state: 'failed' }]);
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
