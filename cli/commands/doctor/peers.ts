@@ -53,8 +53,9 @@ export function diagnosePeers(
   const known = status?.condition === 'syncing' ? undefined : status?.validators;
   const present = others.filter(({ id }) => known?.some((one) => one.id === id) ?? true);
   return Promise.all(
-    present.map(async ({ id, name, addresses }): Promise<Diagnostic> => {
+    present.map(async ({ id, name: listedName, addresses }): Promise<Diagnostic> => {
       const member = status?.validators.find((one) => one.id === id);
+      const name = member?.name ?? listedName;
       if (member?.hasOtherGenesis)
         return failed(`${name} has another genesis`, 'Call its operator, and compare your chain ids.');
       if (member?.silence === 'unresponsive')

@@ -272,10 +272,19 @@ describe('phr doctor', () => {
       height: null,
     });
     await answering(status);
+    status.validators.push({
+      ...status.validators.find(({ silence }) => silence)!,
+      id: 'cd'.repeat(32),
+      name: 'sixth',
+    });
+    change({
+      peers: [{ node: 'cd'.repeat(32), peerId: 'x', addresses: [`/ip4/127.0.0.1/tcp/${ports['east']}`] }],
+    });
     noteBackup(Date.now() - 3_600_000, 'no space left');
     const { points } = await doctor();
     expect(points.filter(({ state }) => state === 'failed').map(({ text }) => text)).toEqual([
       'continuous, 60 minutes old, complete; the last attempt failed: no space left',
+      'sixth is connected but does not respond',
       'east is connected but does not respond',
       'fifth is not connected',
     ]);
