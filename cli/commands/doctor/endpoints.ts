@@ -56,7 +56,12 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
     ...(config.api.tls === undefined ? [] : [config.api.tls]),
   ];
   if (isRunning)
-    return [okDiagnostic('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
+    return [
+      okDiagnostic(
+        'ports',
+        `${wanted.map(({ port }) => port).join(', ')} configured; a change needs a restart`,
+      ),
+    ];
   if (lockHolderPid(config.dataDir) !== undefined)
     return [{ part: 'ports', state: 'skipped', text: 'its ports are in use by a running node' }];
   return Promise.all(

@@ -136,7 +136,10 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
       safe: 'The key is readable by its owner only.',
       mend: `Check that nobody has changed it, then run "chmod o-w ${open}".`,
     };
-  return okDiagnostic('rights', 'the files belong to one user, and nobody else can change them');
+  return okDiagnostic(
+    'rights',
+    'the files belong to one user, and the configuration and genesis are not world-writable',
+  );
 }
 
 /** A running node may delete files while they are being inspected, and a backup's disk may be unreadable. */

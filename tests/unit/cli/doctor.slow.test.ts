@@ -307,6 +307,8 @@ describe('phr doctor', () => {
     expect(of('pages')[0]?.text).toContain(`north.localhost:${ports['api']}`);
     const { out } = await phr(['doctor', '--config', config]);
     expect(out.trimEnd().split('\n')).toHaveLength(points.length);
+    // Nothing listens on the port for peers, and group permissions are not examined.
+    expect(out).not.toMatch(/held by this node|nobody else/);
   });
 
   it('reports before the first start which ports are free and which members respond', async () => {
