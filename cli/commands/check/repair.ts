@@ -1,5 +1,5 @@
 /** `phr check --repair`: discards whatever is damaged, so that the node can rebuild it or fetch it from the other members. */
-import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { dataLayout } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
@@ -14,7 +14,7 @@ import {
   syncDirectoryNow,
   type PackBucket,
 } from '#storage';
-import { UsageError } from '../../command.ts';
+import { requireOwner } from '../../files/owner.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { checkBucket, forgetBucket } from './bucket.ts';
 import { findDamage, repairBlocks } from './damage.ts';
@@ -26,8 +26,7 @@ export async function repairNode(
   work: ProgressContext,
 ): Promise<void> {
   if (!existsSync(dataDir)) return;
-  if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
-    throw new UsageError('run --repair as the node’s user, who must own the new files');
+  requireOwner(dataDir);
   using lock = new DisposableStack();
   lock.defer(lockDirectory(dataDir));
   const log = new DamageLog(dataDir);

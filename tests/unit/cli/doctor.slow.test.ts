@@ -3,7 +3,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { derivePersonKeys, nobleBackend, toHex } from '#crypto';
 import { decodeGenesis } from '#consensus/ledger';
 import type { NodeStatus } from '#client/sdk';
@@ -153,6 +153,13 @@ it('phr status names each problem, and exits with 3 for those that need action',
       out: expect.stringMatching(text),
     });
   }
+});
+
+it.runIf(process.getuid?.() === 0)('phr check --repair accepts a volume that root owns', async () => {
+  mkdirSync(join(directory, 'north', 'data'));
+  const user = vi.spyOn(process, 'getuid').mockReturnValue(54_321);
+  onTestFinished(() => user.mockRestore());
+  expect(await phr(['check', '--repair', '--config', config])).toMatchObject({ code: 0, err: '' });
 });
 
 describe('the advice for a stalled network', () => {
