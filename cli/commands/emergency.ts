@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
+import { EntryLinker, RecordsError } from '#client/clinical';
 import {
   currentRecords,
   mapConcurrently,
   SUMMARY_KEYWORD,
   type PhrClient,
+  type RecordContent,
   type SummaryStatus,
 } from '#client/sdk';
 import {
@@ -159,7 +161,7 @@ const open: Subcommand = async (client, { options, io }) => {
   mkdirSync(directory, { mode: PRIVATE_DIRECTORY_MODE });
   const write = (name: string, bytes: Uint8Array): void =>
     writeFileSync(join(directory, name), bytes, { flag: 'wx', mode: PRIVATE_MODE });
-  for (const { hit, resource, mediaType } of records)
+  for (const { hit, resource, mediaType } of asStandalone([...records]))
     write(`${toHex(hit.recordId).slice(0, 16)}.${mediaType.includes('json') ? 'json' : 'bin'}`, resource);
   for (const [i, receipt] of opened.receipts.entries()) write(`receipt-${i + 1}.json`, receipt);
   for (const { node, code } of opened.refusals)
@@ -178,6 +180,29 @@ const open: Subcommand = async (client, { options, io }) => {
   const text = `${report.records} records and ${report.receipts} receipts in ${directory}\n`;
   return printResult({ options, io }, report, text);
 };
+
+/**
+ * Wraps an import in a Bundle if it would be misread without its origin, as an NDJSON export does. A prescription may
+ * name its medicine only by a full URL, or by an id that two sources use.
+ */
+function asStandalone(records: readonly RecordContent[]): RecordContent[] {
+  const linker = new EntryLinker();
+  const entries = records.map(({ resource: bytes, origin }) => {
+    if (origin === undefined) return undefined;
+    try {
+      linker.note({ bytes, origin });
+      return { bytes, origin };
+    } catch (error) {
+      // A record that is not FHIR is written as it is.
+      if (error instanceof RecordsError) return undefined;
+      throw error;
+    }
+  });
+  return records.map((record, i) => {
+    const entry = entries[i];
+    return entry ? { ...record, resource: linker.line(entry).bytes } : record;
+  });
+}
 
 /** Run by a reader after an emergency, to create a new key generation and a new deposit. */
 const renew: Subcommand = async (client, args) => {

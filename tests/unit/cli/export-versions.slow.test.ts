@@ -149,6 +149,13 @@ describe('superseded versions', () => {
 
   it('phr emergency open omits superseded versions while the summary is out of date', async () => {
     const { gp, consultant, patient, ...region } = await openRegion();
+    const fullUrl = `urn:uuid:${crypto.randomUUID()}`;
+    const order = { status: 'active', intent: 'order', medicationReference: { reference: fullUrl } };
+    const entry = [
+      { fullUrl, resource: { resourceType: 'Medication', code: { text: 'Apixaban' } } },
+      { resource: { resourceType: 'MedicationRequest', ...order } },
+    ];
+    await gp.chart({ patient }).import({ resourceType: 'Bundle', type: 'collection', entry });
     await writeVersions(gp, patient, { summary: 'later' });
     const request = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: 3_600_000 };
     const { emergency } = await consultant.emergencies.request(request);
@@ -158,6 +165,7 @@ describe('superseded versions', () => {
     await EMERGENCY_ACTIONS.open(consultant, { options, io: { out() {}, err() {} } });
     const texts = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));
     expect(dosesIn(texts.join())).toEqual(CURRENT);
+    expect((await phr(['read', '--as', 'emergency', out])).out).toContain('medication: Apixaban');
   });
 
   it('phr open does not list a replaced file, but can still open it by id', async () => {
