@@ -47,7 +47,7 @@ export { findLastBlock, salvageLedger } from './ledger/ledger-salvage.ts';
 export { createRowVerifier, maintainChecksums, RowDamage } from './sqlite/table-checksums.ts';
 export { compactDatabase } from './ledger/compaction.ts';
 export { replaceFile, syncDirectoryNow } from './files/durable-file.ts';
-export { lockDirectory, lockHolderPid } from './files/directory-lock.ts';
+export { LOCK_FILE, lockDirectory, lockHolderPid } from './files/directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './files/disk-space.ts';
 export {
   DurableBlockstore,

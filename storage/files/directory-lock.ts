@@ -5,7 +5,7 @@ import { StorageError } from '../storage-error.ts';
 
 /** https://www.sqlite.org/rescode.html */
 const [SQLITE_BUSY, SQLITE_NOTADB] = [5, 26];
-const LOCK_FILE = 'lock.sqlite';
+export const LOCK_FILE = 'lock.sqlite';
 const HOLDER_FILE = 'lock.holder';
 const HOLDER_TEXT_MAX = 16;
 /**

@@ -4,6 +4,7 @@ import { equalBytes, toHex, type Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import {
   describeDamage,
+  LOCK_FILE,
   lockDirectory,
   openLedgerReader,
   openStatePages,
@@ -150,6 +151,8 @@ export async function checkNode(
   if (!existsSync(layout.lock)) {
     return [...findings, { part: 'lock', state: 'ok', text: 'the node has not run yet: no data directory' }];
   }
+  // Taking the lock creates its file, which excludes nobody unless the node can write to it.
+  if (!existsSync(join(layout.lock, LOCK_FILE))) requireNodeUser(config);
   let release: () => void;
   try {
     release = lockDirectory(layout.lock);

@@ -13,6 +13,7 @@ import { recordContinuousBackup } from '../../../node/backup/backup-log.ts';
 import { OlderPrograms } from '../../../node/monitoring/older-programs.ts';
 import { nodeVersion } from '../../../node/version.ts';
 import { tlsFiles } from '../tls-files.ts';
+import { actAsRootOn } from './other-user.ts';
 import { phr } from './run-phr.ts';
 
 interface Point {
@@ -160,6 +161,15 @@ it.runIf(process.getuid?.() === 0)('phr check --repair accepts a volume that roo
   const user = vi.spyOn(process, 'getuid').mockReturnValue(54_321);
   onTestFinished(() => user.mockRestore());
   expect(await phr(['check', '--repair', '--config', config])).toMatchObject({ code: 0, err: '' });
+});
+
+it('phr check leaves no lock file that the node cannot write', async () => {
+  const data = join(directory, 'north', 'data');
+  mkdirSync(data);
+  actAsRootOn(join(directory, 'north', 'node.key'));
+  expect((await phr(['check', '--config', config])).code).toBe(2);
+  lockDirectory(data)();
+  expect((await phr(['check', '--config', config])).code).toBe(0);
 });
 
 describe('the advice for a stalled network', () => {
