@@ -445,7 +445,11 @@ describe('phr doctor', () => {
     for (const [certificate, key, name, text] of pairs) {
       const tls = { certificate: `${TLS}${certificate}.pem`, key: `${TLS}${key}.key`, port: ports['east'] };
       change({ api: { port: ports['api'], publicOrigin: `https://${name}`, probePublicOrigin: false, tls } });
-      const [point] = (await doctor()).of('tls');
+      const { code, of } = await doctor();
+      const [point] = of('tls');
+      const checked = await phr(['check', '--config', config]);
+      // A node starts with any certificate that matches its key.
+      for (const exit of [code, checked.code]) expect(exit === 1).toBe(certificate !== key);
       expect(point?.text).toMatch(text);
       expect(point?.state).toBe(text.source === 'valid for' ? 'ok' : 'failed');
       if (point?.state === 'failed')
