@@ -8,7 +8,7 @@ import { listSetAside } from '#node/retention/set-aside.ts';
 import { keyBackedUpAtMs } from '../backup/key.ts';
 import { DAMAGE_REMEDIES } from '../check/damage.ts';
 import { describeBackup, describeBackupJob } from '../status.ts';
-import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** Reports damaged files and backups, from the status files in the node's directory. */
 export function diagnoseStorage(config: Config, hasKey: boolean): Diagnostic[] {
@@ -33,7 +33,14 @@ function damageDiagnostics({ dataDir }: Config): Diagnostic[] {
 }
 
 function setAsideDiagnostics({ dataDir }: Config): Diagnostic[] {
-  return listSetAside(dataDir).map((path) => ({
+  let paths: string[];
+  try {
+    paths = listSetAside(dataDir);
+  } catch (error) {
+    const mend = `Run this command as the node's user, who must be able to read ${dataDir}.`;
+    return [{ ...diagnosticFromError('rights', error), mend }];
+  }
+  return paths.map((path) => ({
     part: 'damage',
     state: 'warning',
     text: `${path} was set aside, and may hold erased records`,

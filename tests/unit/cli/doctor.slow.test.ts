@@ -512,6 +512,13 @@ describe('phr doctor', () => {
     expect(of('member').slice(0, 2)).toMatchObject([{ state: 'ok' }, { state: 'failed' }]);
   });
 
+  it('gives its findings although a folder cannot be listed', async () => {
+    mkdirSync(join(directory, 'north', 'data'));
+    // Root could list a folder of any mode.
+    writeFileSync(join(directory, 'north', 'data', 'ledger'), '');
+    expect((await doctor()).of('rights')).toContainEqual(expect.objectContaining({ state: 'failed' }));
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
