@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, statSync, type Stats } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import { toHex, type Backend } from '#crypto';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
@@ -102,8 +102,13 @@ async function keyDiagnostic(
 function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
   if (process.platform === 'win32')
     return { part: 'rights', state: 'skipped', text: 'not checked on Windows' };
-  const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile).uid;
-  const isForeign = (file: string): boolean => (statOf(file)?.uid ?? owner) !== owner;
+  const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile);
+  const isForeign = (file: string): boolean => {
+    const { uid, gid, mode } = statOf(file) ?? owner;
+    // A container's volume belongs to root and is shared through its group.
+    const isShared = uid === 0 && gid === owner.gid && (mode & 0o070) === 0o070;
+    return uid !== owner.uid && !isShared && basename(file) !== 'lost+found';
+  };
   const foreign = filesBelow(config.dataDir).find(isForeign);
   if (foreign !== undefined)
     return {

@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -517,6 +517,22 @@ describe('phr doctor', () => {
     // Root could list a folder of any mode.
     writeFileSync(join(directory, 'north', 'data', 'ledger'), '');
     expect((await doctor()).of('rights')).toContainEqual(expect.objectContaining({ state: 'failed' }));
+  });
+
+  it.runIf(process.getuid?.() === 0)('accepts the parts of a volume that belong to root', async () => {
+    const data = join(directory, 'north', 'data');
+    mkdirSync(join(data, 'lost+found'), { recursive: true });
+    chownSync(join(directory, 'north', 'node.key'), 54_321, 54_321);
+    for (const [uid, gid, mode, state] of [
+      [54_321, 54_321, 0o700, 'ok'],
+      [0, 54_321, 0o770, 'ok'],
+      [0, 54_321, 0o750, 'failed'],
+      [0, 0, 0o770, 'failed'],
+    ] as const) {
+      chownSync(data, uid, gid);
+      chmodSync(data, mode);
+      expect.soft((await doctor()).of('rights')).toMatchObject([{ state }]);
+    }
   });
 
   it('reports a configuration that other users can change', async () => {
