@@ -29,6 +29,7 @@ export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
   const disk = status.disk && { disk: { ...status.disk, damaged: 0, unrepaired: 0 } };
   return [
     networkDiagnostic(status),
+    ...alarmDiagnostics(status),
     ...findProblems({ ...status, ...disk }).filter(({ part }) => RELAYED_PARTS.has(part)),
     ...(status.lost ?? []).map((part): Diagnostic => ({
       part: 'damage',
@@ -61,6 +62,17 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
         ? 'Wait. The node fetches what it missed, and votes again once the network has moved past its earlier votes.'
         : '"phr status" says more.'),
   };
+}
+
+function* alarmDiagnostics({ fork, copies }: NodeStatus): Generator<Diagnostic> {
+  if (fork) {
+    const text = `two certified blocks at height ${fork.height}: agreement is broken`;
+    yield { part: 'network', state: 'failed', text, mend: 'Call the other operators at once.' };
+  }
+  if (copies?.lost) {
+    const text = `${copies.lost} records are lost: every institution was asked and none has them`;
+    yield { part: 'network', state: 'failed', text, mend: 'Restore a backup that has them.' };
+  }
 }
 
 function clockDiagnostic(status: NodeStatus): Diagnostic {

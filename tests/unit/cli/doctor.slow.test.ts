@@ -535,6 +535,12 @@ describe('phr doctor', () => {
     }
   });
 
+  it('names a fork and lost records', async () => {
+    const copies = { records: 9, short: 2, away: 0, lost: 2, secondsLeft: null };
+    await answering({ ...soundStatus(), copies, fork: { height: 5, evidence: 'AA' } });
+    expect(JSON.stringify((await doctor()).of('network'))).toMatch(/agreement is broken.*2 records are lost/);
+  });
+
   it('reports a configuration that other users can change', async () => {
     mkdirSync(join(directory, 'north', 'data'));
     expect((await doctor()).of('rights')[0]).toMatchObject({ state: 'ok' });
