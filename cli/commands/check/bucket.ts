@@ -6,19 +6,21 @@ import type { ProgressContext } from '../../terminal/progress.ts';
 
 interface BucketFinding {
   part: 'bucket';
-  state: 'ok' | 'skipped' | 'failed';
+  state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;
 }
 
 /**
  * Downloads and hashes the offloaded packs. An unavailable bucket is skipped, and never reported as damage.
  * @param mode `live` also logs damage and marks damaged packs, which the node then rewrites
+ * @param whenFaulty `warning` after a repair, which leaves the rest to the node
  */
 export async function checkBucket(
   dataDir: string,
   remote: PackBucket | undefined,
   { signal, show }: ProgressContext,
   mode: 'read' | 'live' = 'read',
+  whenFaulty: 'failed' | 'warning' = 'failed',
 ): Promise<BucketFinding[]> {
   const finding = (state: BucketFinding['state'], text: string): BucketFinding[] => [
     { part: 'bucket', state, text },
@@ -46,9 +48,10 @@ export async function checkBucket(
   }
   if (faulty.length === 0)
     return finding('ok', `all packs in the bucket match their checksums (${names.length})`);
+  const repair = whenFaulty === 'failed' ? 'run "phr check --repair" and ' : '';
   return finding(
-    'failed',
-    `packs at ${remote.location} are missing or damaged (${faulty.length}, the first is ${faulty[0]}). If that location is right, run "phr check --repair" and start the node, which fetches what it lacks from the other members.`,
+    whenFaulty,
+    `packs at ${remote.location} are missing or damaged (${faulty.length}, the first is ${faulty[0]}). If that location is right, ${repair}start the node, which fetches what it lacks from the other members.`,
   );
 }
 

@@ -175,7 +175,7 @@ export async function checkNode(
   try {
     findings.push({ part: 'lock', state: 'ok', text: 'no process is using the data directory' });
     findings.push(...(await checkFiles(backend, config.dataDir, genesis, work, whenMissing)));
-    findings.push(...(await checkBucket(config.dataDir, bucket, work)));
+    findings.push(...(await checkBucket(config.dataDir, bucket, work, 'read', whenMissing)));
   } finally {
     release();
   }

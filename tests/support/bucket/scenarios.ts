@@ -250,6 +250,12 @@ function losses(newBucket: NewBucket): void {
     const path = `/${(await s3.keys())[0]}`;
     await s3.send('PUT', path, (await s3.send('GET', path)).fill(0, 500, 510));
     expect([await loggedBy('read'), await loggedBy('live')]).toEqual([[], ['records']]);
+    await s3.send('DELETE', `/${(await s3.keys())[1]}`);
+    await loggedBy('live');
+    expect(await checkBucket(dataDir, bucket, {})).toMatchObject([{ state: 'failed' }]);
+    expect(await checkBucket(dataDir, bucket, {}, 'read', 'warning')).toMatchObject([
+      { state: 'warning', text: expect.not.stringContaining('--repair') },
+    ]);
   });
 
   test('after a disk loss, a node deletes only its own orphaned packs, and only when no record needs them', async () => {
