@@ -1,4 +1,4 @@
-import { constants, cpSync, existsSync, rmSync } from 'node:fs';
+import { constants, cpSync, existsSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { dataLayout } from '#node/config';
 import { DATABASE_FILE, isLedgerOutdated } from '#storage';
@@ -20,7 +20,7 @@ export function openLedgerView(dataDir: string): LedgerView {
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   remove();
   try {
-    cpSync(ledger, directory, { recursive: true, mode: constants.COPYFILE_FICLONE });
+    cpSync(realpathSync(ledger), directory, { recursive: true, mode: constants.COPYFILE_FICLONE });
   } catch (error) {
     remove();
     throw error;
