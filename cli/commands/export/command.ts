@@ -111,13 +111,13 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   io.out(
     isJson
       ? jsonLine({ format, patient: toHex(patient), ...report, gap: report.gaps[0], ms })
-      : reportText(report),
+      : reportText(report, grant !== undefined),
   );
   // The rest has been written, but a script must know to try again later.
   return isPartial ? EXIT.unavailable : EXIT.ok;
 }
 
-function reportText(report: ExportReport): string {
+function reportText(report: ExportReport, isShare: boolean): string {
   const { records, consents, auditEvents, attached, research, filesLeftOut, unresolved } = report;
   const rows = [`records      ${records}`];
   if (consents + auditEvents > 0) rows.push(`consents     ${consents}`, `accesses     ${auditEvents}`);
@@ -129,8 +129,9 @@ function reportText(report: ExportReport): string {
         `missing      ${filesMissing} files that a record refers to, but that were erased or never fully uploaded`,
       );
   }
+  const remedy = isShare ? '"phr open --grant" downloads' : '--format archive includes';
   if (filesLeftOut !== undefined)
-    rows.push(`files        ${filesLeftOut} listed by name only; --format archive includes their contents`);
+    rows.push(`files        ${filesLeftOut} listed by name only; ${remedy} their contents`);
   if (unresolved !== undefined)
     rows.push(`unresolved   ${unresolved} referenced resources are not included in the export`);
   if (research) {

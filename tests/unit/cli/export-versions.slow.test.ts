@@ -177,5 +177,6 @@ describe('superseded versions', () => {
       'newer version',
     );
     expect(readFileSync(join(cwd, 'letter'), 'utf8')).toBe('Wrong');
+    expect((await run(`export --grant ${toHex(grant)} --out files.json`)).out).toContain('phr open --grant');
   });
 });
