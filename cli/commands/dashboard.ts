@@ -60,7 +60,7 @@ type FileResponse = { kind: 'served'; hash: string } | { kind: 'absent' | 'too-l
 async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse> {
   try {
     const limits = AbortSignal.any([signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
-    const response = await fetch(url, { redirect: 'error', signal: limits });
+    const response = await fetch(url, { redirect: 'manual', signal: limits });
     // A busy node, or a proxy whose node is down, says nothing about the file.
     if (response.status === 429 || response.status >= 502) return { kind: 'no-answer' };
     if (!response.ok) return { kind: 'absent' };

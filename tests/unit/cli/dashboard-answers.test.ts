@@ -22,6 +22,7 @@ async function verify(status: number, ...words: string[]) {
 
 it.each([
   [200, 0],
+  [302, 1],
   [404, 1],
   [429, 4],
   [502, 4],
