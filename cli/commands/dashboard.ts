@@ -68,6 +68,7 @@ async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse
     if (bytes.length > FILE_BYTES_MAX) return { kind: 'too-long' };
     return { kind: 'served', hash: sha256(bytes) };
   } catch {
+    signal.throwIfAborted();
     return { kind: 'no-answer' };
   }
 }

@@ -10,14 +10,14 @@ import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';
 
 /** Verifies a release of one page at a server that answers with this status. */
-async function verify(status: number, ...words: string[]) {
+async function verify(status: number, words: string[] = [], signal = new AbortController().signal) {
   const server = createServer((_, response) => void response.writeHead(status).end('page'));
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const manifest = join(scratchDirectory(), 'manifest.json');
   writeFileSync(manifest, JSON.stringify(createBuildManifest(new Map([['/', utf8('page')]]))));
   const node = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return await phr(['dashboard', 'verify', '--node', node, '--manifest', manifest, ...words]);
+  return await phr(['dashboard', 'verify', '--node', node, '--manifest', manifest, ...words], { signal });
 }
 
 it.each([
@@ -30,10 +30,14 @@ it.each([
   expect(await verify(status)).toMatchObject({ code });
 });
 
+it('phr dashboard verify reports an interruption', async () => {
+  expect(await verify(200, [], AbortSignal.abort())).toMatchObject({ code: 130 });
+});
+
 it.each(['--keystore', '--account', '--recovery-code-file'])(
   'phr dashboard verify tries to sign in with %s',
   async (option) => {
-    expect(await verify(200, option, 'maria')).toMatchObject({
+    expect(await verify(200, [option, 'maria'])).toMatchObject({
       code: 2,
       err: expect.stringContaining('--genesis'),
     });
