@@ -149,7 +149,11 @@ can check a node. If you also sign in, the command compares the release that the
 
 A dishonest node could serve different files to different clients. Run this from several places, including the network of
 anyone who suspects tampering.`,
-      options: OPTIONS,
+      options: {
+        ...OPTIONS,
+        // An account name works only at its own institution, and this command checks any member.
+        '--account <name>': 'sign in with your account name; PHR_ACCOUNT is ignored',
+      },
       run: verify,
     },
     {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { utf8 } from '#crypto';
 import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -32,6 +32,12 @@ it.each([
 
 it('phr dashboard verify reports an interruption', async () => {
   expect(await verify(200, [], AbortSignal.abort())).toMatchObject({ code: 130 });
+});
+
+it('phr dashboard verify needs no sign-in because of PHR_ACCOUNT', async () => {
+  vi.stubEnv('PHR_ACCOUNT', 'maria');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await verify(200)).toMatchObject({ code: 0 });
 });
 
 it.each(['--keystore', '--account', '--recovery-code-file'])(
