@@ -92,7 +92,7 @@ function readServerList(file: string): UnmappedCode[] | undefined {
     .map((line) => line.trim())
     .filter(Boolean);
   const codes = lines.flatMap((line) => parseUnmappedCode(line) ?? []);
-  return codes.length > 0 && codes.length === lines.length ? codes : undefined;
+  return codes.length === lines.length ? codes : undefined;
 }
 
 const isMapped = (one: UnmappedCode, local: LocalCodes | undefined): boolean =>

@@ -101,6 +101,11 @@ it.each([
   });
 });
 
+it('accepts the list of a server that has met no unmapped code', async () => {
+  writeFileSync(join(cwd, 'none.txt'), '');
+  expect(await phr(['codes', 'unmapped', 'none.txt'], { cwd })).toMatchObject({ code: 0, err: '' });
+});
+
 it('previews how the file would interpret results', async () => {
   const { out } = await phr(['read', '--as', 'list', '--local-codes', 'codes.json', 'results.hl7'], { cwd });
   expect(out).toMatch(/^ +Pot\. \(KS\): 7\.5.*critical, high/m);
