@@ -86,7 +86,8 @@ async function listUnmapped(args: CommandArgs): Promise<ExitCode> {
   const [file, draft] = ['local-codes', 'draft'].map((name) => args.options.path(name));
   const known = file === undefined ? undefined : readLocalCodesFile(file);
   const survey = await surveyResults(args, known?.local);
-  if (draft !== undefined) writeDraft(draft, survey, known?.bytes);
+  const isUsable = survey.isWhole || survey.codes.length + survey.senders.length > 0;
+  if (draft !== undefined && isUsable) writeDraft(draft, survey, known?.bytes);
   const unmapped = survey.codes.map(({ code, count }) => ({ ...code, count }));
   const lines = unmapped.map((code) => `${String(code.count).padStart(6)}  ${formatUnmappedCode(code)}\n`);
   printResult(
@@ -96,7 +97,9 @@ async function listUnmapped(args: CommandArgs): Promise<ExitCode> {
   );
   if (draft !== undefined)
     args.io.err(
-      'The draft is written. Check each new source and sender in it, then set its "confirmed" to true.\n',
+      isUsable
+        ? 'The draft is written. Check each new source and sender in it, then set its "confirmed" to true.\n'
+        : 'No draft was written.\n',
     );
   return survey.isWhole ? EXIT.ok : EXIT.error;
 }

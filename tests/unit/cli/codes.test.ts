@@ -106,6 +106,11 @@ it('accepts the list of a server that has met no unmapped code', async () => {
   expect(await phr(['codes', 'unmapped', 'none.txt'], { cwd })).toMatchObject({ code: 0, err: '' });
 });
 
+it('leaves no empty draft in the way of a corrected command', async () => {
+  const draft = (name: string) => phr(['codes', 'unmapped', name, '--draft', 'retried.json'], { cwd });
+  expect([(await draft('typo.hl7')).code, (await draft('results.hl7')).code]).toEqual([1, 0]);
+});
+
 it('previews how the file would interpret results', async () => {
   const { out } = await phr(['read', '--as', 'list', '--local-codes', 'codes.json', 'results.hl7'], { cwd });
   expect(out).toMatch(/^ +Pot\. \(KS\): 7\.5.*critical, high/m);
