@@ -43,6 +43,7 @@ import { advancePages, discardDamagedPages } from './pages.ts';
 import {
   findBackupManifest,
   hasManifest,
+  isBackupOf,
   isContinuous,
   isDailyCopy,
   manifestHead,
@@ -149,7 +150,7 @@ async function copyChanges(init: Update, work: ProgressContext): Promise<Continu
     throw new Error('the node is still fetching its ledger');
   const head = manifestHead(init, ledger.blockAt(ledger.height)?.block);
   const last = findBackupManifest(directory);
-  if (last && !(isContinuous(last) && last.name === head.name && last.chainId === head.chainId))
+  if (last && !(isContinuous(last) && isBackupOf(last, init.name, init.genesis)))
     throw new UsageError(`${directory} holds the backup of another node`);
   if (last) requireBlock(ledger, last);
 

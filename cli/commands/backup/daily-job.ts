@@ -34,7 +34,7 @@ export const keepOption = ({ options }: CommandArgs): number =>
 /** Makes the daily backup, and records its outcome for the node's status. */
 export async function rotate(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  const { config } = placeOf(args);
+  const { config, genesis } = placeOf(args);
   const { dataDir } = config;
   const directory = options.requiredPath('backup');
   const keep = keepOption(args);
@@ -54,18 +54,18 @@ export async function rotate(args: CommandArgs): Promise<ExitCode> {
     const isOnDataDisk = await isSameDisk(directory, dataDir);
     recordBackupJob(dataDir, 'daily', { directory, atMs: Date.now(), error: null, isOnDataDisk });
   }
-  note({ delaysErasure: listBackupsIn(directory, config, Date.now()).length > keep });
+  note({ delaysErasure: listBackupsIn(directory, { config, genesis }, Date.now()).length > keep });
   return code;
 }
 
 /** Verifies the newest daily copy, or the continuous backup itself if there is no recent one. */
 export async function verifyWeekly(args: CommandArgs): Promise<ExitCode> {
-  const { config } = placeOf(args);
+  const { config, genesis } = placeOf(args);
   const continuous = args.options.requiredPath('backup');
   const daily = readBackupJob(config.dataDir, 'daily');
   const [newest] =
     daily?.error === null && existsSync(daily.directory)
-      ? listBackupsIn(daily.directory, config, Date.now())
+      ? listBackupsIn(daily.directory, { config, genesis }, Date.now())
       : [];
   const copy = newest?.manifest && isDailyCopy(newest.directory) ? newest : undefined;
   if (copy?.isVerified) {
@@ -80,13 +80,13 @@ export async function verifyWeekly(args: CommandArgs): Promise<ExitCode> {
 
 async function addDatedBackup(args: CommandArgs, folder: string, keep: number): Promise<ExitCode> {
   const { options, io } = args;
-  const { config } = placeOf(args);
+  const { config, genesis } = placeOf(args);
   requireParent(folder);
   await requireBackupDisk(config.dataDir, folder, options.flag('new'));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   using lock = new DisposableStack();
   lock.defer(lockDirectory(folder));
-  const backups = () => listBackupsIn(folder, config, Date.now());
+  const backups = () => listBackupsIn(folder, { config, genesis }, Date.now());
   const earlier = backups().find(({ manifest }) => manifest)?.directory;
   const directory = nextBackupIn(folder, Date.now());
   const copy = await tryCopy(args, directory, earlier);

@@ -92,6 +92,10 @@ export function manifestHead(
   } as const;
 }
 
+/** The name alone does not decide, because a member may have used it in another network. */
+export const isBackupOf = (manifest: BackupManifest, name: string, genesis: Genesis): boolean =>
+  manifest.name === name && manifest.chainId === toHex(chainIdOf(genesis));
+
 export const isDailyCopy = (directory: string): boolean => existsSync(join(directory, DAILY_COPY_FILE));
 
 export const hasManifest = (directory: string): boolean => existsSync(join(directory, MANIFEST_FILE));

@@ -20,6 +20,7 @@ import {
   backupSize,
   findBackupManifest,
   hasManifest,
+  isBackupOf,
   isContinuous,
   type BackupManifest,
   type Missing,
@@ -109,9 +110,9 @@ export async function verifyAndReport(args: CommandArgs, directory: string, need
   const { options, io } = args;
   const { dataDir, name } = placeOf(args).config;
   const verification = await verificationOf(args, directory);
-  const { list } = verification;
+  const { list, genesis } = verification;
   const earlierFailure = findFailedBackup(dataDir, directory);
-  const isOurs = (list?.name ?? name) === name && existsSync(dataDir);
+  const isOurs = (!list || isBackupOf(list, name, genesis)) && existsSync(dataDir);
   const followed = readContinuousBackup(dataDir)?.directory;
   const isFollowed =
     followed === undefined || (existsSync(followed) && realpathSync(followed) === realpathSync(directory));

@@ -1,9 +1,16 @@
 /** The name format of the dated backups in a folder that `phr backup rotate` manages. */
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Genesis } from '#consensus/ledger';
 import { readBackupLog } from '#node/backup/backup-log.ts';
 import { partialBackupPath } from './create.ts';
-import { findBackupManifest, isContinuous, isDailyCopy, type BackupManifest } from './manifest.ts';
+import {
+  findBackupManifest,
+  isBackupOf,
+  isContinuous,
+  isDailyCopy,
+  type BackupManifest,
+} from './manifest.ts';
 import { countMissing } from './records.ts';
 
 const DATED = /^\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z$/;
@@ -11,8 +18,8 @@ const DATED = /^\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z$/;
 const VERIFIED_ONE_IN = 7;
 
 interface Owner {
-  readonly dataDir: string;
-  readonly name: string;
+  readonly config: { readonly dataDir: string; readonly name: string };
+  readonly genesis: Genesis;
 }
 
 interface DatedBackup {
@@ -39,8 +46,8 @@ export function nextBackupIn(folder: string, nowMs: number): string {
  * Lists this node's backups, newest first. Backups that a wrong clock dated in the future come last, so that
  * they are pruned eventually.
  */
-export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: number): DatedBackup[] {
-  const log = readBackupLog(dataDir);
+export function listBackupsIn(folder: string, { config, genesis }: Owner, nowMs: number): DatedBackup[] {
+  const log = readBackupLog(config.dataDir);
   const now = new Date(nowMs).toISOString().replaceAll(':', '');
   const names = readdirSync(folder)
     .filter((one) => DATED.test(one))
@@ -49,8 +56,8 @@ export function listBackupsIn(folder: string, { dataDir, name }: Owner, nowMs: n
   return [...names.filter((one) => one <= now), ...names.filter((one) => one > now)].flatMap((one) => {
     const directory = join(folder, one);
     const manifest = findBackupManifest(directory);
-    if (manifest && ((isContinuous(manifest) && !isDailyCopy(directory)) || manifest.name !== name))
-      return [];
+    if (manifest && !isBackupOf(manifest, config.name, genesis)) return [];
+    if (manifest && isContinuous(manifest) && !isDailyCopy(directory)) return [];
     const isWhole = log.find(({ createdAtMs }) => createdAtMs === manifest?.createdAtMs)?.isWhole;
     return { directory, manifest: isWhole === false ? undefined : manifest, isVerified: isWhole === true };
   });

@@ -16,6 +16,7 @@ import { readBackupStatus } from '#node/backup/backup-log.ts';
 import { loadConfig } from '#node/config';
 import { findProblems } from '#node/services';
 import { openBlockstore } from '#storage';
+import { readBackupManifest, writeBackupManifest } from '../../../cli/commands/backup/manifest.ts';
 import { isDue } from '../../../cli/commands/backup/schedule.ts';
 import { diagnoseStorage } from '../../../cli/commands/doctor/storage.ts';
 import { requireMounted } from '../../../cli/files/disks.ts';
@@ -116,6 +117,15 @@ it.each([FOLLOW, ROTATE])('after "%s", nothing is written into the empty mount p
   }
   expect(await run(`${SERVICE} --new`)).toMatchObject({ code: 0 });
   expect(problem()).toMatch(HEALTHY);
+});
+
+it("another network's backup with the node's name is neither reported as damage nor pruned", async () => {
+  const other = join(disk, 'daily', '2001-01-01T000000.000Z');
+  await run(`backup create --backup ${other}`);
+  writeBackupManifest(other, { ...readBackupManifest(other), chainId: 'ab'.repeat(32), createdAtMs: 0 });
+  expect((await run(`backup verify --backup ${other}`)).out).toContain('another network');
+  expect.soft(readBackupStatus(files.dataDir, Date.now())?.isDamaged).toBeUndefined();
+  expect([(await run(`${ROTATE} --keep 1`)).code, existsSync(other)]).toEqual([0, true]);
 });
 
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
