@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { toHex } from '#crypto';
+import { sha256, toHex, utf8 } from '#crypto';
 import { chainIdOf } from '#consensus/ledger';
 import { dataLayout } from '#node/config';
 import { createSetAsideFolder } from '#node/retention/set-aside.ts';
@@ -83,7 +83,9 @@ export async function restoreBackup(
   work: ProgressContext = {},
   { withAccounts = true, despiteDamage = false, heightMax }: RestoreOptions = {},
 ): Promise<{ findings: BackupFinding[]; aside: string | null; height: number }> {
-  const name = `restore-${workDirectoryName(verification)}`;
+  // Staged records outlast an interruption, and those of another backup may have been erased since.
+  const source = [workDirectoryName(verification), verification.directory, verification.list?.hash];
+  const name = `restore-${toHex(sha256(utf8(JSON.stringify(source)))).slice(0, 16)}`;
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   for (const other of readdirSync(dataDir))
     if (/^restore-[0-9a-f]{16}$/.test(other) && other !== name)
@@ -144,7 +146,8 @@ async function examine(
 }
 
 /**
- * The name is specific to one backup, so an interrupted run resumes its own work and never another backup's.
+ * The name is specific to a backup of `create`, whose copied databases an interrupted run resumes. The
+ * databases of other backups are always copied again.
  */
 function workDirectoryName({ list, genesis }: BackupVerification): string {
   return list === undefined || isContinuous(list)

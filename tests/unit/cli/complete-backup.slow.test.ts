@@ -242,6 +242,27 @@ describe('a continuous backup', () => {
     expect(await restoredRows()).toEqual([fresh]);
   });
 
+  it('takes nothing from the interrupted restore of an older backup', async () => {
+    const [erased, older, dataDir] = [await write(), scratchDirectory(), scratchDirectory()];
+    await update();
+    cpSync(directory, older, { recursive: true, filter: (file) => !file.endsWith('hints.json') });
+    erase(erased);
+    await update();
+    const from = (place: string) => ({
+      ...init(),
+      backend,
+      directory: place,
+      list: findBackupManifest(place),
+    });
+    const stop = new AbortController();
+    const show = (line: () => string): void => void (line().startsWith('records:') && stop.abort());
+    await expect(restoreBackup(from(older), dataDir, { signal: stop.signal, show })).rejects.toThrow(
+      'aborted',
+    );
+    await restoreBackup(from(directory), dataDir);
+    expect([holds(firstAttachment(), dataDir), holds(erased, dataDir)]).toEqual([true, false]);
+  });
+
   it('is restored without going through its chain', async () => {
     await update();
     const lines: string[] = [];
