@@ -86,8 +86,10 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
     io.out(
       'restored without a ledger; the node keeps its own ledger, or fetches one from the other members\n',
     );
-  else if (height === heightMax)
-    io.out(`restored up to block ${height}. Start the node only when no running member has a later block\n`);
+  else if (heightMax !== undefined)
+    io.out(
+      `restored up to block ${height}. Start the node only when no running member has a block after ${heightMax}\n`,
+    );
   else io.out(`restored at height ${height}; the node fetches newer blocks from the others\n`);
   if (list) io.out(`the backup is from ${new Date(list.createdAtMs).toISOString()}\n`);
   for (const finding of findings)

@@ -128,6 +128,12 @@ it("another network's backup with the node's name is neither reported as damage 
   expect([(await run(`${ROTATE} --keep 1`)).code, existsSync(other)]).toEqual([0, true]);
 });
 
+it('a restore to a height warns against starting early, even if the backup is older', async () => {
+  await run(FOLLOW);
+  const { out } = await run(`backup restore --yes --backup DISK/continuous --height ${network.height + 1}`);
+  expect(out).toContain(`no running member has a block after ${network.height + 1}`);
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
