@@ -1,7 +1,6 @@
 import { HEIGHT_MAX } from '#consensus';
 import { lockDirectory } from '#storage';
 import { restoreBackup } from './verify-and-restore.ts';
-import { holdsContinuousBackup } from './continuous.ts';
 import { isRestorable, type BackupFinding } from './finding.ts';
 import { follow, INTERVAL_SECONDS_DEFAULT } from './follow.ts';
 import { backUpKey, backUpServerKey } from './key.ts';
@@ -37,10 +36,13 @@ async function create(args: CommandArgs): Promise<ExitCode> {
 
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  const { list, findings, isWhole } = await verifyAndReport(args, options.requiredPath('backup'));
+  const { list, findings, isWhole, repairsItself } = await verifyAndReport(
+    args,
+    options.requiredPath('backup'),
+  );
   if (options.flag('json'))
     io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), isWhole, findings }));
-  else if (!isWhole) io.out(adviceAfter(findings, holdsContinuousBackup(options.requiredPath('backup'))));
+  else if (!isWhole) io.out(adviceAfter(findings, repairsItself));
   return isWhole ? EXIT.ok : EXIT.error;
 }
 

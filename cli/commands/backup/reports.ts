@@ -116,8 +116,9 @@ export async function verifyAndReport(args: CommandArgs, directory: string, need
   const followed = readContinuousBackup(dataDir)?.directory;
   const isFollowed =
     followed === undefined || (existsSync(followed) && realpathSync(followed) === realpathSync(directory));
+  const repairsItself = isOurs && isFollowed && holdsContinuousBackup(directory);
   const fail = (): void => {
-    if (isOurs) recordFailedBackup(dataDir, directory, holdsContinuousBackup(directory) && isFollowed);
+    if (isOurs) recordFailedBackup(dataDir, directory, repairsItself);
   };
   const findings = await withProgress(io, options.flag('json'), (work) =>
     verifyBackup({ ...verification, needed }, options.path('scratch'), work),
@@ -133,7 +134,7 @@ export async function verifyAndReport(args: CommandArgs, directory: string, need
     const bytes = isContinuous(list) ? databaseBytes(directory) + (blocks?.bytes ?? 0) : backupSize(list);
     recordBackup(dataDir, { ...logEntryOf(list, bytes, missing), verifiedAtMs: Date.now(), isWhole });
   }
-  return { list, findings, isWhole };
+  return { list, findings, isWhole, repairsItself };
 }
 
 /**

@@ -1,4 +1,5 @@
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -132,6 +133,13 @@ it('a restore to a height warns against starting early, even if the backup is ol
   await run(FOLLOW);
   const { out } = await run(`backup restore --yes --backup DISK/continuous --height ${network.height + 1}`);
   expect(out).toContain(`no running member has a block after ${network.height + 1}`);
+});
+
+it('promises no repair of a damaged copy that nothing updates', async () => {
+  await run(FOLLOW);
+  cpSync(join(disk, 'continuous'), join(disk, 'copy'), { recursive: true });
+  rmSync(join(disk, 'copy', 'ledger'), { recursive: true });
+  expect((await run('backup verify --backup DISK/copy')).out).toContain('make a new backup');
 });
 
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
