@@ -37,6 +37,7 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
   const init = { ...config, remote, directory, genesis: decodeGenesis(genesis) };
   const known = readContinuousBackup(config.dataDir);
+  const hasBackupElsewhere = known !== undefined && known.atMs !== null && known.directory !== directory;
   let note: ContinuousBackupNote =
     known?.directory === directory && !options.flag('new')
       ? { ...known, intervalMs }
@@ -61,13 +62,13 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
       io.out(`${time} backup at height ${height}, ${describeCoverage(missing)}\n`);
     } catch (error) {
       if (io.signal.aborted) break;
-      // A mistyped command must not overwrite the status of the real backup.
       if (error instanceof UsageError && note.atMs === null) throw error;
       note = { ...note, error: reasonOf(error) };
       io.err(`${time} backup failed: ${note.error}\n`);
     }
     try {
-      recordContinuousBackup(config.dataDir, note);
+      // A mistyped command must not overwrite the status of the real backup.
+      if (note.atMs !== null || !hasBackupElsewhere) recordContinuousBackup(config.dataDir, note);
     } catch (error) {
       io.err(`${time} the node's status was not updated: ${reasonOf(error)}\n`);
     }

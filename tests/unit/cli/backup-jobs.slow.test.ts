@@ -142,6 +142,12 @@ it('promises no repair of a damaged copy that nothing updates', async () => {
   expect((await run('backup verify --backup DISK/copy')).out).toContain('make a new backup');
 });
 
+it('a failed update of a mistyped directory leaves the status of the real backup', async () => {
+  await run(FOLLOW);
+  expect((await run(`backup follow --once --backup ${files.config}`)).code).toBe(1);
+  expect(problem()).toMatch(HEALTHY);
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
