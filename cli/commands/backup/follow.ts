@@ -75,7 +75,8 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
     if (options.flag('once')) return note.error === null ? exitCodeFor(note.missing) : EXIT.error;
     await setTimeout(intervalMs, undefined, { signal: io.signal }).catch(() => undefined);
   }
-  return options.flag('once') ? EXIT.error : EXIT.ok;
+  if (options.flag('once')) io.signal.throwIfAborted();
+  return EXIT.ok;
 }
 
 const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);

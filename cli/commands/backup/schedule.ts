@@ -65,6 +65,7 @@ export async function runSchedule({ options, io }: CommandArgs, jobs: Jobs): Pro
 
   if (options.flag('once')) {
     const codes = [await follow(argsFor(continuous)), ...(await runDueJobs())];
+    signal.throwIfAborted();
     return [EXIT.error, EXIT.degraded].find((code) => codes.includes(code)) ?? EXIT.ok;
   }
   const repeatJobs = async (): Promise<void> => {

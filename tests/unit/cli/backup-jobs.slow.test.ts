@@ -148,6 +148,11 @@ it('a failed update of a mistyped directory leaves the status of the real backup
   expect(problem()).toMatch(HEALTHY);
 });
 
+it.each([FOLLOW, SERVICE])('"%s" exits with 130 if it is interrupted', async (line) => {
+  const words = [...line.replace('DISK', disk).split(' '), '--config', files.config];
+  expect((await phr(words, { signal: AbortSignal.abort() })).code).toBe(130);
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
