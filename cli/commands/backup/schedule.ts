@@ -1,5 +1,6 @@
 /** `phr backup run`: the continuous backup, the daily backup and the weekly verification in one process. */
 import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOUR_MS, sleep } from '#base';
 import { BACKUP_JOBS, readBackupJob, recordBackupJob, type BackupJob } from '#node/backup/backup-jobs.ts';
@@ -38,11 +39,14 @@ export async function runSchedule({ options, io }: CommandArgs, jobs: Jobs): Pro
   });
   // The delay staggers the members, who fetch records from each other.
   const delayMs = randomInt(HOUR_MS);
+  // Successes on the disk that was replaced do not count.
+  const isNewDisk = options.flag('new') && !existsSync(directories.daily);
   const triedMs = new Map<BackupJob, number>();
 
   const runIfDue = async (job: BackupJob): Promise<ExitCode> => {
     const [directory, note] = [directories[job], readBackupJob(dataDir, job)];
-    const lastMs = note?.directory === directory && note.error === null ? note.atMs : null;
+    const isFirst = isNewDisk && !triedMs.has(job);
+    const lastMs = !isFirst && note?.directory === directory && note.error === null ? note.atMs : null;
     if (signal.aborted || !isDue(job, lastMs, Date.now(), delayMs)) return EXIT.ok;
     if (performance.now() - (triedMs.get(job) ?? -RETRY_MS) < RETRY_MS) return EXIT.ok;
     triedMs.set(job, performance.now());

@@ -153,6 +153,14 @@ it.each([FOLLOW, SERVICE])('"%s" exits with 130 if it is interrupted', async (li
   expect((await phr(words, { signal: AbortSignal.abort() })).code).toBe(130);
 });
 
+it('a new disk gets a daily backup, although the old one had one today', async () => {
+  vi.setSystemTime(new Date(2030, 0, 7, 12));
+  await run(SERVICE);
+  renameSync(disk, `${disk}-away`);
+  mkdirSync(disk);
+  expect([(await run(`${SERVICE} --new`)).code, existsSync(join(disk, 'daily'))]).toEqual([0, true]);
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
