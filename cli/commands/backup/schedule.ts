@@ -22,7 +22,7 @@ export function isDue(job: BackupJob, lastMs: number | null, nowMs: number, dela
   const [hour, days] = job === 'daily' ? [1, 1] : [4, 7];
   start.setDate(start.getDate() - (start.getDay() % days));
   if (start.setHours(hour, 0, 0, 0) + delayMs > nowMs) start.setDate(start.getDate() - days);
-  return lastMs === null || lastMs < start.getTime() || lastMs > nowMs;
+  return lastMs === null || lastMs < start.setHours(hour) || lastMs > nowMs;
 }
 
 export async function runSchedule({ options, io }: CommandArgs, jobs: Jobs): Promise<ExitCode> {

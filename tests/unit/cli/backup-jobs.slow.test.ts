@@ -43,7 +43,7 @@ beforeEach(async () => {
   mkdirSync(disk);
   vi.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('the node is stopped'));
 });
-afterEach(() => void vi.restoreAllMocks().useRealTimers());
+afterEach(() => void vi.restoreAllMocks().useRealTimers().unstubAllEnvs());
 
 const run = (line: string) => phr([...line.replace('DISK', disk).split(' '), '--config', files.config]);
 const SERVICE = 'backup run --once --backup DISK';
@@ -159,6 +159,12 @@ it('a new disk gets a daily backup, although the old one had one today', async (
   renameSync(disk, `${disk}-away`);
   mkdirSync(disk);
   expect([(await run(`${SERVICE} --new`)).code, existsSync(join(disk, 'daily'))]).toEqual([0, true]);
+});
+
+it('the daily backup is not due early on the night when summer time skips its hour', () => {
+  vi.stubEnv('TZ', 'Europe/London');
+  const dueAt = (time: string) => isDue('daily', Date.parse('2030-03-30T01:30Z'), Date.parse(time), 0);
+  expect([dueAt('2030-03-31T00:10Z'), dueAt('2030-03-31T01:10Z')]).toEqual([false, true]);
 });
 
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
