@@ -9,6 +9,7 @@ import { type BackupFinding } from './finding.ts';
 import { isContinuous, isDailyCopy } from './manifest.ts';
 import { isVerificationDue, listBackupsIn, nextBackupIn, pruneBackups } from './rotate.ts';
 import { requireBackupDisk, requireParent } from './target.ts';
+import { discardInterruptedVerifications } from './verify-and-restore.ts';
 import { EXIT, jsonLine, type CommandArgs, type ExitCode } from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { printFinding } from '../../terminal/text.ts';
@@ -86,6 +87,7 @@ async function addDatedBackup(args: CommandArgs, folder: string, keep: number): 
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   using lock = new DisposableStack();
   lock.defer(lockDirectory(folder));
+  discardInterruptedVerifications(folder);
   const backups = () => listBackupsIn(folder, { config, genesis }, Date.now());
   const earlier = backups().find(({ manifest }) => manifest)?.directory;
   const directory = nextBackupIn(folder, Date.now());

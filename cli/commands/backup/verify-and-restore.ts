@@ -66,6 +66,19 @@ export async function verifyBackup(
   }
 }
 
+/** Deletes the copies that interrupted verifications have left in a folder. */
+export function discardInterruptedVerifications(folder: string): void {
+  for (const name of readdirSync(folder).filter((one) => /^phr-verify-[0-9a-f]{16}$/.test(one))) {
+    try {
+      const release = lockDirectory(join(folder, name));
+      release();
+      rmSync(join(folder, name), { recursive: true });
+    } catch {
+      // The verification is still running, or belongs to another user.
+    }
+  }
+}
+
 interface RestoreOptions extends Partial<StageOptions> {
   /** Continues the restore even if the backup has lost data. */
   readonly despiteDamage?: boolean;

@@ -16,7 +16,7 @@ import { parseLink } from '#crypto';
 import { readBackupStatus } from '#node/backup/backup-log.ts';
 import { loadConfig } from '#node/config';
 import { findProblems } from '#node/services';
-import { openBlockstore } from '#storage';
+import { lockDirectory, openBlockstore } from '#storage';
 import { readBackupManifest, writeBackupManifest } from '../../../cli/commands/backup/manifest.ts';
 import { isDue } from '../../../cli/commands/backup/schedule.ts';
 import { diagnoseStorage } from '../../../cli/commands/doctor/storage.ts';
@@ -165,6 +165,15 @@ it('the daily backup is not due early on the night when summer time skips its ho
   vi.stubEnv('TZ', 'Europe/London');
   const dueAt = (time: string) => isDue('daily', Date.parse('2030-03-30T01:30Z'), Date.parse(time), 0);
   expect([dueAt('2030-03-31T00:10Z'), dueAt('2030-03-31T01:10Z')]).toEqual([false, true]);
+});
+
+it('rotation deletes the work of an interrupted verification, but not of a running one', async () => {
+  const places = ['a', 'b'].map((digit) => join(disk, 'daily', `phr-verify-${digit.repeat(16)}`));
+  const [releaseFirst, releaseSecond] = places.map((place) => lockDirectory(place));
+  releaseFirst!();
+  await run(ROTATE);
+  releaseSecond!();
+  expect(places.map((place) => existsSync(place))).toEqual([false, true]);
 });
 
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
