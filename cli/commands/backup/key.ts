@@ -36,7 +36,8 @@ export function backUpKey({ options, io }: CommandArgs): ExitCode {
   if (directory === undefined) io.out('noted that you keep a copy of the node key\n');
   else {
     const own = { 'node.key': nodeKeyFile, 'config.json': configFile, 'genesis.cbor': genesisFile };
-    code = copyFiles({ ...byPlace(namedFiles(config), dirname(configFile)), ...own }, directory, io);
+    const named = byPlace([...namedFiles(config), nodeKeyFile, genesisFile], dirname(configFile));
+    code = copyFiles({ ...named, ...own }, directory, io);
     io.out('the key is not encrypted: keep it offline, and apart from the other backups\n');
     if (statSync(directory).dev === statSync(nodeKeyFile).dev) {
       io.out('this copy is on the same disk as the key: move it away, then run "phr backup key --confirm"\n');

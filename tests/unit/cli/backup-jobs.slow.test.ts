@@ -176,6 +176,19 @@ it('rotation deletes the work of an interrupted verification, but not of a runni
   expect(places.map((place) => existsSync(place))).toEqual([false, true]);
 });
 
+it('the key backup can be copied back if the configuration gives its files other names', async () => {
+  const names = { nodeKeyFile: 'north.key', genesisFile: 'region.cbor' };
+  const home = dirname(files.config);
+  renameSync(join(home, 'node.key'), join(home, names.nodeKeyFile));
+  renameSync(join(home, 'genesis.cbor'), join(home, names.genesisFile));
+  writeFileSync(
+    files.config,
+    JSON.stringify({ ...JSON.parse(readFileSync(files.config, 'utf8')), ...names }),
+  );
+  await run('backup key --backup DISK');
+  expect((await phr(['backup', 'key', '--confirm', '--config', join(disk, 'config.json')])).err).toBe('');
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
