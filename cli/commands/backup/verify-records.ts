@@ -80,8 +80,13 @@ function coverageText(coverage: Coverage | undefined, isDamaged: boolean): strin
 
 /** Whether the backup has lost records since it was written. */
 function hasLostRecords(list: BackupManifest, { missing, gaps }: Coverage, gone: number): boolean {
-  if (isContinuous(list)) return gaps.some((height) => height <= list.height && !list.gaps.includes(height));
-  return gone > 0 && countMissing(missing) > (list.missing ? countMissing(list.missing) : 0);
+  if (!isContinuous(list))
+    return gone > 0 && countMissing(missing) > (list.missing ? countMissing(list.missing) : 0);
+  const newGaps = gaps.filter((height) => !list.gaps.includes(height));
+  // The counts cannot be compared if an unfinished update has added gaps of its own.
+  return newGaps.length > 0
+    ? newGaps.some((height) => height <= list.height)
+    : missing.records > list.missing.records;
 }
 
 const listOf = (names: readonly string[], all: number): string =>

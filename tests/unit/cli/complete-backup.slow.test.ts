@@ -367,6 +367,25 @@ describe('a continuous backup', () => {
     });
   });
 
+  it('fails verification after losing a record of a block that already lacked another', async () => {
+    const { network, maria } = clinic;
+    const record = { resource: utf8('a'), category: 'vital-signs', month: NOVEMBER, keywords: ['note'] };
+    const saved = await maria.records.upload({
+      patient: maria.keys.id,
+      records: [record, { ...record, resource: utf8('b') }],
+    });
+    for (let height = store.head()!.height + 1; height <= network.height; height += 1)
+      store.commit({ ...network.chain[height - 1]!, height, changes: [...network.state.entries()] });
+    const [absent, lost] = saved.map(
+      ({ recordId }) => readRecord((key) => network.state.get(key), recordId)!.header,
+    );
+    withheld.add(String(absent));
+    await update();
+    expect((await run('verify')).code).toBe(0);
+    await (await openBlockstore(join(directory, 'blocks'), { mode: 'archive' })).delete(lost!);
+    expect((await run('verify')).code).toBe(1);
+  });
+
   it('explains what to do when the parent directory is missing, and creates nothing', async () => {
     const disk = join(directory, 'unmounted');
     const { code, err } = await phr([
