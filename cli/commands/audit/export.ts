@@ -14,6 +14,8 @@ import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
 
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
 const NEWLINE = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const CSV_HEADER_BYTES_MAX = 256;
 
 /** Verifies a whole audit, then writes its lines. */
 export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<ExitCode> {
@@ -46,9 +48,12 @@ export async function compareAudit(file: AuditFile, exported: string, args: Comm
   const { io } = args;
   using given = openFileSource(resolve(io.cwd, exported));
   const { audit, pieces } = await rendering(file, args);
+  // A CSV table that went through standard output has lost its carriage returns.
+  const hasReturns = given.read(0, CSV_HEADER_BYTES_MAX).includes(CARRIAGE_RETURN);
   let [at, line] = [0, 1];
   const isSame = await withProgress(io, false, async (work) => {
-    for await (const piece of pieces(work)) {
+    for await (const written of pieces(work)) {
+      const piece = hasReturns ? written : written.filter((byte) => byte !== CARRIAGE_RETURN);
       const found = given.read(at, piece.length);
       for (let i = 0; i < piece.length; i += 1) {
         if (piece[i] !== found[i]) return false;

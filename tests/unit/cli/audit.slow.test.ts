@@ -166,6 +166,11 @@ describe('phr audit', () => {
     },
   );
 
+  it.each(['ndjson', 'csv', 'fhir'])('accepts a %s that was saved from standard output', async (format) => {
+    writeFileSync(join(cwd, 'printed'), (await run('export', 'audit.cbor', '--format', format)).out);
+    expect((await run('compare', 'audit.cbor', 'printed', '--format', format)).code).toBe(0);
+  });
+
   it('downloads a long audit one proof at a time, shows progress, and writes one canonically encoded file', async () => {
     expect(Buffer.from(encode(decode(long, long.length))).equals(long)).toBe(true);
     const lengths: number[] = [];
