@@ -121,7 +121,7 @@ async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
       if (options.flag('json')) io.out(jsonLine({ file: name, ok: true, ...proven }));
       else io.out(`${name}: verified\n${resultRows(proven)}`);
     } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
+      if (!(error instanceof ClientError || isFileError(error))) throw error;
       exit = EXIT.error;
       const { code, message } = error;
       if (options.flag('json')) io.out(jsonLine({ file: name, ok: false, code, reason: message }));
@@ -130,6 +130,9 @@ async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
   }
   return exit;
 }
+
+const isFileError = (error: unknown): error is NodeJS.ErrnoException =>
+  error instanceof Error && 'syscall' in error;
 
 /** Verifies an audit or a proof file. @throws ClientError */
 async function verifyEvidenceFile(given: AuditFile, work: ProgressContext): Promise<VerifiedFile> {

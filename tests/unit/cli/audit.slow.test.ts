@@ -63,10 +63,10 @@ describe('phr audit', () => {
     expect((await run('verify', 'receipt.json')).out).toContain(access);
   });
 
-  it('exits with 1 if one file fails verification, and still reports the valid ones', async () => {
-    const { code, out, err } = await run('verify', 'cut.json', 'receipt.json');
+  it.each(['cut.json', 'absent', '.'])('exits with 1 for %s, and still reports valid files', async (name) => {
+    const { code, out, err } = await run('verify', name, 'receipt.json');
     expect(code).toBe(1);
-    expect(err).toMatch(/cut.json: verification failed/);
+    expect(err).toContain(`${name}: verification failed`);
     expect(out).toMatch(/receipt.json: verified/);
   });
 
