@@ -90,7 +90,12 @@ export class UsageError extends CodedError<'usage'> {
   }
 }
 
-export const jsonLine = (value: unknown): string => `${JSON.stringify(value)}\n`;
+/** Also escapes the control characters that JSON allows, since the output would be stripped of them. */
+export const jsonLine = (value: unknown): string =>
+  `${JSON.stringify(value)}\n`.replaceAll(
+    /[\u007F-\u009F]/g,
+    (one) => `\\u00${one.charCodeAt(0).toString(16)}`,
+  );
 
 /** Finishes a successful command by printing the result as JSON with `--json`, and otherwise the text. */
 export function printResult({ options, io }: CommandContext, result: unknown, text: string): ExitCode {

@@ -129,6 +129,11 @@ describe('errors under --json', () => {
   });
 });
 
+it('JSON output keeps the control characters of a text, as escapes', async () => {
+  const { err } = await phr(['O\u0092Brien', '--json']);
+  expect(err).toContain(String.raw`O\u0092Brien`);
+});
+
 describe('the passphrase prompt', () => {
   const GOOD = 'seven quiet lanterns';
   async function type(answers: string[], isNew: boolean) {
