@@ -36,7 +36,8 @@ export function backUpKey({ options, io }: CommandArgs): ExitCode {
   if (directory === undefined) io.out('noted that you keep a copy of the node key\n');
   else {
     const own = { 'node.key': nodeKeyFile, 'config.json': configFile, 'genesis.cbor': genesisFile };
-    const named = byPlace([...namedFiles(config), nodeKeyFile, genesisFile], dirname(configFile));
+    const keyFiles = [nodeKeyFile, `${nodeKeyFile}.next`].filter((file) => existsSync(file));
+    const named = byPlace([...namedFiles(config), ...keyFiles, genesisFile], dirname(configFile));
     code = copyFiles({ ...named, ...own }, directory, io);
     io.out('the key is not encrypted: keep it offline, and apart from the other backups\n');
     if (statSync(directory).dev === statSync(nodeKeyFile).dev) {

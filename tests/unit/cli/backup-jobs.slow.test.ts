@@ -248,3 +248,9 @@ it('the key backup has the files that the configuration names, and names one tha
   const copies = ['first/node.key', 'second/mail.password', `second/elsewhere${outside}`];
   expect(copies.filter((name) => !existsSync(join(disk, name)))).toEqual([]);
 });
+
+it('the key backup has the next key, which the members may be voting for', async () => {
+  await run('member new-key --out DISK/request');
+  await run('backup key --backup DISK');
+  expect(readdirSync(disk)).toContain('node.key.next');
+});
