@@ -27,6 +27,7 @@ import {
 } from './manifest.ts';
 import { createNodeSupplier } from './node-supplier.ts';
 import { countMissing, describeCoverage } from './records.ts';
+import { isCopyOfDatedBackup } from './rotate.ts';
 import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { openNodeBucket } from '../../node-bucket.ts';
@@ -129,7 +130,9 @@ export async function verifyAndReport(args: CommandArgs, directory: string, need
   else fail();
   if (isWhole && isFollowed && followed !== undefined)
     recordBackupJob(dataDir, 'verification', { directory: followed, atMs: Date.now() });
-  if (isOurs && list && !holdsContinuousBackup(directory)) {
+  // The log knows a backup only by its time, so a copy's result would decide whether the original is pruned.
+  const isCopy = list && isCopyOfDatedBackup(dataDir, directory, list.createdAtMs);
+  if (isOurs && list && !isCopy && !holdsContinuousBackup(directory)) {
     const { blocks, missing } = findings.at(-1) ?? {};
     const bytes = isContinuous(list) ? databaseBytes(directory) + (blocks?.bytes ?? 0) : backupSize(list);
     recordBackup(dataDir, { ...logEntryOf(list, bytes, missing), verifiedAtMs: Date.now(), isWhole });

@@ -1,7 +1,8 @@
 /** The name format of the dated backups in a folder that `phr backup rotate` manages. */
-import { readdirSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Genesis } from '#consensus/ledger';
+import { readBackupJob } from '#node/backup/backup-jobs.ts';
 import { readBackupLog } from '#node/backup/backup-log.ts';
 import { partialBackupPath } from './create.ts';
 import {
@@ -61,6 +62,21 @@ export function listBackupsIn(folder: string, { config, genesis }: Owner, nowMs:
     const isWhole = log.find(({ createdAtMs }) => createdAtMs === manifest?.createdAtMs)?.isWhole;
     return { directory, manifest: isWhole === false ? undefined : manifest, isVerified: isWhole === true };
   });
+}
+
+/** Whether `directory` is a copy of a backup that is still in the folder of the daily job. */
+export function isCopyOfDatedBackup(dataDir: string, directory: string, createdAtMs: number): boolean {
+  const folder = readBackupJob(dataDir, 'daily')?.directory;
+  if (folder === undefined) return false;
+  try {
+    const original = readdirSync(folder).find(
+      (name) => DATED.test(name) && findBackupManifest(join(folder, name))?.createdAtMs === createdAtMs,
+    );
+    return original !== undefined && realpathSync(join(folder, original)) !== realpathSync(directory);
+  } catch {
+    // A lost backup disk must not prevent the verification of another.
+    return false;
+  }
 }
 
 /** Whether the newest backup must be verified before the others are pruned. */

@@ -129,6 +129,15 @@ it("another network's backup with the node's name is neither reported as damage 
   expect([(await run(`${ROTATE} --keep 1`)).code, existsSync(other)]).toEqual([0, true]);
 });
 
+it('a damaged off-site copy does not get the intact daily backup deleted', async () => {
+  const { directory } = JSON.parse((await run(`${ROTATE} --json`)).out);
+  cpSync(directory, join(disk, 'copy'), { recursive: true });
+  rmSync(join(disk, 'copy', 'ledger'), { recursive: true });
+  expect((await run('backup verify --backup DISK/copy')).code).toBe(1);
+  expect(problem()).toMatch(/^failed/);
+  expect([(await run(ROTATE)).code, existsSync(directory)]).toEqual([0, true]);
+});
+
 it('a restore to a height warns against starting early, even if the backup is older', async () => {
   await run(FOLLOW);
   const { out } = await run(`backup restore --yes --backup DISK/continuous --height ${network.height + 1}`);
