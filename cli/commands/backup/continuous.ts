@@ -240,8 +240,11 @@ async function copyChanges(init: Update, work: ProgressContext): Promise<Continu
 
 /** Whether this directory contains any part of a continuous backup. */
 export const holdsContinuousBackup = (directory: string): boolean =>
-  !isDailyCopy(directory) &&
-  (existsSync(join(directory, LOCK_DIRECTORY)) || findBackupManifest(directory)?.version === 2);
+  !isDailyCopy(directory) && (hasLockDirectory(directory) || findBackupManifest(directory)?.version === 2);
+
+/** The disk of `phr backup run` has a subdirectory of the same name, which is a whole backup with its own lock. */
+const hasLockDirectory = (directory: string): boolean =>
+  existsSync(join(directory, LOCK_DIRECTORY)) && !existsSync(join(directory, LOCK_DIRECTORY, LOCK_DIRECTORY));
 
 /** Waits until nobody else updates or copies the backup, and returns a function that releases it. */
 export async function lockContinuousBackup(

@@ -154,6 +154,7 @@ it('promises no repair of a damaged copy that nothing updates', async () => {
 it('a failed update of a mistyped directory leaves the status of the real backup', async () => {
   await run(FOLLOW);
   expect((await run(`backup follow --once --backup ${files.config}`)).code).toBe(1);
+  expect((await run('backup follow --once --backup DISK')).err).toContain('holds no continuous backup');
   expect(problem()).toMatch(HEALTHY);
 });
 
