@@ -40,9 +40,10 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
     args,
     options.requiredPath('backup'),
   );
+  const isOfOtherNetwork = list && findings.some(({ part, state }) => part === 'chain' && state === 'failed');
   if (options.flag('json'))
     io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), isWhole, findings }));
-  else if (!isWhole) io.out(adviceAfter(findings, repairsItself));
+  else if (!isWhole && !isOfOtherNetwork) io.out(adviceAfter(findings, repairsItself));
   return isWhole ? EXIT.ok : EXIT.error;
 }
 

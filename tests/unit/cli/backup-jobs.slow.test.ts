@@ -124,7 +124,7 @@ it("another network's backup with the node's name is neither reported as damage 
   const other = join(disk, 'daily', '2001-01-01T000000.000Z');
   await run(`backup create --backup ${other}`);
   writeBackupManifest(other, { ...readBackupManifest(other), chainId: 'ab'.repeat(32), createdAtMs: 0 });
-  expect((await run(`backup verify --backup ${other}`)).out).toContain('another network');
+  expect((await run(`backup verify --backup ${other}`)).out).toMatch(/another network\n$/);
   expect.soft(readBackupStatus(files.dataDir, Date.now())?.isDamaged).toBeUndefined();
   expect([(await run(`${ROTATE} --keep 1`)).code, existsSync(other)]).toEqual([0, true]);
 });
