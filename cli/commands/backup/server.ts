@@ -48,7 +48,7 @@ async function openBackup({ options }: CommandArgs): Promise<Backup> {
 }
 
 export async function verifyServer(args: CommandArgs): Promise<ExitCode> {
-  const { directory, manifest } = await openBackup(args);
+  const { server, directory, manifest } = await openBackup(args);
   const failed: BackedUpFile[] = [];
   for (const file of manifest.files) if ((await contentOf(directory, file)) === undefined) failed.push(file);
   // A running server may have dropped a file from its backup meanwhile.
@@ -58,7 +58,9 @@ export async function verifyServer(args: CommandArgs): Promise<ExitCode> {
     ...(manifest.parts.includes(DATABASE_PART) ? databaseProblems(join(directory, DATABASE_COPY)) : []),
   ];
   const isWhole = problems.length === 0;
-  const verdict = isWhole ? 'passed its checks' : 'is damaged; restart the server, which then repairs it';
+  const isUpdated = directory === server.options.path('backup');
+  const remedy = isUpdated ? '; restart the server, which then repairs it' : '';
+  const verdict = isWhole ? 'passed its checks' : `is damaged${remedy}`;
   const lines = [...problems, `the backup from ${new Date(manifest.atMs).toISOString()} ${verdict}`];
   printResult(args, { createdAtMs: manifest.atMs, isWhole, problems }, `${lines.join('\n')}\n`);
   return isWhole ? EXIT.ok : EXIT.error;

@@ -177,6 +177,9 @@ describe('the backup of a FHIR server', () => {
     writeFileSync(join(disk, 'server-backup.json'), '{');
     writeFileSync(join(disk, 'files', readdirSync(join(disk, 'files'))[0]!), 'decayed');
     expect(await backup('verify')).toMatchObject({ code: 1, out: expect.stringContaining('shared/') });
+    cpSync(disk, `${disk}-snapshot`, { recursive: true });
+    expect((await backup('verify', '--backup', `${disk}-snapshot`)).out).toMatch(/is damaged\n$/);
+    expect((await backup('verify', '--backup', disk)).out).toContain('restart the server');
     expect(await backup('restore', '--yes')).toMatchObject({ code: 1 });
     expect(existsSync(join(folder, 'inbox', 'inbox.sqlite'))).toBe(false);
     expect((await backup('restore', '--yes', '--anyway')).out).toContain('NOT RESTORED: shared/');
