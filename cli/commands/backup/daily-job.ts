@@ -87,7 +87,8 @@ async function addDatedBackup(args: CommandArgs, folder: string, keep: number): 
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   using lock = new DisposableStack();
   lock.defer(lockDirectory(folder));
-  discardInterruptedVerifications(folder);
+  for (const place of [folder, options.path('scratch')])
+    if (place !== undefined && existsSync(place)) discardInterruptedVerifications(place);
   const backups = () => listBackupsIn(folder, { config, genesis }, Date.now());
   const earlier = backups().find(({ manifest }) => manifest)?.directory;
   const directory = nextBackupIn(folder, Date.now());

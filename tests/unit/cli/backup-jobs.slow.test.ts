@@ -178,12 +178,14 @@ it('the daily backup is not due early on the night when summer time skips its ho
 });
 
 it('rotation deletes the work of an interrupted verification, but not of a running one', async () => {
-  const places = ['a', 'b'].map((digit) => join(disk, 'daily', `phr-verify-${digit.repeat(16)}`));
-  const [releaseFirst, releaseSecond] = places.map((place) => lockDirectory(place));
-  releaseFirst!();
-  await run(ROTATE);
-  releaseSecond!();
-  expect(places.map((place) => existsSync(place))).toEqual([false, true]);
+  const places = ['daily', 'daily', 'work'].map((folder, i) =>
+    join(disk, folder, `phr-verify-${String(i).repeat(16)}`),
+  );
+  const [releaseRunning, ...others] = places.map((place) => lockDirectory(place));
+  for (const release of others) release();
+  await run(`${ROTATE} --scratch ${join(disk, 'work')}`);
+  releaseRunning!();
+  expect(places.map((place) => existsSync(place))).toEqual([true, false, false]);
 });
 
 it('the key backup can be copied back if the configuration gives its files other names', async () => {
