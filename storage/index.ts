@@ -43,7 +43,7 @@ export {
   type LedgerReader,
 } from './ledger/ledger-reader.ts';
 export { DAMAGED_DATABASE_FILE, rebuildLedgerDatabase } from './ledger/ledger-rebuild.ts';
-export { findLastBlock, salvageLedger } from './ledger/ledger-salvage.ts';
+export { findLastBlock, salvageLedger, salvageRows } from './ledger/ledger-salvage.ts';
 export { createRowVerifier, maintainChecksums, RowDamage } from './sqlite/table-checksums.ts';
 export { compactDatabase } from './ledger/compaction.ts';
 export { replaceFile, syncDirectoryNow } from './files/durable-file.ts';

@@ -21,3 +21,15 @@ export const LOCAL_NAMESPACES = [
   'submissions',
   'unfinished-blocks',
 ] as const;
+
+/**
+ * The local namespaces that record what happened. A node that lacks such a row may have lost it, so a
+ * continuous backup deletes it only by the node's own rules of retention.
+ */
+export const HISTORY_NAMESPACES: readonly (typeof LOCAL_NAMESPACES)[number][] = [
+  'advice-boxes',
+  'advice-threads',
+  'identity-emergency-searches',
+  'recovered-accounts',
+  'refusals',
+];

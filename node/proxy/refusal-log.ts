@@ -11,6 +11,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
+import type { LedgerStore, PrivateRow } from '#storage';
 import { PROXY_REFUSAL_CODES, type ProxyRefusalCode } from './proxy-refusal.ts';
 
 /** A conversion or release that this node refused, with the reason. It contains only pseudonyms. */
@@ -132,6 +133,18 @@ export class RefusalLog {
     this.#unwritten.set(toHex(key), [key, value]);
     this.#cancel ??= this.#setTimeout(() => this.flush(), REFUSALS_WRITE_MS);
   }
+}
+
+/** The deletions of the oldest stored refusals beyond the log's limits. */
+export function excessRefusalRows(rows: Pick<LedgerStore, 'range'>): PrivateRow[] {
+  return [REFUSALS_UNKNOWN_MAX, REFUSALS_MAX].flatMap((max, prefix) =>
+    rows
+      .range(ROW_NAMESPACE, Uint8Array.of(prefix), -1)
+      .flatMap(([, value]) => entryFrom(value) ?? [])
+      .toSorted((a, b) => b.lastMs - a.lastMs)
+      .slice(max)
+      .map((entry): PrivateRow => [ROW_NAMESPACE, keyOf(entry), null]),
+  );
 }
 
 const nameOf = ({ access, code }: Pick<RecordedRefusal, 'access' | 'code'>): string =>

@@ -94,14 +94,7 @@ export class ConsultStore {
 
   /** Deletes expired threads and those about erased patients. */
   sweep(get: Get, nowMs: number): void {
-    const gone = [...this.#rows.list(THREADS)].flatMap(([key, value]): PrivateRow[] => {
-      const { patient, untilMs, notes } = threadOf(value);
-      if (nowMs < untilMs && readPerson(get, patient)?.status !== 'revoked') return [];
-      return [
-        [THREADS, key, null],
-        ...notes.map(({ note }): PrivateRow => [BOXES, concatBytes(key, note), null]),
-      ];
-    });
+    const gone = expiredConsultRows(this.#rows, get, nowMs);
     if (gone.length > 0) this.#rows.write(gone);
     if (gone.length > 0 || this.#isUnscrubbed) this.#isUnscrubbed = !this.#rows.scrub();
   }
@@ -111,6 +104,39 @@ export class ConsultStore {
     return value === undefined ? undefined : threadOf(value);
   }
 }
+
+/** The deletions of expired threads and of those about erased patients. */
+export function expiredConsultRows(rows: Pick<ConsultRows, 'range'>, get: Get, nowMs: number): PrivateRow[] {
+  return rows.range(THREADS, new Uint8Array(0), -1).flatMap(([key, value]): PrivateRow[] => {
+    const { patient, untilMs, notes } = threadOf(value);
+    if (nowMs < untilMs && readPerson(get, patient)?.status !== 'revoked') return [];
+    return [
+      [THREADS, key, null],
+      ...notes.map(({ note }): PrivateRow => [BOXES, concatBytes(key, note), null]),
+    ];
+  });
+}
+
+/** Adds the notes of an earlier thread row to a later one. Lost notes fill only the room that their writer has left. */
+export function mergeThreadRows(earlier: Uint8Array, later: Uint8Array): Uint8Array {
+  const [before, thread] = [threadOf(earlier), threadOf(later)];
+  const added = thread.notes.filter(({ note }) => !hasNote(before, note));
+  const lost = before.notes.filter(({ note }) => !hasNote(thread, note));
+  const excess = [true, false].flatMap((isOwn) =>
+    [...lost, ...thread.notes].filter((one) => one.isOwn === isOwn).slice(0, -ADVICE_NOTES_MAX),
+  );
+  const notes = [...before.notes.filter((one) => !excess.includes(one)), ...added];
+  return encode({ ...thread, notes });
+}
+
+/** Whether a thread lists the box with this key. */
+export function isBoxListed(rows: Pick<ConsultRows, 'get'>, key: Uint8Array): boolean {
+  const thread = rows.get(THREADS, key.subarray(0, 2 * ID_BYTES));
+  return thread !== undefined && hasNote(threadOf(thread), key.subarray(2 * ID_BYTES));
+}
+
+const hasNote = ({ notes }: Thread, note: Uint8Array): boolean =>
+  notes.some((one) => equalBytes(one.note, note));
 
 /** Only this node writes these rows, so they are not validated. */
 const threadOf = (value: Uint8Array): Thread => decode(value, THREAD_BYTES_MAX) as unknown as Thread;

@@ -86,6 +86,17 @@ export function copyLocalRows(
   const remove = fresh.prepare('DELETE FROM private WHERE room = ? AND key = ?');
   const write = ([namespace, key, value]: PrivateRow): void =>
     void (value === null ? remove.run(namespace, key) : insert.run(...withChecksum(namespace, key, value)));
+  replayIntactRows(old, keep, write);
+  added.forEach(write);
+  fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private)');
+}
+
+/** Replays the intact writes to the given namespaces, oldest first. */
+export function replayIntactRows(
+  old: DatabaseSync,
+  keep: readonly string[],
+  write: (row: PrivateRow) => void,
+): void {
   tryScan(old, 'private', (row) => {
     if (keep.includes(String(row['room'])) && isRowIntact('private', row))
       write([row['room'], row['key'], row['value']] as PrivateRow);
@@ -94,8 +105,6 @@ export function copyLocalRows(
     if (!isRowIntact('recent', entry)) return;
     for (const row of decodeRows(entry['rows'] as Uint8Array)) if (keep.includes(row[0])) write(row);
   });
-  added.forEach(write);
-  fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private)');
 }
 
 /** Returns the height of the chain. */

@@ -6,9 +6,16 @@ import { readLedgerHead } from './backup.ts';
 import { ChainFile, findChainFile, sizeOf, type ChainEntry } from './chain-file.ts';
 import { asDatabaseDamage, DamageError } from '../damage.ts';
 import { syncDirectoryNow } from '../files/durable-file.ts';
-import { copyLocalRows, createEmptyDatabase, tryScan, type RebuildOptions } from './ledger-rebuild.ts';
+import {
+  copyLocalRows,
+  createEmptyDatabase,
+  replayIntactRows,
+  tryScan,
+  type RebuildOptions,
+} from './ledger-rebuild.ts';
 import { DATABASE_FILE } from './ledger-schema.ts';
 import type { StoredBlock } from './ledger-store.ts';
+import { PrivateRows } from './private-rows.ts';
 import { isRowIntact, verifyRow, withChecksum, type CheckedTable, type Row } from '../sqlite/row-checksum.ts';
 
 const NONE = new Uint8Array(0);
@@ -56,6 +63,16 @@ export function* salvageLedger(from: string, to: string, options: SalvageOptions
   fresh.exec('COMMIT');
   syncDirectoryNow(to);
   return reached;
+}
+
+/** Writes the intact private rows of some namespaces over those of another ledger. Both ledgers must be closed. */
+export function salvageRows(from: string, to: string, keep: readonly string[]): void {
+  using old = new DatabaseSync(join(from, DATABASE_FILE));
+  using target = new DatabaseSync(join(to, DATABASE_FILE));
+  target.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA secure_delete = ON; BEGIN');
+  const rows = new PrivateRows(target);
+  replayIntactRows(old, keep, (row) => rows.write([row]));
+  target.exec('COMMIT');
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Finds the changes to the rows that a node cannot derive from its chain. */
 import { compareBytes, concatBytes, equalBytes } from '#crypto';
-import { LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
+import { HISTORY_NAMESPACES, LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
 import { ERASED } from '#node/retention/block-references.ts';
 import { ERASURE_STAMPS, STAMPED_PREFIX_BYTES_MAX } from '#node/retention/erasure-stamps.ts';
+import { isBoxListed, mergeThreadRows } from '#node/services/consult-store.ts';
 import { openLedgerReader, type LedgerStore, type PrivateRow } from '#storage';
 
 const NONE = new Uint8Array(0);
@@ -23,8 +24,10 @@ export function* changedLocalRows(
   { ledger, directory, ignoresStamps }: RowSource,
   copy: Rows,
 ): Generator<PrivateRow> {
+  yield* changedHistoryRows(ledger, copy);
   for (const namespace of LOCAL_NAMESPACES)
-    if (namespace !== ERASED) yield* changedRows(ledger, copy, namespace);
+    if (namespace !== ERASED && !HISTORY_NAMESPACES.includes(namespace))
+      yield* changedRows(ledger, copy, namespace);
   const [stamp, copied] = [ledger, copy].map((rows) => rows.get(ERASURE_STAMPS, ROOT_STAMP));
   if (stamp === undefined) return yield* changedRows(ledger, copy, ERASED);
   if (!ignoresStamps && copied && equalBytes(stamp, copied)) return;
@@ -32,6 +35,21 @@ export function* changedLocalRows(
   using pinned = openLedgerReader(directory, { isPinned: true });
   if (ignoresStamps || !copied) yield* changedRows(pinned, copy, ERASED);
   yield* changedErasures(pinned, copy, 0, NONE);
+}
+
+/** The writes that add the node's history to that of `copy`. Apply each one before taking the next. */
+export function* changedHistoryRows(ledger: Rows, copy: Rows): Generator<PrivateRow> {
+  const absentBoxes: PrivateRow[] = [];
+  for (const namespace of HISTORY_NAMESPACES)
+    for (const row of changedRows(ledger, copy, namespace)) {
+      const [, key, value] = row;
+      if (value !== null) {
+        const thread = namespace === 'advice-threads' && copy.get(namespace, key);
+        yield thread ? [namespace, key, mergeThreadRows(thread, value)] : row;
+      } else if (namespace === 'advice-boxes') absentBoxes.push(row);
+    }
+  // Erasure finds a box only through its thread.
+  yield* absentBoxes.filter(([, key]) => !isBoxListed(copy, key));
 }
 
 /** Descends into the differing stamps of one length that begin with `prefix`. */

@@ -8,14 +8,16 @@ import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fromHex, linkOfDigest, toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
-import { hashTransaction, type Genesis } from '#consensus/ledger';
+import { hashTransaction, type Genesis, type Get } from '#consensus/ledger';
 import { announceBackupPause } from '#node/backup/backup-log.ts';
 import { findFailedBackup, forgetFailedBackup, recordFailedBackup } from '#node/backup/failed-backups.ts';
 import { dataLayout } from '#node/config';
-import { LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
+import { HISTORY_NAMESPACES, LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
+import { excessRefusalRows } from '#node/proxy/refusal-log.ts';
 import { BlockReferences, ERASED } from '#node/retention/block-references.ts';
 import { ERASURE_STAMPS } from '#node/retention/erasure-stamps.ts';
 import { errorCode } from '#node/runtime/logger.ts';
+import { expiredConsultRows } from '#node/services/consult-store.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import {
   copyDatabase,
@@ -27,16 +29,19 @@ import {
   openLedgerReader,
   openLedgerStore,
   PinnedRows,
+  salvageRows,
   syncDirectoryNow,
   type BlockStore,
   type DamageListener,
   type LedgerReader,
+  type LedgerStore,
   type PackBucket,
+  type PrivateRow,
 } from '#storage';
 import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { ledgerSteps, runSteps } from '../check/damage.ts';
-import { changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
+import { changedHistoryRows, changedLocalRows, rowsOf, type RowSource } from './changed-rows.ts';
 import { damagedSourceError } from './create.ts';
 import { areIndexesDue, fingerprintPacks, writeHints } from './hints.ts';
 import { advancePages, discardDamagedPages } from './pages.ts';
@@ -115,10 +120,34 @@ export async function updateLockedBackup(init: Update, work: ProgressContext): P
   const { dataDir, directory } = init;
   let manifest = await copyChanges(init, work);
   if (areIndexesDue(directory, manifest)) manifest = await copyIndexes(init, work);
-  const damage = await advancePages(dataLayout(directory).ledger, work);
+  const { ledger } = dataLayout(directory);
+  let expired: PrivateRow[] = [];
+  const damage = await advancePages(ledger, work, (copy, get) => {
+    expired = expiredHistory(copy, get, manifest);
+  });
+  if (expired.length > 0) writeRows(ledger, () => expired);
   if (damage) init.onDamage?.(damage);
   if (damage && damage.part !== 'state') recordFailedBackup(dataDir, directory, true);
   return manifest;
+}
+
+/** Applies the node's rules of retention to the backup, whose history may have rows that the node has lost. */
+function expiredHistory(copy: LedgerReader, get: Get, { height, jump }: ContinuousManifest): PrivateRow[] {
+  const trusted = copy.blockAt(jump?.height ?? height);
+  const nowMs = trusted ? decodeBlock(trusted.block).header.time : 0;
+  return [...expiredConsultRows(copy, get, nowMs), ...excessRefusalRows(copy)];
+}
+
+function writeRows(directory: string, rowsFor: (copy: LedgerStore) => Iterable<PrivateRow>): void {
+  using resources = new DisposableStack();
+  const copy = resources.adopt(openLedgerStore(directory), (it) => it.close());
+  for (const row of rowsFor(copy)) copy.writeSoon([row]);
+  copy.write([]);
+  scrub(copy);
+}
+
+function scrub(copy: LedgerStore): void {
+  for (let step = 1; !copy.scrub() && step < SCRUB_STEPS_MAX;) step += 1;
 }
 
 /** Copies the rows that the node has derived from its chain, so that a restore need not derive them again. */
@@ -209,6 +238,7 @@ async function copyChanges(init: Update, work: ProgressContext): Promise<Continu
       if (last) writeBackupManifest(directory, { ...last, jump });
     }
     await replaceLedger(from.ledger, target, work);
+    writeRows(to.ledger, (copy) => changedHistoryRows(ledger, copy));
     writeHints(directory, { indexes: { atMs: init.nowMs, height: ledger.height } });
   } else await extendLedger({ ledger, directory: from.ledger, ignoresStamps }, target, work);
   if (last?.jump && !jump) await dropErased(store, to.ledger);
@@ -330,6 +360,7 @@ function copyDirectory(from: string, to: string): void {
   cpSync(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE });
 }
 
+/** The old ledger's history overwrites that of the new one, so the caller must add the node's history again. */
 async function replaceLedger(
   from: string,
   { directory: to, store, keepsAttachments }: LedgerTarget,
@@ -345,6 +376,7 @@ async function replaceLedger(
   if (damage) throw damagedSourceError(damage);
   await dropErased(store, staged, { keepsAttachments });
   mkdirSync(to, { recursive: true, mode: 0o700 });
+  salvageRows(to, staged, HISTORY_NAMESPACES);
   // Delete the write-ahead log of the damaged database, so that it is never replayed into the new one.
   rmSync(join(to, `${DATABASE_FILE}-wal`), { force: true });
   renameSync(join(staged, DATABASE_FILE), join(to, DATABASE_FILE));
@@ -380,7 +412,7 @@ async function extendLedger(
       if (isDueForDeletion(copy, digest, keepsAttachments)) await store.delete(linkOfDigest('raw', digest));
       copy.writeSoon([[ERASING, digest, null]]);
     }
-    for (let step = 1; !copy.scrub() && step < SCRUB_STEPS_MAX;) step += 1;
+    scrub(copy);
   } finally {
     copy.close();
   }

@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { StoredStates } from '#consensus/ledger';
+import { StoredStates, type Get } from '#consensus/ledger';
 import { StateStore } from '#node/ledger/state-store.ts';
 import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
 import {
@@ -14,6 +14,7 @@ import {
   PAGES_FILE,
   StorageError,
   type Damage,
+  type LedgerReader,
 } from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
 import { pageSteps, runSteps } from '../check/damage.ts';
@@ -23,10 +24,14 @@ const UPDATE_MS_MAX = 30_000;
 
 export const discardPages = (directory: string): void => rmSync(join(directory, PAGES_FILE), { force: true });
 
-/** Advances the pages of a closed ledger. If it meets damage, it discards them and returns the damage. */
+/**
+ * Advances the pages of a closed ledger. If it meets damage, it discards them and returns the damage.
+ * @param read called with the state that the pages have reached
+ */
 export async function advancePages(
   directory: string,
   { signal }: ProgressContext,
+  read: (ledger: LedgerReader, get: Get) => void,
 ): Promise<Damage | undefined> {
   try {
     using resources = new DisposableStack();
@@ -34,13 +39,16 @@ export async function advancePages(
     const pages = resources.adopt(openStatePages(directory), (it) => it.close());
     const [endMs, pause] = [performance.now() + UPDATE_MS_MAX, createTimeSlicer(systemClock)];
     let { saved } = pages;
-    for (const _ of new StateStore({ store, pages, limits: { heldBytesMax: 0 } }).storeAll()) {
+    const states = new StateStore({ store, pages, limits: { heldBytesMax: 0 } });
+    for (const _ of states.storeAll()) {
       // Stop only after a save, since unsaved work would be repeated.
       if (pages.saved !== saved && performance.now() > endMs) break;
       ({ saved } = pages);
       await pause();
       signal?.throwIfAborted();
     }
+    const { stored } = states;
+    read(store, (key) => stored.get(key));
     return undefined;
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
