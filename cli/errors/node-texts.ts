@@ -81,7 +81,7 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   ],
   EDQUOT: ['The disk quota is exceeded.', 'Raise the quota. Do not delete anything in the data directory.'],
   EIO: ['The disk failed.', 'Check the system log. Do not start the node from this disk again.'],
-  EEXIST: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],
-  ENOTDIR: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],
+  EEXIST: ['A file exists where a directory is expected.', 'Correct the path, or move the file away.'],
+  ENOTDIR: ['A file exists where a directory is expected.', 'Correct the path, or move the file away.'],
   EMFILE: ['The process has too many open files.', 'Raise its limit (ulimit -n), and start the node again.'],
 };

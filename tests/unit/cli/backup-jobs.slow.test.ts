@@ -201,6 +201,10 @@ it('the key backup can be copied back if the configuration gives its files other
   expect((await phr(['backup', 'key', '--confirm', '--config', join(disk, 'config.json')])).err).toBe('');
 });
 
+it('a file in place of the backup directory is not blamed on the data directory', async () => {
+  expect((await run(`backup key --backup ${files.config}`)).err).toContain('Correct the path');
+});
+
 it('refuses a disk that fstab lists and that has never been mounted, also through a link', async () => {
   const [table, point] = [join(disk, 'fstab'), join(disk, 'our backups')];
   mkdirSync(point);
