@@ -3,7 +3,7 @@ import { ClientError } from '#client/sdk';
 import { AccountState } from './account/state.ts';
 import { loadFastGroup } from './account/worker-backend.ts';
 import { openStoreChannel } from './browser-store/store-channel.ts';
-import { deleteExpiredRows } from './cache/keyring-rows.ts';
+import { keepDeletingExpiredRows } from './cache/keyring-rows.ts';
 import { COMMON_HANDLERS, loadStaffHandlers, type CallName } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
@@ -94,8 +94,7 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
   }
 }
 
-// A browser without storage has nothing to delete.
-deleteExpiredRows().catch(() => undefined);
+keepDeletingExpiredRows();
 
 scope.addEventListener('message', ({ data }) => {
   if (data.kind === 'abort') running.get(data.id)?.abort();

@@ -2,7 +2,7 @@
  * The rows of the browser's keyring cache. A row expires 30 days after its date. A sign-in renews the date of
  * keys that their holder still needs (`renew-keys.ts`); other rows, such as logs, are not renewed.
  */
-import { DAY_MS } from '#base';
+import { DAY_MS, HOUR_MS } from '#base';
 import type { StoreStep } from '#client/sdk';
 import { storeRequest, type SealedRow } from '../browser-store/database.ts';
 
@@ -21,6 +21,14 @@ export async function changeRows(stored: readonly SealedRow[], deleted: readonly
     ...stored.map((row): StoreStep => ({ kind: 'put', row })),
     ...deleted.flatMap((slot) => [slot, apartSlot(slot)]).map((key): StoreStep => ({ kind: 'delete', key })),
   ]);
+}
+
+/** Deletes the expired rows now and every hour, because a ward's tab may never be reloaded. */
+export function keepDeletingExpiredRows(): void {
+  // A browser without storage has nothing to delete.
+  const run = (): void => void deleteExpiredRows().catch(() => undefined);
+  run();
+  setInterval(run, HOUR_MS);
 }
 
 /** Deletes everybody's expired rows, and boxes whose row is gone. It needs no keys, so it reaches people who have left. */

@@ -3,7 +3,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { createClient } from '#client/sdk';
 import { browserKeyringCache } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
-import { deleteExpiredRows } from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
+import {
+  deleteExpiredRows,
+  keepDeletingExpiredRows,
+} from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
 import { renewKeptKeys } from '../../../../dashboard/app/worker/cache/renew-keys.ts';
 import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { DAY_MS, openRegion, wait } from '../../sdk/support/region.ts';
@@ -119,6 +122,18 @@ it.each([
   await signIn(dayNurse);
   await signIn(gp);
   expect(keyRows().map(({ slot }) => slot)).toEqual(kept);
+});
+
+it('a tab that is never reloaded deletes expired keys', async () => {
+  await unlock(region.partner);
+  vi.useRealTimers();
+  vi.useFakeTimers({ now: region.network.timeMs, toFake: ['Date', 'setInterval'] });
+  keepDeletingExpiredRows();
+  await deleteExpiredRows();
+  expect(keyRows()).toHaveLength(1);
+  pass(31);
+  vi.advanceTimersByTime(DAY_MS / 24);
+  await until(() => expect(keyRows()).toHaveLength(0));
 });
 
 it('a suspended person’s sign-in renews nothing', async () => {
