@@ -141,8 +141,11 @@ effect(() => {
   const count = totalTaskCount();
   const more = incompletePaths.value.length > 0 ? '+' : '';
   const updates = lockedUpdates.value;
-  if (typeof updates === 'object' && updates.patients > 0)
-    document.title = `● ${t(updates.hasUrgent ? 'shell.locked.urgent' : 'shell.locked.new')} · ${t('shell.name')}`;
+  const notices = [
+    ...(updates?.patients ? [t(updates.hasUrgent ? 'shell.locked.urgent' : 'shell.locked.new')] : []),
+    ...(updates?.isStopped ? [t('shell.locked.stopped')] : []),
+  ];
+  if (notices.length > 0) document.title = `● ${notices.join(' · ')} · ${t('shell.name')}`;
   else if (named.value !== '')
     document.title = `${count === 0 ? '' : `(${count}${more}) `}${named.value}${tabMark(currentPath.value)} · ${t('shell.name')}`;
 });

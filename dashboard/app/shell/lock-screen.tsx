@@ -39,8 +39,11 @@ export function LockScreen({ reason }: { reason: LockReason }) {
           <Literal>{previous.name}</Literal>
         </p>
       )}
-      <div aria-live="polite">
+      <div class="stack" aria-live="polite">
         <Updates />
+        {lockedUpdates.value?.isStopped ? (
+          <Notice tone="halt" title={t('shell.locked.stopped')} text={t('shell.locked.unknown')} />
+        ) : null}
       </div>
       <UnlockForm
         key={isSwitch}
@@ -71,8 +74,8 @@ export function LockScreen({ reason }: { reason: LockReason }) {
 function Updates() {
   const updates = lockedUpdates.value;
   if (updates === undefined) return null;
-  if (updates === 'unknown') return <p class="soft">{t('shell.locked.unknown')}</p>;
-  if (updates.patients === 0) return <p class="soft">{t('shell.locked.watching')}</p>;
+  if (updates.patients === 0)
+    return updates.isStopped ? null : <p class="soft">{t('shell.locked.watching')}</p>;
   return updates.hasUrgent ? (
     <Notice tone="halt" title={t('shell.locked.urgent')} text={t('shell.locked.urgent.text')} />
   ) : (

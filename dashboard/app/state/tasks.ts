@@ -36,8 +36,8 @@ export const totalTaskCount = (): number =>
 /** Increments when the pending tasks change, so that pages that list them reload. */
 export const tasksRevision = signal(0);
 
-/** The updates since a clinician's page was locked; `unknown` if the node cannot tell. */
-export const lockedUpdates = signal<CareUpdates | 'unknown' | undefined>(undefined);
+/** The updates since a clinician's page was locked; with `isStopped`, only those until the node last answered. */
+export const lockedUpdates = signal<(CareUpdates & { isStopped: boolean }) | undefined>(undefined);
 
 /** The storage key of the user's notification setting. */
 export const NOTIFY_STORAGE_KEY = 'phr-notify';

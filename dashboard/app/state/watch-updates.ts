@@ -12,11 +12,16 @@ import { lockedUpdates } from './tasks.ts';
 
 const REQUEST_MS_MAX = 10_000;
 const POLL_MS = 10_000;
+/** The number of failed polls in a row that cause a notification, so that a node's restart causes none. */
+const NOTIFIED_FAILURES = 6;
+const NO_UPDATES: CareUpdates = { patients: 0, hasUrgent: false };
 
 let token: string | undefined;
 /** The first block time that the page had not seen when it was locked; undefined while it is unlocked. */
 let sinceMs: number | undefined;
-let announced: CareUpdates = { patients: 0, hasUrgent: false };
+let announced = NO_UPDATES;
+let failures = 0;
+let isClinician = false;
 let isBusy = false;
 let isWatching = false;
 
@@ -28,13 +33,15 @@ export function watchUpdates(): void {
 }
 
 function onSessionChange(now: SessionView): void {
-  const isWaiting = now.kind === 'locked' && (now.reason === 'idle' || now.reason === 'ended');
-  if (isWaiting && token !== undefined) {
+  if (now.kind === 'signed-in') isClinician = ['doctor', 'staff'].includes(now.person.role);
+  const reason = now.kind === 'locked' && isClinician ? now.reason : undefined;
+  if ((reason === 'idle' || reason === 'ended') && token !== undefined) {
     if (sinceMs !== undefined) return;
-    sinceMs = (changedAtMs.peek() ?? Date.now()) + 1;
-    announced = { patients: 0, hasUrgent: false };
+    [sinceMs, announced, failures] = [(changedAtMs.peek() ?? Date.now()) + 1, NO_UPDATES, 0];
   } else {
-    [token, sinceMs, lockedUpdates.value] = [undefined, undefined, undefined];
+    [token, sinceMs] = [undefined, undefined];
+    const isExpected = reason !== undefined && reason !== 'switch';
+    lockedUpdates.value = isExpected ? { ...NO_UPDATES, isStopped: true } : undefined;
   }
   void (now.kind === 'signed-in' ? fetchToken() : refresh());
 }
@@ -48,7 +55,7 @@ async function refresh(): Promise<void> {
 
 async function fetchToken(): Promise<void> {
   const now = session.peek();
-  if (now.kind !== 'signed-in' || !['doctor', 'staff'].includes(now.person.role)) return;
+  if (now.kind !== 'signed-in' || !isClinician) return;
   const answer = await request<{ token: string }>('/updates/token');
   if (session.peek() === now) token ??= answer?.token;
 }
@@ -57,12 +64,11 @@ async function fetchUpdates(): Promise<void> {
   const asked = { token, sinceMs };
   const updates = (await request<{ updates: CareUpdates | null }>('/updates', asked))?.updates;
   if (asked.token !== token) return;
-  if (!updates) {
-    // Keep showing any updates that were already announced.
-    if (announced.patients === 0) lockedUpdates.value = 'unknown';
-    return;
-  }
-  lockedUpdates.value = updates;
+  // Updates that were already announced stay on the screen.
+  lockedUpdates.value = { ...(updates ?? announced), isStopped: !updates };
+  failures = updates ? 0 : failures + 1;
+  if (failures === NOTIFIED_FAILURES) showNotification(t('shell.locked.unknown'));
+  if (!updates) return;
   if (updates.patients > announced.patients || (updates.hasUrgent && !announced.hasUrgent))
     showNotification(t(updates.hasUrgent ? 'shell.locked.urgent' : 'shell.locked.new'));
   announced = updates;
