@@ -14,6 +14,10 @@ export const administratorOf =
   ({ role, home }) =>
     role === 'administrator' && equalBytes(home, institution);
 
+/** The id of the state entry in which an act waits for its second party. `body` is encoded. */
+export const jointActId = (listedAt: Uint8Array, kind: JointKind, body: Uint8Array): Uint8Array =>
+  hash(DOMAIN.jointAct, listedAt, utf8(kind), body);
+
 /**
  * Returns the other party if they have already sent this act and are still entitled to. Otherwise the act is
  * added to the pending list of `listedAt`.
@@ -27,7 +31,7 @@ export function completeJointAct(
 ): Person | undefined {
   require(one(sender) || other(sender), 'not-permitted');
   const [kind, body] = [transaction.kind, encode(transaction.body)];
-  const id = hash(DOMAIN.jointAct, listedAt, utf8(kind), body);
+  const id = jointActId(listedAt, kind, body);
   const waiting = STATE.jointAct.read(state.get, id);
   const isOpen = waiting !== undefined && context.timeMs < waiting.timeMs + JOINT_ACT_LIFETIME_MS;
   const first = isOpen ? readPerson(state.get, waiting.by) : undefined;

@@ -368,6 +368,43 @@ describe('a silence', () => {
     expect([await silences(), await silences(newDevice())]).toEqual([[], []]);
   });
 
+  async function watchFor(hours: number): Promise<void> {
+    pass(hours * HOUR_MS);
+    await upload(PULSE, [[60, 70]]);
+    await tick(true);
+  }
+
+  it('is found for a glucose sensor whose app goes on, and stays acknowledged until the next one', async () => {
+    await live(SUGAR, [60, 6]);
+    await tick(true);
+    const [lastMs, bob] = [now(), await colleague()];
+    await watchFor(11);
+    expect(await silences()).toEqual([]);
+    pass(2 * HOUR_MS);
+    const [item] = await work('silent-device');
+    expect([item, await silences(bob)]).toMatchObject([{ measure: 'glucose', timeMs: lastMs }, [lastMs]]);
+    await alice.worklist.acknowledge(item);
+    await night();
+    await watchFor(2);
+    expect([await silences(), await silences(newDevice())]).toEqual([[], []]);
+    await live(SUGAR, [60, 6]);
+    const nextMs = now();
+    for (const hours of [84, 20 * 24]) {
+      await watchFor(hours);
+      expect([await silences(), await silences(newDevice())]).toEqual([[nextMs], [nextMs]]);
+    }
+    await live(SUGAR, [5, 6]);
+    await tick(true);
+    expect(await silences()).toEqual([]);
+  });
+
+  it('is not found for a glucose meter or a night’s oxygen beside a watch', async () => {
+    await upload(SUGAR, [[5, 6]]);
+    await upload('59408-5', [[60, 97]]);
+    await watchFor(20);
+    expect(await silences()).toEqual([]);
+  });
+
   it('takes three days for an app with only spot readings, unless a doctor has stored a choice', async () => {
     await cuff('health-connect');
     const lastMs = now();

@@ -141,7 +141,9 @@ export async function finishCheck(
 
 function openSinceMs(item: WorkItem): number {
   // These do not depend on how far back the records are searched.
-  if (['appointment', 'silent-device', 'care-ending', 'request', 'merge'].includes(item.kind))
+  if (
+    ['appointment', 'silent-device', 'device-ending', 'care-ending', 'request', 'merge'].includes(item.kind)
+  )
     return Infinity;
   return item.kind === 'urgent-value' ? item.firstMs : item.timeMs;
 }

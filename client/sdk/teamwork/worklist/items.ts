@@ -71,6 +71,8 @@ interface DeviceSilence extends Acknowledgeable {
   readonly kind: 'silent-device';
   readonly device: Uint8Array;
   readonly hasSent: boolean;
+  /** Set if the device goes on sending other measures. `timeMs` is then that of its last glucose reading. */
+  readonly measure?: 'glucose';
 }
 
 /** An appointment from yesterday on, in the current month or one that begins within two days. */
@@ -82,9 +84,33 @@ interface Appointment extends WorkItemBase {
   readonly start?: string;
 }
 
-/** The patient's last care ends within a week. After that, her open items and her devices' alerts reach nobody. */
+/** A device whose permission to write ends at `timeMs`, within 30 days. It is listed until it is extended or disconnected. */
+interface DeviceEnding extends WorkItemBase {
+  readonly kind: 'device-ending';
+  readonly device: Uint8Array;
+  readonly hasEnded: boolean;
+}
+
+/** The ways in which a team's care can go on. */
+export interface CareRenewal {
+  readonly team: Uint8Array;
+  /** Whether she has a card, with which `carePeriods.admit` renews the care at once. */
+  readonly hasCard: boolean;
+  /** Who has yet to approve `carePeriods.extend`. Empty once the care has ended, because it cannot be extended then. */
+  readonly missingApprovals: readonly ('doctor' | 'administrator' | 'outside-administrator')[];
+}
+
+/**
+ * Care that ends within a week: the patient's last, that of a team that is still at work with her, or a treating share
+ * while she has a device. Such a team's care stays listed for two weeks after it has ended.
+ */
 interface CareEnding extends WorkItemBase {
   readonly kind: 'care-ending';
+  /** Nobody takes over her open items and her devices' alerts. */
+  readonly isLastCare: boolean;
+  readonly hasEnded: boolean;
+  /** Absent for a cover, a share and a closed record. */
+  readonly renewal?: CareRenewal;
 }
 
 /** The patient is a closed duplicate whose merge has to be resumed or decided; see `cards.merge`. */
@@ -98,6 +124,7 @@ export type WorkItem =
   | HiddenValue
   | Results
   | DeviceSilence
+  | DeviceEnding
   | Appointment
   | CareEnding
   | OpenMerge

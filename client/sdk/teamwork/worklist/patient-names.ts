@@ -20,7 +20,7 @@ const OPENED_CONCURRENT = 48;
 export const recordVersion = ({ facts }: CarePatient): string => `${facts.writtenMs}/${facts.erasures}`;
 
 /** The patient's identity, as far as the index knows it. */
-export function personOf({ named, rosters = {} }: CarePatient): PatientName {
+export function personOf({ named, rosters = {} }: Pick<CarePatient, 'named' | 'rosters'>): PatientName {
   const details = Object.values(rosters)[0]?.details;
   return details === undefined ? (named?.person ?? UNNAMED_PATIENT) : rosterPerson(details);
 }

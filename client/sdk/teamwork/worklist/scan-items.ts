@@ -27,6 +27,7 @@ export function scannedWork(
       ...hidden.map(hiddenValue),
       ...scans.flatMap(results),
       ...scans.flatMap(silentDevices),
+      ...scans.flatMap((scan) => endingDevices(scan, nowMs)),
       ...scans.flatMap(appointments),
     ],
     unchecked: scans.flatMap((scan) => (scan.isIncomplete ? { ...subjectOf(scan), reason: 'failed' } : [])),
@@ -113,18 +114,36 @@ function results({ review, ...chart }: ListedScan): WorkItem | [] {
 }
 
 const silentDevices = (scan: ListedScan): WorkItem[] =>
-  scan.silent.map(({ device, hasSent, record, lastMs }) => ({
+  scan.silent.map(({ device, hasSent, record, lastMs, measure }) => ({
     ...subjectOf(scan),
     kind: 'silent-device',
     id: `silent-device/${device}/${lastMs}`,
-    text: hasSent ? 'A device has stopped sending' : 'A device has sent nothing since it was connected',
+    text: hasSent
+      ? `A device has stopped sending${measure ? ` ${measure}` : ''}`
+      : 'A device has sent nothing since it was connected',
     timeMs: lastMs,
     isUrgent: false,
     device: fromHex(device),
     hasSent,
+    ...(measure && { measure }),
     records: toIds(record ? [record] : []),
     mayAcknowledge: scan.mayAcknowledge && record !== undefined,
   }));
+
+const endingDevices = ({ ending = [], ...scan }: ListedScan, nowMs: number): WorkItem[] =>
+  ending.map(({ device, endMs }) => {
+    const hasEnded = nowMs >= endMs;
+    return {
+      ...subjectOf(scan),
+      kind: 'device-ending',
+      id: `device-ending/${device}/${endMs}${hasEnded ? '/ended' : ''}`,
+      text: `A device’s permission ${hasEnded ? 'has ended, so its readings raise no alerts' : 'ends soon'}`,
+      timeMs: endMs,
+      isUrgent: false,
+      device: fromHex(device),
+      hasEnded,
+    };
+  });
 
 const appointments = (scan: ListedScan): WorkItem[] =>
   scan.appointments.map(({ start, ...phrases }, i) => ({

@@ -23,7 +23,7 @@ export interface AlertReaderParts {
   readonly limits: LimitsStore;
 }
 
-type SignQuery = Pick<SearchInit, 'anyOf' | 'sinceMs' | 'isByPeople'> & {
+type SignQuery = Pick<SearchInit, 'anyOf' | 'sinceMs' | 'isByPeople' | 'isErased'> & {
   readonly months: readonly string[];
 };
 
@@ -49,6 +49,11 @@ export class AlertReader {
   /** The object whose lifetime a cache of opened records shares. */
   get owner(): object {
     return this.#parts.connection;
+  }
+
+  /** The hex id of the share, or empty for a key holder. */
+  get share(): string {
+    return 'grant' in this.#source ? toHex(this.#source.grant) : '';
   }
 
   /** The result is empty and incomplete if a share has none of the months. */

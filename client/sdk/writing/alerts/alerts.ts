@@ -136,11 +136,15 @@ export class Alerts {
   }
 
   /**
-   * Lists the devices that sent vital signs and have stopped, and those that have sent nothing since their enrolment. A share
-   * does not show the latter. Silence counts from the last reading, so a device's newest records may be opened. The lists do not
-   * change before `nextMs` without a write.
+   * Lists the devices that sent vital signs and have stopped, those that have sent nothing since their enrolment, and those
+   * whose permission is ending. A share shows only the first. Silence counts from the last reading, so a device's newest records
+   * may be opened. A glucose sensor that stopped while its app goes on is looked for in the last 14 days, or from `sinceMs` within
+   * 92 days. The lists do not change before `nextMs` without a write.
    */
-  async silentDevices(source: AlertSource, options: CallOptions = {}): Promise<DeviceSilences> {
+  async silentDevices(
+    source: AlertSource & { readonly sinceMs?: number },
+    options: CallOptions = {},
+  ): Promise<DeviceSilences> {
     const { findSilences } = await import('./silent-devices.ts').catch(throwUnreachable);
     return await findSilences(this.#parts, source, options);
   }

@@ -3,11 +3,12 @@
  * is written hours after its readings. Loaded on demand.
  */
 import { BoundedMap, DAY_MS, MINUTE_MS } from '#base';
-import { equalBytes, toHex, utf8 } from '#crypto';
-import type { RecordEntry } from '#consensus/ledger';
+import { equalBytes, fromHex, toHex, utf8 } from '#crypto';
+import { readAcknowledgement, stateKeys, type RecordEntry } from '#consensus/ledger';
 import {
   ALERT_KEYWORD,
   at,
+  GLUCOSE,
   hasContinuousStretch,
   monthAt,
   objectsOf,
@@ -16,6 +17,7 @@ import {
 } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
+import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit } from '../../records/search/search.ts';
@@ -28,29 +30,48 @@ const SPOT_APPS: readonly (string | undefined)[] = [
   'health-connect',
 ] satisfies AppKind[];
 /** How far back from a device's last record its readings are looked for, and in how many records at most. */
-const HISTORY_MS = 3 * DAY_MS;
-const RECORDS_MAX = 64;
+export const HISTORY_MS = 3 * DAY_MS;
+export const RECORDS_MAX = 64;
 /** A gateway accepts readings up to 31 days late, so a record may be filed under an earlier month. */
 const FILED_DAYS_BEFORE = [-1, 0, 16, 35];
 const AHEAD_MS = 5 * MINUTE_MS;
-const DEVICES_KEPT_MAX = 10_000;
+const FINDINGS_KEPT_MAX = 20_000;
 
 export interface LastReading {
-  /** The hex id of the device's last record when this was read. */
+  /** The hex id of the device's last record of vital signs when this was read. */
   readonly record: string;
   readonly timeMs: number;
+  /** The last glucose reading in the records that were opened. */
+  readonly glucoseMs?: number;
   /** Whether it is an app without any continuous measure. Undefined if only the newest record was opened. */
   readonly isSpotApp?: boolean;
   /** The hex ids of the earlier records through which the same silence may have been acknowledged. */
   readonly earlier: readonly string[];
 }
 
-const caches = new WeakMap<Connection, BoundedMap<string, LastReading>>();
+const caches = new WeakMap<Connection, BoundedMap<string, unknown>>();
+
+/** A finding about a device, kept in memory and in the client's sealed cache. */
+export async function keptFinding<T>(
+  connection: Connection,
+  name: string,
+): Promise<{ known: T | undefined; keep: (found: T) => void }> {
+  const memory = caches.get(connection) ?? new BoundedMap<string, unknown>(FINDINGS_KEPT_MAX);
+  caches.set(connection, memory);
+  const stored = await connection.keptKeyrings?.();
+  return {
+    known: (memory.get(name) ?? decode(await stored?.get(name))) as T | undefined,
+    keep(found) {
+      memory.set(name, found);
+      void stored?.keep(name, utf8(JSON.stringify(found)));
+    },
+  };
+}
 
 /**
  * Each opening is a line in the patient's access history, so nothing is opened while a known reading is newer than
  * `recentFromMs`. The result may then be older than the true last reading.
- * @returns undefined if the last record holds no vital sign that the caller can read
+ * @returns undefined if the device's last days hold no vital sign that the caller can read
  */
 export async function readLastReading(
   connection: Connection,
@@ -58,38 +79,69 @@ export async function readLastReading(
   last: RecordEntry,
   recentFromMs: number,
 ): Promise<LastReading | undefined> {
-  const memory = caches.get(connection) ?? new BoundedMap<string, LastReading>(DEVICES_KEPT_MAX);
-  caches.set(connection, memory);
-  const name = `last reading/${toHex(last.writer)}`;
-  const stored = await connection.keptKeyrings?.();
-  const known = memory.get(name) ?? decode(await stored?.get(name));
+  const { known, keep } = await keptFinding<LastReading>(connection, `last reading/${toHex(last.writer)}`);
   if (known && known.timeMs > recentFromMs) return known;
   const months = [...new Set(FILED_DAYS_BEFORE.map((days) => monthAt(last.timeMs - days * DAY_MS)))];
-  const hits = (await reader.findSigns({ months, sinceMs: last.timeMs - HISTORY_MS })).hits
-    .filter(({ writer }) => equalBytes(writer, last.writer))
-    .toSorted((a, b) => b.sequence - a.sequence);
-  if (!hits.some(({ recordId }) => equalBytes(recordId, last.id))) return undefined;
-  if (known?.record === toHex(last.id) && known.isSpotApp !== undefined) return known;
+  const find = async (isErased: boolean): Promise<Hit[]> =>
+    newestFirst(
+      (await reader.findSigns({ months, sinceMs: last.timeMs - HISTORY_MS, isErased })).hits,
+      last.writer,
+    );
+  const hits = await find(false);
+  const [lastSign] = newestFirst(
+    [...hits, ...(last.erasedHeight === null ? [] : await find(true))],
+    last.writer,
+  );
+  if (lastSign === undefined) return undefined;
+  // A last record that is erased, withheld or of another category counts from its block.
+  const isLastRead = hits.some(({ recordId }) => equalBytes(recordId, last.id));
+  const record = toHex(lastSign.recordId);
+  if (
+    known?.record === record &&
+    known.isSpotApp !== undefined &&
+    (isLastRead || known.timeMs === last.timeMs)
+  )
+    return known;
   const newest = await openWhole(reader, hits.slice(0, 1));
-  let found: LastReading = { record: toHex(last.id), timeMs: newestMs(newest, 0), earlier: [] };
+  let found: LastReading = {
+    record,
+    timeMs: isLastRead ? newestMs(newest, 0) : last.timeMs,
+    glucoseMs: glucoseTimes(newest).at(-1) ?? 0,
+    earlier: [],
+  };
   if (found.timeMs <= recentFromMs) {
     const isCut = hits.length > RECORDS_MAX;
     const others = isCut
       ? await recentDaysFirst(reader, hits.slice(1), { months, lastMs: last.timeMs })
       : hits.slice(1);
     const records = [...newest, ...(await openWhole(reader, others.slice(0, RECORDS_MAX - 1)))];
-    const timeMs = newestMs(records, last.timeMs);
+    const timeMs = isLastRead ? newestMs(records, last.timeMs) : last.timeMs;
     found = {
       ...found,
       timeMs,
+      glucoseMs: glucoseTimes(records).at(-1) ?? 0,
       isSpotApp: isSpotApp(records, isCut),
       earlier: acknowledgeable(records),
     };
   }
-  memory.set(name, found);
-  void stored?.keep(name, utf8(JSON.stringify(found)));
+  keep(found);
   return found;
 }
+
+/** An acknowledgement from before the silence referred to the record's value, so it does not count. */
+export async function isAcknowledged(
+  { state }: Connection,
+  records: readonly string[],
+  silentFromMs: number,
+  options: CallOptions,
+): Promise<boolean> {
+  const ids = records.map((id) => fromHex(id));
+  const { get } = await state.read(ids.map(stateKeys.acknowledgement), options);
+  return ids.some((id) => (readAcknowledgement(get, id)?.lastMs ?? 0) >= silentFromMs);
+}
+
+export const newestFirst = (hits: readonly Hit[], device: Uint8Array): Hit[] =>
+  hits.filter(({ writer }) => equalBytes(writer, device)).toSorted((a, b) => b.sequence - a.sequence);
 
 /** An upload of a month's history has more records than are opened, and its newest day may be the first of them. */
 async function recentDaysFirst(
@@ -104,11 +156,11 @@ async function recentDaysFirst(
   return hits.toSorted((a, b) => rank(b) - rank(a));
 }
 
-const decode = (bytes: Uint8Array | undefined): LastReading | undefined =>
-  bytes && (JSON.parse(new TextDecoder().decode(bytes)) as LastReading);
+const decode = (bytes: Uint8Array | undefined): unknown =>
+  bytes && JSON.parse(new TextDecoder().decode(bytes));
 
 /** A record that is not valid holds no reading. @throws ClientError `not-found` if one cannot be fetched now */
-async function openWhole(reader: AlertReader, hits: readonly Hit[]): Promise<readonly OpenedRecord[]> {
+export async function openWhole(reader: AlertReader, hits: readonly Hit[]): Promise<readonly OpenedRecord[]> {
   try {
     const records = await reader.open(hits);
     if (records.length < hits.length) throw new ClientError('not-found', { what: 'a device’s record' });
@@ -128,6 +180,16 @@ const seriesIn = (records: readonly OpenedRecord[]) =>
       resource: tryParseResource(record),
     })),
   );
+
+/** The times of the glucose readings, oldest first. A reading whose clock was ahead counts from its block. */
+export const glucoseTimes = (records: readonly OpenedRecord[]): number[] =>
+  records
+    .flatMap((record) =>
+      (seriesIn([record]).find(({ sign }) => sign.code === GLUCOSE.code)?.readings ?? []).map(({ timeMs }) =>
+        timeMs > record.hit.timeMs + AHEAD_MS ? record.hit.timeMs : timeMs,
+      ),
+    )
+    .toSorted((a, b) => a - b);
 
 /** A record without a dated reading counts from its block, and so does one whose clock was ahead. */
 function newestMs(records: readonly OpenedRecord[], noneMs: number): number {
@@ -152,7 +214,7 @@ function isSpotApp(records: readonly OpenedRecord[], isCut: boolean): boolean {
  * Each record, and the last of those that it replaced. The acknowledgement of an urgent record was about its value, so it does
  * not count, even where an older gateway has copied that record into a day.
  */
-function acknowledgeable(records: readonly OpenedRecord[]): string[] {
+export function acknowledgeable(records: readonly OpenedRecord[]): string[] {
   const urgent = new Set(
     records.flatMap(({ hit, keywords }) =>
       keywords.some(({ keyword }) => keyword === ALERT_KEYWORD) ? toHex(hit.recordId) : [],

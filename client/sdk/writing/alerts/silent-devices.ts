@@ -1,6 +1,6 @@
-/** Finds devices whose expected readings are missing. Loaded on demand. */
+/** Finds devices whose expected readings are missing, or soon will be. Loaded on demand. */
 import { HOUR_MS } from '#base';
-import { readAcknowledgement, readLane, STATE, stateKeys, type RecordEntry } from '#consensus/ledger';
+import { readLane, STATE, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { equalBytes, fromHex } from '#crypto';
 import type { Connection } from '../../network/connection.ts';
 import { readListedEntries } from '../../network/ledger/counted-list.ts';
@@ -10,7 +10,10 @@ import { CertifiedBlocks } from '../../network/ledger/certified-blocks.ts';
 import { SILENCE_HOURS_DEFAULT } from './limits-store.ts';
 import type { AlertSource } from './alert-list.ts';
 import { AlertReader, type AlertReaderParts } from './alert-reader.ts';
-import { readLastReading } from './last-reading.ts';
+import { DEVICE_NOTICE_MS, monthsEndMs } from '../../people/care/device-months.ts';
+import type { VaultKeyring } from '../../network/vault/vault.ts';
+import { isAcknowledged, readLastReading } from './last-reading.ts';
+import { checkSensor } from './silent-sensor.ts';
 
 const MONITORED_CATEGORY = 'vital-signs';
 /**
@@ -27,67 +30,89 @@ export interface SilentDevice {
   /** When its last reading was measured. */
   readonly lastMs: number;
   readonly silentFromMs: number;
+  /** Set if the device goes on sending other measures. The other fields are then those of its glucose. */
+  readonly measure?: 'glucose';
 }
 
 export interface DeviceSilences {
   readonly silent: SilentDevice[];
   /** These have no record to acknowledge. They stay listed until they send or are disconnected. */
   readonly neverSent: { readonly device: Uint8Array; readonly enrolledMs: number }[];
-  /** No further device becomes silent before this time. */
+  /** The devices whose permission to write has ended, or ends within 30 days. */
+  readonly ending: { readonly device: Uint8Array; readonly endMs: number }[];
+  /** No further device is listed, and no permission ends, before this time. */
   readonly nextMs: number | null;
+}
+
+export interface SilenceQuery {
+  readonly reader: AlertReader;
+  /** The device's last record. */
+  readonly record: RecordEntry;
+  readonly sinceMs: number;
+  readonly chosenHours: number | undefined;
+}
+
+/** A device's unacknowledged silence, and the time of its next check. */
+export interface SilenceCheck {
+  readonly silence?: SilentDevice;
+  readonly nextMs?: number;
 }
 
 /** One patient's vital signs, as far as the caller's keys reach them. */
 interface Monitoring {
   readonly patient: Uint8Array;
   readonly reader: AlertReader;
-  /** Whether a device that has written nothing is expected to send vital signs. */
-  readonly isExpected: (device: Uint8Array) => Promise<boolean>;
+  readonly sinceMs: number;
+  /** Loads the devices' plans. A share has none. */
+  readonly loadKeyring?: () => Promise<VaultKeyring>;
 }
 
 export async function findSilences(
   parts: AlertReaderParts & { readonly keyrings: Keyrings },
-  source: AlertSource,
+  { sinceMs = Infinity, ...source }: AlertSource & { readonly sinceMs?: number },
   options: CallOptions,
 ): Promise<DeviceSilences> {
   const { connection, keyrings, sharing } = parts;
   const reader = new AlertReader(parts, source, options);
   if ('patient' in source) {
     const { patient } = source;
-    const isExpected = async (id: Uint8Array): Promise<boolean> => {
-      const plan = (await keyrings.load(patient, options)).devices.find(({ device }) =>
-        equalBytes(device, id),
-      );
-      return plan?.categories.includes(MONITORED_CATEGORY) ?? true;
-    };
-    return await checkDevices(connection, { patient, reader, isExpected }, options);
+    const loadKeyring = () => keyrings.load(patient, options);
+    return await checkDevices(connection, { patient, reader, sinceMs, loadKeyring }, options);
   }
   const { grant } = await sharing.open(source.grant, options);
-  const monitoring = { patient: grant.patient, reader, isExpected: () => Promise.resolve(false) };
+  const monitoring = { patient: grant.patient, reader, sinceMs };
   return await checkDevices(connection, monitoring, options);
 }
 
 async function checkDevices(
   connection: Connection,
-  { patient, reader, isExpected }: Monitoring,
+  { patient, reader, sinceMs, loadKeyring }: Monitoring,
   options: CallOptions,
 ): Promise<DeviceSilences> {
   const { state, clock } = connection;
   const all = await readListedEntries(connection, STATE.person, 'devices-of', patient, options);
   const devices = all.filter(({ status }) => status === 'active');
-  const found: DeviceSilences = { silent: [], neverSent: [], nextMs: null };
+  const found: DeviceSilences = { silent: [], neverSent: [], ending: [], nextMs: null };
   if (devices.length === 0) return found;
   const laneKeys = devices.map(({ id }) => stateKeys.lane(patient, id));
-  const lanes = await state.read([stateKeys.limits(patient), ...laneKeys], options);
+  const [lanes, keyring] = await Promise.all([
+    state.read([stateKeys.limits(patient), ...laneKeys], options),
+    loadKeyring?.(),
+  ]);
+  const planOf = (id: Uint8Array) => keyring?.devices.find(({ device }) => equalBytes(device, id));
+  const deadlines: number[] = [];
+  for (const { id: device } of devices) {
+    const endMs = monthsEndMs(planOf(device)?.months ?? []);
+    if (reader.nowMs >= endMs - DEVICE_NOTICE_MS) found.ending.push({ device, endMs });
+    deadlines.push(...[endMs - DEVICE_NOTICE_MS, endMs].filter((timeMs) => reader.nowMs < timeMs));
+  }
   const chosenHours = STATE.limits.read(lanes.get, patient)?.silenceHours ?? undefined;
   const hours = chosenHours ?? SILENCE_HOURS_DEFAULT;
-  if (hours === 0) return found;
-  const deadlines: number[] = [];
   const ids: Uint8Array[] = [];
-  for (const { id: device, registeredHeight } of devices) {
+  for (const { id: device, registeredHeight } of hours === 0 ? [] : devices) {
     const last = readLane(lanes.get, patient, device)?.lastRecord;
     if (last) ids.push(last);
-    if (last || !(await isExpected(device))) continue;
+    if (last || !keyring || planOf(device)?.categories.includes(MONITORED_CATEGORY) === false) continue;
     const { header } = await new CertifiedBlocks(connection).block(registeredHeight, options);
     const silentFromMs = header.time + hours * HOUR_MS;
     if (clock.now() < silentFromMs) deadlines.push(silentFromMs);
@@ -95,36 +120,36 @@ async function checkDevices(
   }
   const { get } = ids.length === 0 ? lanes : await state.read(ids.map(stateKeys.record), options);
   for (const record of ids.flatMap((id) => STATE.record.read(get, id) ?? [])) {
-    const silence = await silenceAfter(connection, { reader, record, chosenHours }, options);
-    if (silence && reader.nowMs < silence.silentFromMs) deadlines.push(silence.silentFromMs);
-    else if (silence) found.silent.push(silence);
+    const { silence, nextMs = Infinity } = await checkDevice(
+      connection,
+      { reader, record, sinceMs, chosenHours },
+      options,
+    );
+    if (silence) found.silent.push(silence);
+    deadlines.push(nextMs);
   }
-  return { ...found, nextMs: deadlines.length === 0 ? null : Math.min(...deadlines) };
+  const nextMs = Math.min(...deadlines);
+  return { ...found, nextMs: nextMs === Infinity ? null : nextMs };
 }
 
-/**
- * The present or coming silence of the device whose last record this is. Undefined if it was acknowledged, and for a
- * laboratory, which is enrolled as a device too but is not expected to write every day.
- */
-async function silenceAfter(
+/** A laboratory is enrolled as a device too, but sends no vital signs and is never silent. */
+async function checkDevice(
   connection: Connection,
-  {
-    reader,
-    record,
-    chosenHours,
-  }: { reader: AlertReader; record: RecordEntry; chosenHours: number | undefined },
+  query: SilenceQuery,
   options: CallOptions,
-): Promise<SilentDevice | undefined> {
-  if (record.erasedHeight !== null) return undefined;
+): Promise<SilenceCheck> {
+  const { reader, record, chosenHours } = query;
   const recentFromMs = reader.nowMs - (chosenHours ?? SILENCE_HOURS_DEFAULT) * HOUR_MS;
   const last = await readLastReading(connection, reader, record, recentFromMs);
-  if (last === undefined) return undefined;
+  if (last === undefined) return {};
   const hours = chosenHours ?? (last.isSpotApp ? SPOT_SILENCE_HOURS : SILENCE_HOURS_DEFAULT);
   const silentFromMs = last.timeMs + hours * HOUR_MS;
-  const silence = { device: record.writer, record: record.id, lastMs: last.timeMs, silentFromMs };
-  if (reader.nowMs < silentFromMs) return silence;
-  const ids = [record.id, ...last.earlier.map((id) => fromHex(id))];
-  const { get } = await connection.state.read(ids.map(stateKeys.acknowledgement), options);
-  // An acknowledgement from before the device went silent referred to the record's value, so it does not count.
-  return ids.some((id) => (readAcknowledgement(get, id)?.lastMs ?? 0) >= silentFromMs) ? undefined : silence;
+  if (reader.nowMs < silentFromMs) {
+    const sensor = await checkSensor(connection, { ...query, glucoseMs: last.glucoseMs ?? 0 }, options);
+    return { ...sensor, nextMs: Math.min(silentFromMs, sensor.nextMs ?? Infinity) };
+  }
+  if (await isAcknowledged(connection, [last.record, ...last.earlier], silentFromMs, options)) return {};
+  return {
+    silence: { device: record.writer, record: fromHex(last.record), lastMs: last.timeMs, silentFromMs },
+  };
 }

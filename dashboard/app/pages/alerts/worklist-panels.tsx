@@ -3,7 +3,7 @@ import './alerts.css';
 import type { ComponentChildren } from 'preact';
 import { LevelTag, Link, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { dateText, minuteText, recentTimeText } from '../../i18n/format.ts';
+import { dateText, recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import {
@@ -25,7 +25,7 @@ import { UncheckedList } from '../record/measurements/unchecked-list.tsx';
 import { ReviewRow } from './review-row.tsx';
 import { localDay } from '../../i18n/local-time.ts';
 
-const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
+export const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
 
 const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
 
@@ -181,7 +181,7 @@ export function SilentDevicesPanel() {
     <div class="worklist">
       <Panel title={t('urgent.silent.title')} icon="device">
         <List>
-          {rows.map(({ chart, device, hasSent, records, lastMs }) => (
+          {rows.map(({ chart, device, hasSent, records, lastMs, measure }) => (
             <ListRow
               key={device}
               title={<Literal>{nameOf(chart)}</Literal>}
@@ -199,7 +199,7 @@ export function SilentDevicesPanel() {
                 )
               }
             >
-              {t(hasSent ? 'urgent.silent.since' : 'urgent.silent.never', {
+              {t(hasSent ? `urgent.silent.${measure ?? 'since'}` : 'urgent.silent.never', {
                 time: recentTimeText(lastMs),
               })}
             </ListRow>
@@ -210,32 +210,13 @@ export function SilentDevicesPanel() {
   );
 }
 
-/** Only doctors can disconnect a device. */
-const DevicesLink = ({ chart }: { chart: ListedChart }) =>
+/** Only doctors can extend or disconnect a device. */
+export const DevicesLink = ({ chart }: { chart: ListedChart }) =>
   isStaff() ? null : (
     <Link kind="secondary" to={`${chartPath(chart)}/devices`}>
       {t('urgent.devices')}
     </Link>
   );
-
-export function EndingCarePanel() {
-  const rows = worklist.value?.ending ?? [];
-  return rows.length === 0 ? null : (
-    <Panel title={t('urgent.ending.title')} icon="warning">
-      <p>{t('urgent.ending.text')}</p>
-      <List>
-        {rows.map((row) => (
-          <ListRow
-            key={row.patient}
-            title={<Literal>{nameOf(row)}</Literal>}
-            to={chartPath(row)}
-            detail={t('urgent.ending.until', { time: minuteText(row.untilMs) })}
-          />
-        ))}
-      </List>
-    </Panel>
-  );
-}
 
 export function MergesPanel() {
   const rows = worklist.value?.merges ?? [];

@@ -5,12 +5,12 @@ import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import {
   AppointmentsPanel,
-  EndingCarePanel,
   MergesPanel,
   ReviewPanel,
   SilentDevicesPanel,
   UrgentPanel,
 } from '../alerts/worklist-panels.tsx';
+import { EndingCarePanels, EndingDevicesPanel } from '../alerts/ending-panels.tsx';
 import { IncompleteNotice } from '../alerts/incomplete-notice.tsx';
 import { NewsPanel } from '../common/news-panel.tsx';
 import { ReferralsPanel } from '../team/referrals-panel.tsx';
@@ -47,7 +47,7 @@ function StaffWorklist() {
       <UrgentPanel />
       <IncompleteNotice />
       <ReferralsPanel />
-      <ClinicalPanels />
+      <ClinicalPanels teams={teams} />
       <AppointmentsPanel />
       <EmailHint />
       {count === 0 ? null : (
@@ -70,14 +70,15 @@ const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
 
 function DoctorWorklist() {
   const home = useCall('doctor.getDoctorHome', undefined);
-  const jobs = jobsToChoose(useOwnTeams());
+  const teams = useOwnTeams();
+  const jobs = jobsToChoose(teams);
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
       <UrgentPanel />
       <IncompleteNotice />
       <ReferralsPanel />
       <div class="worklist-columns">
-        <ClinicalPanels />
+        <ClinicalPanels teams={teams} />
         <div class="stack">
           <TaskPanels home={home} jobs={jobs} />
           <Changes
@@ -92,12 +93,13 @@ function DoctorWorklist() {
 }
 
 /** The sections that both doctors and nurses see, after the urgent values. */
-function ClinicalPanels() {
+function ClinicalPanels({ teams }: { teams: readonly OwnTeamRow[] }) {
   return (
     <div class="stack">
       <SilentDevicesPanel />
       <ReviewPanel />
-      <EndingCarePanel />
+      <EndingCarePanels teams={teams} />
+      <EndingDevicesPanel />
       <MergesPanel />
     </div>
   );

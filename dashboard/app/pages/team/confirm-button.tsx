@@ -10,6 +10,7 @@ const BUTTON_KINDS = {
   promote: 'primary',
   remove: 'danger',
   extend: 'primary',
+  'extend-care': 'primary',
   fill: 'primary',
   emergency: 'primary',
   consent: 'primary',

@@ -9,6 +9,8 @@ import { LoadFailure } from '../common/load-failure.tsx';
 
 const chosen = signal('');
 
+export const chooseTeam = (id: string): void => void (chosen.value = id);
+
 /**
  * Shows a page for one of the user's teams, and remembers the selected team across pages. Opening it also
  * repairs the teams' keys.
@@ -36,7 +38,7 @@ export function OwnTeam({
                 name="team"
                 label={t('team.name')}
                 value={team.id}
-                onChange={(id) => (chosen.value = id)}
+                onChange={chooseTeam}
                 options={teams.map(({ id, name }) => ({ value: id, label: name, isLiteral: true }))}
               />
             )}

@@ -15,7 +15,7 @@ export interface ListedChart {
 export interface ChartWork extends ListedChart {
   alerts: AlertView[];
   /** `records` is empty if the silence cannot be acknowledged. */
-  silent: { device: string; hasSent: boolean; records: string[]; lastMs: number }[];
+  silent: { device: string; hasSent: boolean; records: string[]; lastMs: number; measure?: 'glucose' }[];
   review: {
     records: string[];
     grants: string[];
@@ -33,12 +33,18 @@ type ItemOf<Kind> = Extract<WorkItem, { kind: Kind }>;
 
 export type HiddenAlert = ListedChart & Pick<ItemOf<'hidden-value'>, 'timeMs' | 'reason'>;
 
+export interface EndingCare
+  extends ListedChart, Pick<ItemOf<'care-ending'>, 'id' | 'isLastCare' | 'hasEnded'> {
+  untilMs: number;
+  renewal?: Omit<NonNullable<ItemOf<'care-ending'>['renewal']>, 'team'> & { team: string };
+}
+
 export interface WorklistView {
   /** Only the charts that have something to show. */
   charts: ChartWork[];
   hidden?: HiddenAlert[];
-  /** The patients whose last care ends soon. */
-  ending?: (ListedChart & { untilMs: number })[];
+  ending?: EndingCare[];
+  endingDevices?: (ListedChart & { device: string; untilMs: number; hasEnded: boolean })[];
   /** The duplicates whose merge is unfinished. */
   merges?: ListedChart[];
   /** The doctor's own patients whose keys have not been handed over. */
@@ -71,9 +77,15 @@ function viewOf(list: Worklist): Omit<WorklistView, 'isWhole'> {
       .filter((item) => item.kind === 'hidden-value')
       .map((item) => ({ ...listedChart(item), timeMs: item.timeMs, reason: item.reason }))
       .toReversed(),
-    ending: list.items
-      .filter(({ kind }) => kind === 'care-ending')
-      .map((item) => ({ ...listedChart(item), untilMs: item.timeMs })),
+    ending: list.items.filter((item) => item.kind === 'care-ending').map(endingView),
+    endingDevices: list.items
+      .filter((item) => item.kind === 'device-ending')
+      .map((item) => ({
+        ...listedChart(item),
+        device: toHex(item.device),
+        untilMs: item.timeMs,
+        hasEnded: item.hasEnded,
+      })),
     merges: list.items.filter(({ kind }) => kind === 'merge').map(listedChart),
     withoutKeys: list.unchecked.filter(({ reason }) => reason === 'no-keys').map(listedChart),
     appointmentsSinceMs: list.appointmentsSinceMs,
@@ -86,6 +98,18 @@ const listedChart = ({ patient, grant, via, person }: WorkSubject): ListedChart 
   isCovering: via === 'cover',
   person,
 });
+
+function endingView(item: ItemOf<'care-ending'>): EndingCare {
+  const { id, timeMs: untilMs, isLastCare, hasEnded, renewal } = item;
+  return {
+    ...listedChart(item),
+    id,
+    untilMs,
+    isLastCare,
+    hasEnded,
+    ...(renewal && { renewal: { ...renewal, team: toHex(renewal.team) } }),
+  };
+}
 
 const hexIds = (ids: readonly Uint8Array[]): string[] => ids.map((id) => toHex(id));
 
@@ -107,6 +131,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
         hasSent: item.hasSent,
         records: hexIds(item.records),
         lastMs: item.timeMs,
+        ...(item.measure && { measure: item.measure }),
       });
     if (item.kind === 'results')
       chartOf(item).review = {

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
-import { writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { deviceAnswer, deviceMonths, writeOwnerOnce, type PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
@@ -141,4 +141,39 @@ it('warns a doctor before the last care expires, and shows its open items before
   await click(page, uiText('urgent.open.anyway'));
   await page.waitForURL('**/doctor/patients');
   expect((await owner.carePeriods.of(patient)).periods).toEqual([]);
+});
+
+it('announces the end of a team’s care, of a device’s permission and of a locked page’s checks', async () => {
+  const home = (await gp.carePeriods.of(visitor.patient)).periods[0].team;
+  const partner = fixture.nodes.client(fixture.nodes.person('sami'), 'north');
+  for (const [family, lastsMs] of [
+    ['Dahl', 3 * DAY_MS],
+    ['Ek', 20_000],
+  ] as const) {
+    const profile = { family, given: 'Liv', birthDate: '1948-05-02' };
+    const { patient, card } = await partner.cards.enrol({ profile, team: home, emergency: false });
+    const device = deviceAnswer(gp.backend, { chainId: gp.chainId, patient }, fixture.nodes.person(family));
+    await partner.care.enrolDevice({
+      ...device,
+      patient,
+      categories: ['vital-signs'],
+      months: deviceMonths(Date.now(), -1),
+    });
+    await gp.carePeriods.admit({ card, team: practice, untilMs: Date.now() + lastsMs });
+  }
+  const page = await signIn('greta');
+  await see(page, uiText('urgent.lapsed.title'));
+  await see(page, uiText('urgent.permission.title'));
+  await inspect(page, 'endings');
+  await confirm(page, uiText('team.extend-care'), 'DAHL, Liv');
+  await see(page, uiText('urgent.ending.waits', { who: uiText('urgent.ending.by.administrator') }));
+  await inspect(page, 'extension-requested');
+  let updates: object | null = { patients: 1, hasUrgent: false };
+  await page.route('**/api/v1/updates', (route) => route.fulfill({ json: { updates } }));
+  await page.clock.fastForward('11:00');
+  await page.getByRole('dialog').getByText(uiText('shell.locked.new')).waitFor();
+  updates = null;
+  await page.getByRole('dialog').getByText(uiText('shell.locked.stopped')).waitFor();
+  expect(await page.title()).toContain(uiText('shell.locked.stopped'));
+  await inspect(page, 'locked-stopped');
 });

@@ -110,7 +110,7 @@ async function wearWatch(network: FakeNetwork, owner: PhrClient, days: number): 
   await owner.care.enrolDevice({
     ...readDeviceAnswer(backend, { code, answer, nowMs }),
     categories: ['vital-signs'],
-    months: monthsBetween(monthAt(nowMs), monthAt(nowMs + (days + 2) * DAY_MS)),
+    months: monthsBetween(monthAt(nowMs), monthAt(nowMs + (days + 60) * DAY_MS)),
   });
   const enrolment = await openGatewayEnrolment(place);
   const gateway = new Gateway({

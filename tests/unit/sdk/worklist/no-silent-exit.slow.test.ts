@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { STATE } from '#consensus/ledger';
-import { deviceAnswer, loadCachedView, saveCachedView } from '#client/sdk';
+import { deviceAnswer, deviceMonths, loadCachedView, saveCachedView } from '#client/sdk';
 import { openResultsToReview } from '../../../../dashboard/app/worker/alerts/results-to-review.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
@@ -136,7 +136,7 @@ describe('a new version', () => {
     ).care.enrolDevice({
       ...deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys),
       categories: ['laboratory'],
-      months: [ago(0).slice(0, 7)],
+      months: deviceMonths(world.now, 12),
     });
     const id = await add(world, writer === 'laboratory' ? world.clientOf(keys, 0) : writer, potassium(5.4));
     await expectListed(world, 'nurse', results(id));

@@ -1,6 +1,6 @@
 /** An item leaves the worklist only by a clinician's act, on a running client and on one without any stored state. */
 import { describe, expect, it } from 'vitest';
-import { deviceAnswer } from '#client/sdk';
+import { deviceAnswer, deviceMonths } from '#client/sdk';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
@@ -171,7 +171,7 @@ describe('devices', () => {
     const { patient } = await world.enrol();
     const { backend, chainId } = world.network;
     const keys = world.network.person('laboratory');
-    const months = [...new Set([ago(0), ago(-2)].map((date) => date.slice(0, 7)))];
+    const months = deviceMonths(world.now, 12);
     await (
       await world.as('gp')
     ).care.enrolDevice({

@@ -1,0 +1,193 @@
+/** Whoever relies on monitoring is told before it ends. */
+import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { fromHex, toHex } from '#crypto';
+import { CONSORTIUM, readCare } from '#consensus/ledger';
+import { flushCachedViews, type PhrClient } from '#client/sdk';
+import { extendDevice } from '../../../../dashboard/app/worker/patient/devices.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { add, ago, blankDevice, expectListed, potassium, pulse } from './support.ts';
+
+const endings = async ({ worklist }: PhrClient, kind = 'care-ending') =>
+  (await worklist.list()).items.filter((item) => item.kind === kind);
+
+async function expectEndings(world: World, name: string, ...items: object[]): Promise<void> {
+  expect(await endings(await world.as(name)), 'running client').toMatchObject(items);
+  expect(await endings(await blankDevice(world, name)), 'blank device').toMatchObject(items);
+}
+
+/** A practice's patient on day 86 of a ward's care. */
+async function lastWeek(rules?: number): Promise<World> {
+  const world = await World.open(rules);
+  await world.enrol();
+  await world.admit('nurse', 'ward');
+  world.wait(86);
+  return world;
+}
+
+const visit = (code: string, status: string, days: number) => ({
+  resourceType: 'Encounter',
+  status,
+  class: { code },
+  period: { start: ago(days + 1), ...(status === 'finished' && { end: ago(days) }) },
+});
+
+const NAMED = { person: { name: 'EXAMPLE, pat' } };
+
+describe('a team’s care', () => {
+  it.each([4, 6])(
+    'is listed once the team writes, and as lapsed for two weeks, under rules %i',
+    async (rules) => {
+      using world = await lastWeek(rules);
+      await add(world, 'gp', potassium(4.2));
+      await expectEndings(world, 'chief');
+      await add(world, 'nurse', potassium(4.4));
+      await expectEndings(world, 'chief', { ...NAMED, isLastCare: false, hasEnded: false });
+      await expectEndings(world, 'gp');
+      world.wait(7);
+      const lapsed = { hasEnded: true, isLastCare: false, renewal: { hasCard: true, missingApprovals: [] } };
+      await expectEndings(world, 'chief', { ...lapsed, ...(rules > 4 && NAMED) });
+      await world.admit('erik', 'casualty');
+      expect(readCare((key) => world.network.state.get(key), world.patient).periods).toHaveLength(2);
+      expect(await endings(await world.as('chief'))).toMatchObject([{ ...lapsed, ...NAMED }]);
+      world.wait(14);
+      await expectEndings(world, 'chief');
+    },
+  );
+
+  it('names the missing approvals, while a device is connected', async () => {
+    using world = await lastWeek();
+    const device = await world.id(await world.device('gp'));
+    const [chief, period] = [
+      await world.as('chief'),
+      { patient: world.patient, team: await world.team('ward') },
+    ];
+    const expectMissing = (...missingApprovals: string[]) =>
+      expectEndings(world, 'nurse', { renewal: { missingApprovals } });
+    await expectMissing('doctor', 'administrator');
+    await world.administratorOf('chief').submit('care.extend', period);
+    await expectMissing('doctor');
+    await chief.carePeriods.extend(period.patient, period.team);
+    await expectEndings(world, 'nurse');
+    world.wait(86);
+    await chief.carePeriods.extend(period.patient, period.team);
+    await expectMissing('outside-administrator');
+    await world.approvePending(world.administrator(2), CONSORTIUM);
+    await (await world.as('gp')).care.revokeDevice(device);
+    world.wait(86);
+    await expectEndings(world, 'nurse');
+  });
+
+  it.each([
+    ['a stay that is over', 0, [['IMP', 'finished', 10]]],
+    [
+      'a stay that goes on',
+      1,
+      [
+        ['EMER', 'finished', 10],
+        ['IMP', 'in-progress', 9],
+      ],
+    ],
+    ['a visit to a clinic', 1, [['AMB', 'finished', 1]]],
+    ['a discharge after every session', 1, [5, 3, 1].map((days) => ['IMP', 'finished', days])],
+    ['an imported stay of last year', 1, [['IMP', 'finished', 400]]],
+    ['a stay and a later entry by a nurse', 1, [['IMP', 'finished', 10]], 'nurse'],
+  ])('after %s has %i rows', async (_, count, visits, writer = 'trainee') => {
+    using world = await lastWeek();
+    const chief = await world.as('chief');
+    await chief.teams.addMembers(await world.team('ward'), [await world.id('trainee')], { job: 'program' });
+    for (const one of visits) await add(world, 'trainee', visit(...one));
+    await add(world, writer, potassium(4.4));
+    expect(await endings(chief)).toHaveLength(count);
+    world.wait(7);
+    expect(await endings(chief)).toHaveLength(count);
+  });
+
+  const discharge = async (world: World) =>
+    (await world.as('nurse')).carePeriods.end(world.patient, await world.team('ward'));
+
+  it('has not lapsed if a colleague discharged her while the list was closed', async () => {
+    using world = await lastWeek();
+    await add(world, 'nurse', potassium(4.4));
+    await expectEndings(world, 'chief', {});
+    await discharge(world);
+    world.wait(7);
+    await expectEndings(world, 'chief');
+  });
+
+  it.each([
+    ['her card is scanned', (world) => world.admit('nurse', 'ward')],
+    ['she is admitted and discharged', (world) => world.admit('nurse', 'ward').then(() => discharge(world))],
+    ['she dies', (world) => world.close('gp', { reason: 'death', survivor: null })],
+    ['the reader leaves the team', (world) => world.dismiss('chief', 'ward', 'night')],
+  ])('is no longer listed as lapsed when %s', async (_, act) => {
+    using world = await lastWeek();
+    await add(world, 'nurse', potassium(4.4));
+    world.wait(7);
+    await expectEndings(world, 'night', { hasEnded: true });
+    await act(world);
+    await expectEndings(world, 'night');
+  });
+});
+
+it('warns a treating colleague before the share that brings a device’s alerts ends', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const grant = await world.share('pat', 'bob');
+  await (await world.as('pat')).submit('grant.treat', { grant });
+  world.wait(54);
+  await expectEndings(world, 'bob');
+  await world.device();
+  await expectEndings(world, 'bob', { via: 'share', isLastCare: false });
+});
+
+describe('a device', () => {
+  it('is listed from 30 days before its permission ends until it is extended, also beside release 0.6.0', async () => {
+    using world = await World.open();
+    const { patient } = await world.enrol();
+    const device = await world.id(await world.device('gp'));
+    const gp = await world.as('gp');
+    await gp.alerts.setLimits(patient, { limits: {}, silenceHours: 0 });
+    const { nextMs } = await gp.alerts.silentDevices({ patient });
+    const [timeMs, rows] = [nextMs + 30 * DAY_MS, () => endings(gp, 'device-ending')];
+    expect(new Date(timeMs).toISOString()).toContain('-01T00:00');
+    world.wait((nextMs - world.now) / DAY_MS - 1);
+    expect(await rows()).toEqual([]);
+    world.wait(2);
+    expect(await rows()).toMatchObject([{ device, timeMs, hasEnded: false, ...NAMED }]);
+    await flushCachedViews(gp);
+    const old = await releasedClient('0.6.0', world, 'gp');
+    expect(await old.worklist.list()).toMatchObject({ items: [], complete: true });
+    expect(await endings(await world.fresh('gp'), 'device-ending')).toHaveLength(1);
+    world.wait(30);
+    expect(await rows()).toMatchObject([{ hasEnded: true }]);
+    await extendDevice(fakeWorkerContext(await world.as('partner'), 'doctor'), {
+      patient: toHex(patient),
+      device: toHex(device),
+    });
+    await expectListed(world, 'gp');
+  });
+
+  it.each([1, 2])('falls silent although the last of its %i records is erased', async (count) => {
+    using world = await World.open();
+    await world.assign('alice');
+    await world.share('pat', 'bob');
+    const watch = await world.device();
+    let last = '';
+    for (let i = 0; i < count; i++) {
+      world.wait(0.4);
+      last = await add(world, watch, pulse(70));
+    }
+    await (
+      await world.as('pat')
+    ).submit('record.erase', { patient: world.patient, records: [fromHex(last)] });
+    world.wait(0.4);
+    await expectListed(world, 'alice');
+    world.wait(0.2);
+    for (const name of ['alice', 'bob']) await expectListed(world, name, ['silent-device', last]);
+    await (await world.as('alice')).alerts.acknowledge(world.patient, [fromHex(last)]);
+    await expectListed(world, 'alice');
+  });
+});
