@@ -4,7 +4,7 @@
  */
 import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
-import { GLUCOSE, hasContinuousStretch, monthAt, monthsBetween } from '#client/clinical';
+import { anyValueKeywords, GLUCOSE, hasContinuousStretch, monthAt, monthsBetween } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import {
@@ -85,7 +85,7 @@ async function readLastGlucose(
   recentFromMs: number,
 ): Promise<LastGlucose | undefined> {
   const months = monthsBetween(monthAt(sinceMs), monthAt(reader.nowMs + DAY_MS));
-  const found = await reader.findSigns({ months, sinceMs, anyOf: [`loinc:${GLUCOSE.code}`] });
+  const found = await reader.findSigns({ months, sinceMs, anyOf: [`loinc:${GLUCOSE.code}`, ...anyValueKeywords(GLUCOSE)] });
   const [newest, ...older] = newestFirst(found.hits, writer);
   if (newest === undefined) return undefined;
   const record = toHex(newest.recordId);

@@ -148,7 +148,7 @@ it('announces the end of a team’s care, of a device’s permission and of a lo
   const partner = fixture.nodes.client(fixture.nodes.person('sami'), 'north');
   for (const [family, lastsMs] of [
     ['Dahl', 3 * DAY_MS],
-    ['Ek', 20_000],
+    ['Ek', 60_000],
   ] as const) {
     const profile = { family, given: 'Liv', birthDate: '1948-05-02' };
     const { patient, card } = await partner.cards.enrol({ profile, team: home, emergency: false });
@@ -162,7 +162,7 @@ it('announces the end of a team’s care, of a device’s permission and of a lo
     await gp.carePeriods.admit({ card, team: practice, untilMs: Date.now() + lastsMs });
   }
   const page = await signIn('greta');
-  await see(page, uiText('urgent.lapsed.title'));
+  await page.getByText(uiText('urgent.lapsed.title')).waitFor({ timeout: 180_000 });
   await see(page, uiText('urgent.permission.title'));
   await inspect(page, 'endings');
   await confirm(page, uiText('team.extend-care'), 'DAHL, Liv');

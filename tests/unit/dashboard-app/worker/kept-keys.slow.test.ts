@@ -126,13 +126,15 @@ it.each([
 
 it('a tab that is never reloaded deletes expired keys', async () => {
   await unlock(region.partner);
-  vi.useRealTimers();
-  vi.useFakeTimers({ now: region.network.timeMs, toFake: ['Date', 'setInterval'] });
+  const timer = vi.spyOn(globalThis, 'setInterval');
   keepDeletingExpiredRows();
+  const [tick] = timer.mock.lastCall;
+  clearInterval(timer.mock.results.at(-1).value);
+  timer.mockRestore();
   await deleteExpiredRows();
   expect(keyRows()).toHaveLength(1);
   pass(31);
-  vi.advanceTimersByTime(DAY_MS / 24);
+  tick();
   await until(() => expect(keyRows()).toHaveLength(0));
 });
 
