@@ -85,7 +85,11 @@ async function readLastGlucose(
   recentFromMs: number,
 ): Promise<LastGlucose | undefined> {
   const months = monthsBetween(monthAt(sinceMs), monthAt(reader.nowMs + DAY_MS));
-  const found = await reader.findSigns({ months, sinceMs, anyOf: [`loinc:${GLUCOSE.code}`, ...anyValueKeywords(GLUCOSE)] });
+  const found = await reader.findSigns({
+    months,
+    sinceMs,
+    anyOf: [`loinc:${GLUCOSE.code}`, ...anyValueKeywords(GLUCOSE)],
+  });
   const [newest, ...older] = newestFirst(found.hits, writer);
   if (newest === undefined) return undefined;
   const record = toHex(newest.recordId);
