@@ -39,9 +39,10 @@ function EndingRow({ row, team }: { row: EndingCare; team: OwnTeamRow | undefine
     <ListRow
       title={<Literal>{nameOf(row)}</Literal>}
       {...(!hasEnded && { to: chartPath(row) })}
-      time={t(hasEnded ? 'urgent.lapsed.since' : 'urgent.ending.until', { time: minuteText(row.untilMs) })}
       detail={
         <>
+          {t(hasEnded ? 'urgent.lapsed.since' : 'urgent.ending.until', { time: minuteText(row.untilMs) })}
+          <br />
           {row.isLastCare ? (
             <strong>{t(hasEnded ? 'urgent.open.title' : 'urgent.ending.text')} </strong>
           ) : null}
