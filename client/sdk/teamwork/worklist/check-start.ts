@@ -140,6 +140,7 @@ export async function finishCheck(
 }
 
 function openSinceMs(item: WorkItem): number {
+  if (item.kind === 'silent-device' && item.measure) return item.timeMs;
   // These do not depend on how far back the records are searched.
   if (
     ['appointment', 'silent-device', 'device-ending', 'care-ending', 'request', 'merge'].includes(item.kind)

@@ -36,6 +36,8 @@ interface LastGlucose {
 }
 
 interface SensorFinding {
+  /** How far back the first search looked. A caller who asks for more starts anew. */
+  readonly firstMs?: number;
   readonly last?: LastGlucose | undefined;
   /** Set if there was no sensor to wait for: the time of that check, and the device's last record then. */
   readonly idle?: { readonly checkedMs: number; readonly sequence: number };
@@ -52,18 +54,22 @@ export async function checkSensor(
     record: { writer: device, sequence },
   } = query;
   const silenceMs = (query.chosenHours ?? SILENCE_HOURS_DEFAULT) * HOUR_MS;
-  const { known = {}, keep } = await keptFinding<SensorFinding>(
+  const { known: kept = {}, keep } = await keptFinding<SensorFinding>(
     connection,
     `sensor/${toHex(device)}/${query.reader.share}`,
   );
+  const wantedMs = Math.max(
+    Math.min(query.sinceMs, nowMs - silenceMs - SEARCH_MS_MIN),
+    nowMs - SEARCH_MS_MAX,
+  );
+  const known: SensorFinding = kept.last === undefined && wantedMs < (kept.firstMs ?? 0) ? {} : kept;
   const dueMs = Math.max(query.glucoseMs, known.last?.timeMs ?? 0) + silenceMs;
   if (nowMs < dueMs) return { nextMs: dueMs };
-  const { idle } = known;
+  const { idle, firstMs = wantedMs } = known;
   if (idle?.sequence === sequence) return {};
   if (idle && nowMs < idle.checkedMs + RECHECK_MS) return { nextMs: idle.checkedMs + RECHECK_MS };
 
-  const fromMs =
-    idle?.checkedMs ?? known.last?.timeMs ?? Math.min(query.sinceMs, nowMs - silenceMs - SEARCH_MS_MIN);
+  const fromMs = idle?.checkedMs ?? known.last?.timeMs ?? wantedMs;
   const sinceMs = Math.max(Math.max(fromMs, query.glucoseMs) - HISTORY_MS, nowMs - SEARCH_MS_MAX);
   const last = await readLastGlucose({ ...query, sinceMs }, known.last, nowMs - silenceMs);
   const silentFromMs = (last?.timeMs ?? 0) + silenceMs;
@@ -72,7 +78,7 @@ export async function checkSensor(
     !isSending &&
     last?.isContinuous === true &&
     !(await isAcknowledged(connection, [last.record, ...last.earlier], silentFromMs, options));
-  keep(isSending || isSilent ? { last } : { last, idle: { checkedMs: nowMs, sequence } });
+  keep(isSending || isSilent ? { firstMs, last } : { firstMs, last, idle: { checkedMs: nowMs, sequence } });
   if (!isSilent) return isSending ? { nextMs: silentFromMs } : {};
   return {
     silence: { device, record: fromHex(last.record), lastMs: last.timeMs, silentFromMs, measure: 'glucose' },
