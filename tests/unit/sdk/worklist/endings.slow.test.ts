@@ -1,8 +1,9 @@
 /** Whoever relies on monitoring is told before it ends. */
-import { describe, expect, it } from 'vitest';
-import { DAY_MS } from '#base';
+import { describe, expect, it, vi } from 'vitest';
+import { DAY_MS, MINUTE_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { CONSORTIUM, readCare } from '#consensus/ledger';
+import { GLUCOSE } from '#client/clinical';
 import { flushCachedViews, type PhrClient } from '#client/sdk';
 import { extendDevice } from '../../../../dashboard/app/worker/patient/devices.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
@@ -93,6 +94,7 @@ describe('a team’s care', () => {
     ['a visit to a clinic', 1, [['AMB', 'finished', 1]]],
     ['a discharge after every session', 1, [5, 3, 1].map((days) => ['IMP', 'finished', days])],
     ['an imported stay of last year', 1, [['IMP', 'finished', 400]]],
+    ['a stay and results months later', 1, [['IMP', 'finished', 80]]],
     ['a stay and a later entry by a nurse', 1, [['IMP', 'finished', 10]], 'nurse'],
   ])('after %s has %i rows', async (_, count, visits, writer = 'trainee') => {
     using world = await lastWeek();
@@ -103,6 +105,27 @@ describe('a team’s care', () => {
     expect(await endings(chief)).toHaveLength(count);
     world.wait(7);
     expect(await endings(chief)).toHaveLength(count);
+  });
+
+  it.each([
+    ['a device', (world) => world.device('gp')],
+    ['a nurse’s entry', (world) => add(world, 'nurse', potassium(4.4))],
+  ])('is listed again when %s follows a stay, even if the list was closed', async (_, act) => {
+    using world = await lastWeek();
+    const [chief, night] = [await world.as('chief'), await world.as('night')];
+    await chief.teams.addMembers(await world.team('ward'), [await world.id('trainee')], { job: 'program' });
+    await add(world, 'trainee', visit('IMP', 'finished', 10));
+    expect([await endings(chief), await endings(night)]).toEqual([[], []]);
+    await act(world);
+    expect(await endings(chief)).toHaveLength(1);
+    world.wait(7);
+    expect(await endings(night)).toMatchObject([{ hasEnded: true, ...NAMED }]);
+  });
+
+  it('is listed although a nurse records a stay elsewhere', async () => {
+    using world = await lastWeek();
+    await add(world, 'nurse', visit('IMP', 'finished', 1));
+    expect(await endings(await world.as('chief'))).toHaveLength(1);
   });
 
   const discharge = async (world: World) =>
@@ -168,6 +191,27 @@ describe('a device', () => {
       device: toHex(device),
     });
     await expectListed(world, 'gp');
+  });
+
+  it('keeps its silent sensor after a team’s check and after a shorter search', async () => {
+    using world = await World.open();
+    const { patient } = await world.enrol();
+    const app = await world.device('gp');
+    for (const minutes of [45, 30, 15, 0])
+      await add(world, app, {
+        ...pulse(70),
+        code: { coding: [{ system: 'http://loinc.org', code: GLUCOSE.code }] },
+        effectiveDateTime: new Date(world.now - minutes * MINUTE_MS).toISOString(),
+        valueQuantity: { value: 6, system: 'http://unitsofmeasure.org', code: 'mmol/L' },
+      });
+    world.wait(40);
+    await add(world, app, pulse(70));
+    const gp = await world.as('gp');
+    const checks = vi.spyOn(gp.alerts, 'recordTeamCheck');
+    await gp.alerts.silentDevices({ patient });
+    const [item] = await endings(gp, 'silent-device');
+    expect(item).toMatchObject({ measure: 'glucose' });
+    expect(checks.mock.lastCall[1]).toBeLessThan(item.timeMs);
   });
 
   it.each([1, 2])('falls silent although the last of its %i records is erased', async (count) => {

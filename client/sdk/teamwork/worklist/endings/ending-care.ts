@@ -35,6 +35,7 @@ import {
   hasConnectedDevice,
   hasLeftAfterStay,
   isAtWork,
+  isMonitoring,
   readTeamWrites,
   RECENT_WORK_MS,
 } from './team-work.ts';
@@ -116,34 +117,32 @@ async function teamEnding(run: WorkRun, entry: CarePatient, care: LimitedCare): 
   const mark = [revision, index.changeOf(entry), nowMs < care.untilMs].join();
   const read = (get: Get) => ({
     isWorking: isAtWork(get, care),
+    isMonitored: isMonitoring(get, care),
     writes: readTeamWrites(get, care),
     renewal: readRenewal(get, care, nowMs),
   });
-  const { isWorking, writes, renewal } = await reuse(
+  const { isWorking, isMonitored, writes, renewal } = await reuse(
     client,
     { name: `ending ${care.patient} ${care.team}`, mark },
     () => followState(client, read, { ...run.options, known: index.known }),
   );
-  const token = [
-    care.untilMs,
-    entry.facts.erasures,
-    Math.max(0, ...writes.map(({ timeMs }) => timeMs)),
-  ].join();
-  if (isWorking && entry.stays?.[care.team]?.token !== token) {
+  const lastWriteMs = Math.max(0, ...writes.map(({ timeMs }) => timeMs));
+  const token = [care.untilMs, entry.facts.erasures, lastWriteMs].join();
+  if (isWorking && !isMonitored && entry.stays?.[care.team]?.token !== token) {
     const options = { ...run.options, known: index.known };
     const hasLeft =
       care.scope === 'full' &&
-      writes.length > 0 &&
       (await hasLeftAfterStay(client, care, writes, options).catch(tolerateFailure(options)));
     const stay = {
       token: hasLeft === undefined ? '' : token,
       untilMs: care.untilMs,
+      writtenMs: lastWriteMs,
       hasLeft: hasLeft === true,
     };
     entry.stays = { ...entry.stays, [care.team]: stay };
     index.save(1);
   }
-  const isReliedOn = isWorking && renewal && !entry.stays?.[care.team]?.hasLeft;
+  const isReliedOn = isWorking && renewal && (isMonitored || !entry.stays?.[care.team]?.hasLeft);
   if (!isLastCare && !isReliedOn) return undefined;
   return { subject: taskSubject(entry), entry, timeMs: care.untilMs, isLastCare, renewal };
 }
@@ -158,7 +157,7 @@ async function lapsedEnding(run: WorkRun, lapse: LapsedCare): Promise<Ending | u
     const read = await followState(
       client,
       (get, block) => ({
-        isListed: (lapse.isListed ?? isAtWork(get, lapse)) && !wasEnded(get, lapse),
+        isListed: (lapse.isListed ?? isAtWork(get, lapse, lapse.stayWrittenMs)) && !wasEnded(get, lapse),
         auditCount: readAuditCount(get, patient),
         isLastCare: caredUntilMs(get, patient, block) === 0,
         renewal: readRenewal(get, lapse, Infinity),

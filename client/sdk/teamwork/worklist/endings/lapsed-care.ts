@@ -21,6 +21,8 @@ export interface LapsedCare extends LimitedCare {
   /** The length of her audit log when the period was last known not to have been ended by anybody. */
   auditCount: number;
   names?: Pick<CarePatient, 'named' | 'rosters'>;
+  /** The team's writes until this time belong to a stay that is over. */
+  stayWrittenMs?: number;
   /** Undefined until the worklist has decided. */
   isListed?: boolean;
 }
@@ -41,8 +43,8 @@ export function storedLapses(
     .map((care) => {
       const lapse = { ...care, auditCount: Number(facts.revision.split('/').at(-1)) };
       const stay = stays?.[care.team];
-      if (stay?.hasLeft && stay.untilMs === care.untilMs) return { ...lapse, isListed: false };
-      return { ...lapse, names: { ...(named && { named }), rosters: { ...rosters } } };
+      const stayWrittenMs = stay?.hasLeft && stay.untilMs === care.untilMs ? stay.writtenMs : 0;
+      return { ...lapse, stayWrittenMs, names: { ...(named && { named }), rosters: { ...rosters } } };
     });
 }
 

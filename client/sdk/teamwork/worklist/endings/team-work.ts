@@ -29,6 +29,8 @@ import type { LimitedCare } from './lapsed-care.ts';
 export const RECENT_WORK_MS = 42 * DAY_MS;
 /** How far the paperwork of an admission or a discharge may lie from the event. */
 const PAPERWORK_MS = 3 * DAY_MS;
+/** How long after a discharge an interface's writes count as late results. */
+const LATE_RESULTS_MS = 14 * DAY_MS;
 /** An emergency visit and the stay after it. A patient with more visits keeps returning, as for dialysis. */
 const STAY_VISITS_MAX = 2;
 const STAY_CLASSES: readonly unknown[] = ['IMP', 'ACUTE', 'NONAC', 'EMER', 'OBSENC', 'SS'];
@@ -69,17 +71,20 @@ export function hasConnectedDevice(get: Get, patient: Uint8Array): boolean {
   }).includes('active');
 }
 
-/** Whether the team gets a device's alerts, or has written of late. */
-export function isAtWork(get: Get, care: LimitedCare): boolean {
-  const isMonitoring = care.scope === 'full' && hasConnectedDevice(get, fromHex(care.patient));
-  return (
-    readTeamWrites(get, care).some(({ timeMs }) => timeMs >= care.untilMs - RECENT_WORK_MS) || isMonitoring
-  );
+/** Whether the team gets a device's alerts, which it does even after a stay. */
+export const isMonitoring = (get: Get, care: LimitedCare): boolean =>
+  care.scope === 'full' && hasConnectedDevice(get, fromHex(care.patient));
+
+/** Whether the team is monitoring her, or has written of late and after `afterMs`. */
+export function isAtWork(get: Get, care: LimitedCare, afterMs = 0): boolean {
+  const fromMs = Math.max(afterMs + 1, care.untilMs - RECENT_WORK_MS);
+  const hasWritten = readTeamWrites(get, care).some(({ timeMs }) => timeMs >= fromMs);
+  return isMonitoring(get, care) || hasWritten;
 }
 
 /**
- * Whether the team's only visits are a stay that is over, and none of its clinicians has written since. In any doubt the
- * answer is no, so that the warning is shown.
+ * Whether the team's only visits are a stay that is over, and only paperwork and late results have followed. In any doubt
+ * the answer is no, so that the warning is shown.
  */
 export async function hasLeftAfterStay(
   client: TeamworkClient,
@@ -89,7 +94,13 @@ export async function hasLeftAfterStay(
 ): Promise<boolean> {
   const [patient, team, sinceMs] = [fromHex(care.patient), fromHex(care.team), startOf(care)];
   const found = await client.records.search(
-    { patient, sinceMs, categories: ['encounter'], keywords: 'type:Encounter', isByPeople: true },
+    {
+      patient,
+      sinceMs: care.sinceMs,
+      categories: ['encounter'],
+      keywords: 'type:Encounter',
+      isByPeople: true,
+    },
     options,
   );
   const hits = found.hits.filter(
@@ -103,8 +114,8 @@ export async function hasLeftAfterStay(
       writer: record.hit.writer,
       isOver:
         STAY_CLASSES.includes(at(visit, 'class', 'code')) && ENDED_STATUSES.includes(at(visit, 'status')),
-      beganLater: timeOf('start') > sinceMs + PAPERWORK_MS,
-      endMs: timeOf('end') || record.hit.timeMs,
+      beganLater: !(timeOf('start') <= sinceMs + PAPERWORK_MS),
+      endMs: timeOf('end') || timeOf('start') || 0,
     };
   });
   const leftMs = Math.max(...visits.map(({ endMs }) => endMs));
@@ -112,12 +123,17 @@ export async function hasLeftAfterStay(
   const later = writes.filter(
     ({ timeMs }) => timeMs > leftMs + PAPERWORK_MS && !hits.some((hit) => hit.timeMs === timeMs),
   );
+  if (later.some(({ timeMs }) => timeMs > leftMs + LATE_RESULTS_MS)) return false;
   return await followState(
     client,
     (get) =>
       later.every(({ id }) => readJob(get, team, id) === 'program') &&
-      // An interface can serve several teams, so a stay that began after this team's care may be another ward's.
-      visits.some(({ writer, beganLater }) => !beganLater || readCount(get, 'teams-of', writer) <= 1),
+      // A stay that began after this team's care may have been elsewhere, unless the team's own interface reports it.
+      visits.some(
+        ({ writer, beganLater }) =>
+          !beganLater ||
+          (readJob(get, team, writer) === 'program' && readCount(get, 'teams-of', writer) <= 1),
+      ),
     options,
   );
 }
