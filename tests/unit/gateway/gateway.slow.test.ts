@@ -8,7 +8,7 @@ import type { PhrClient } from '#client/sdk';
 import { createGatewayClient, type Gateway } from '#client/gateway';
 import { failureCode, registerAndApprove } from '../sdk/support/clinic.ts';
 import { frontRunAnchors } from '../sdk/support/front-runner.ts';
-import { DEVICE_RECORDS_MAX } from '../../../client/sdk/records/search/lane-counter.ts';
+import { DEVICE_RECORDS_MAX } from '../../../client/sdk/network/ledger/long-lane.ts';
 import {
   expectedPulseLines,
   GATEWAY_NOW_MS,
@@ -171,7 +171,7 @@ describe('a device that has written for years', () => {
     await write(createGatewayClient(enrolment, network.backend, network.fetchOf()), '2026-12', 2);
     const search = { patient, categories: ['vital-signs'], months: ['2026-12'] };
     const { hits, complete, matched } = await maria.records.search({ ...search, keywords: 'heart rate' });
-    expect([hits.length, complete, matched]).toEqual([5, true, 'questions']);
+    expect([hits.length, complete, matched]).toEqual([5, true, 'device']);
   });
 
   it('writes several streams in one transaction, with one index entry each', async () => {

@@ -10,6 +10,9 @@ import {
   type Get,
 } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
+import { KEY_INFORMATION_CATEGORIES } from '#client/clinical';
+import { listLongLaneEntries } from '../../records/search/local-search.ts';
+import { searchSeedsFor } from '../../records/search/search-compartments.ts';
 import type { Connection } from '../../network/connection.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
@@ -86,6 +89,23 @@ export class Checkpoints {
       canWrite: hasAllKeys && !isSummaryOnly && !cannotRenew && counts !== undefined,
       isLong: isLongChart(get, patient),
     };
+  }
+
+  /**
+   * Whether a device's long lane has an entry from before the checkpoint that it does not list. Releases up to 0.6.0 left
+   * those lanes out. Call it after a search.
+   * @internal
+   */
+  async omitsDeviceEntries({ patient, height, lists }: Checkpoint, options: CallOptions): Promise<boolean> {
+    const [keyring, serial] = [this.#keyrings.remembered(patient), this.#keyrings.kitSerial(patient)];
+    const seeds = searchSeedsFor(keyring, KEY_INFORMATION_CATEGORIES, serial);
+    const all = keyring.seeds.map(({ category }) => category);
+    const held = this.#keyrings.status(patient).isSummaryOnly
+      ? {}
+      : { held: searchSeedsFor(keyring, all, serial) };
+    const hits = await listLongLaneEntries(this.#connection, { patient, seeds, ...held }, options);
+    const listed = new Set(lists.key?.map(({ recordId }) => toHex(recordId)));
+    return hits.some((hit) => hit.height <= height && !listed.has(toHex(hit.recordId)));
   }
 
   async #fetch(get: Get, patient: Uint8Array, options: CallOptions): Promise<Uint8Array | undefined> {

@@ -5,14 +5,12 @@ import type { ChartRecords } from '../entries/chart-records.ts';
 import type { FoundRecords, RecordQuery } from '../entries/source.ts';
 import { isReplaced } from '../../records/store/versions.ts';
 import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
+import { MEASUREMENT_CATEGORIES } from '../../records/search/long-lanes.ts';
 import type { Hit } from '../../records/search/search.ts';
 import { withView } from '../../network/ledger/proven-view.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
-
-/** The categories that hold vital signs and results. */
-export const MEASUREMENT_CATEGORIES: readonly string[] = ['vital-signs', 'laboratory', 'device', 'other'];
 
 /** The first month whose measurements are covered by a checkpoint made at this time. */
 const firstMeasuredMonth = (timeMs: number): string => monthAt(timeMs - 93 * DAY_MS);

@@ -42,6 +42,7 @@ export async function findSince(
   ]);
   const corrected = written.flatMap(({ previous }) => (previous ? [toHex(previous)] : []));
   if (!found.complete || namesHistory(checkpoint, { own: corrected, referred: [] })) return undefined;
+  if (await chart.omitsDeviceEntries(checkpoint, options)) return undefined;
   const listed = await chart.listed(checkpoint, { list: part, since: written }, options);
   return listed && { ...found, hits: [...found.hits, ...listed], since: { checkpoint, written } };
 }

@@ -4,7 +4,7 @@ import { monthAt, PERIOD_ALL } from '#client/clinical';
 import type { Hit } from '../../records/search/search.ts';
 
 /** A date without a time begins this much earlier in the easternmost time zone than in UTC. */
-const ZONES_MS = 14 * HOUR_MS;
+export const ZONES_MS = 14 * HOUR_MS;
 
 /** The month `count` months after this one, as `YYYY-MM`. */
 export function monthAfter(month: string, count: number): string {
@@ -18,6 +18,10 @@ export function measuredByMs({ compartment: { period }, timeMs }: Hit): number {
   const monthEndMs = Date.parse(monthAfter(period, 1)) + DAY_MS;
   return period > monthAt(timeMs) ? monthEndMs : Math.min(monthEndMs, timeMs + ZONES_MS);
 }
+
+/** The records that can hold a value from after this time, given that a value is measured before it is written. */
+export const maybeAfter = (hits: readonly Hit[], timeMs: number): Hit[] =>
+  hits.filter((hit) => hit.timeMs > timeMs && measuredByMs(hit) > timeMs);
 
 /** The latest time of any of these records' values. */
 export const newestMeasuredMs = (hits: readonly Hit[]): number =>

@@ -10,6 +10,7 @@ import { identifyingResources, mayBeOtherPatient } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { MEASUREMENT_CATEGORIES } from '../../records/search/long-lanes.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { hadOtherVersion, TAGGED_KEYWORD } from '../../records/store/version-keywords.ts';
@@ -17,7 +18,7 @@ import { isReplaced, parseRecordResource } from '../../records/store/versions.ts
 import type { Checkpoint, CheckpointState } from '../checkpoint/checkpoints.ts';
 import { fingerprintOf, type CheckpointEntry } from '../checkpoint/format.ts';
 import { idOf, resourcesOf } from '../checkpoint/key-sources.ts';
-import { findListed, MEASUREMENT_CATEGORIES } from '../checkpoint/lists.ts';
+import { findListed } from '../checkpoint/lists.ts';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { hasSource } from '../entries/find-current.ts';
 import type { FoundRecords } from '../entries/source.ts';

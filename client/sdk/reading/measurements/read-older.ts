@@ -1,10 +1,10 @@
 /** Extends a reading of the recent months to any age: through the checkpoint's list if there is one, or else by a walk. */
 import { monthAt, PERIOD_ALL } from '#client/clinical';
 import { uniqueBy } from '../../network/collections.ts';
+import { MEASUREMENT_CATEGORIES } from '../../records/search/long-lanes.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CheckpointState } from '../checkpoint/checkpoints.ts';
 import { idOf } from '../checkpoint/key-sources.ts';
-import { MEASUREMENT_CATEGORIES } from '../checkpoint/lists.ts';
 import { monthAfter, newestMeasuredMs } from './filing-time.ts';
 import { keepList, listOf, openList } from './latest-list.ts';
 import type { OpenedMeasurements } from './opened-measurements.ts';

@@ -62,7 +62,7 @@ async function findInLog(
   const firstCommitted = keyring.committed?.firstSerial ?? Infinity;
   const look = (log: PatientLog): LogSnapshot => {
     const indexes = searchMemoryFor(connection).use({ held }, log, ({ written }) =>
-      Array.from(log.lanes.values(), (lane) => [lane, written.of(lane)] as const),
+      log.shortLanes.map((lane) => [lane, written.of(lane)] as const),
     );
     const found = new Set(indexes.flatMap(([, { lanes }]) => [...lanes.keys()]));
     const filled = new Set(compartments.filter(({ name }) => found.has(compartmentText(name))));
@@ -74,7 +74,7 @@ async function findInLog(
       const possible = compartments.filter((one) => isPossible(one) && !filled.has(one));
       for (const one of probe(lane, possible)) filled.add(one);
     }
-    return { height: log.height, filled, others: log.streams };
+    return { height: log.height, filled, others: log.longLanes.map(({ writer }) => writer) };
   };
   try {
     return await patientLogCacheFor(connection).read(patient, options, look);

@@ -122,7 +122,7 @@ async function findNearMatches(
   const { required, parts } = query;
   const canRelax = parts.length > 1 || parts.some(({ mayBeMisspelt }) => mayBeMisspelt);
   if (!canRelax || parts.length > PARTS_MAX) return full;
-  // A node matches the tags of streaming devices, so it is asked again only for a vital sign.
+  // A device's long lane has thousands of readings, so it is searched again only for a vital sign.
   const find: Find = (lookups, isExact) =>
     findAll(
       lookups.map((one) => ({ ...narrowed(one, required), isByPeople: !namesVitalSign(one) })),

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import { monthsBetween } from '#client/clinical';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
-import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/records/search/lane-counter.ts';
+import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/network/ledger/long-lane.ts';
 import { compartmentText } from '../../../../client/sdk/records/search/search-compartments.ts';
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 import { DAY_MS } from '../support/region.ts';

@@ -11,7 +11,7 @@ import {
 } from '#client/clinical';
 import { deviceAnswer, resourceRecord, type PhrClient } from '#client/sdk';
 import { listOf } from '../../../../client/sdk/reading/measurements/latest-list.ts';
-import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/records/search/lane-counter.ts';
+import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/network/ledger/long-lane.ts';
 import { chartOf } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import {
   getLatestMeasurements,
