@@ -16,7 +16,7 @@ export type Excuse = 'nothing' | 'copy is behind' | 'any gap';
 
 /** @returns what is wrong with the reading */
 export function compare(
-  { who, shows, mentions = [], searches = [], showsEnded, skipsOld }: Reader,
+  { who, shows, mentions = [], searches = [], showsEnded, showsNewest, skipsOld }: Reader,
   reading: Reading | Error,
   { entries, written }: Reference,
   excused: Excuse,
@@ -38,10 +38,11 @@ export function compare(
   if (excused === 'any gap' && gaps !== '') return [];
 
   const isVouched = (label: string): boolean => !behind.includes(kindOf(label));
-  const listed = entries.filter(
+  const current = entries.filter(
     ({ kind, isEnded, isOld }) =>
       shows.includes(kind) && (showsEnded === true || !isEnded) && !(isOld && skipsOld),
   );
+  const listed = showsNewest ? current.toSorted((a, b) => a.date!.localeCompare(b.date!)).slice(-1) : current;
   const expected = listed.flatMap((entry) => (isHidden(entry) ? [] : labelOf(entry))).filter(isVouched);
   const shown = reading.shown.filter(isVouched);
   const mentioned = entries.filter(({ kind }) => mentions.includes(kind));

@@ -30,6 +30,18 @@ const coded = (system: string, code: string) => ({
   coding: [{ system: `http://terminology.hl7.org/CodeSystem/${system}`, code }],
 });
 
+/** A list of patients shows only numbers, so each word of a pulse stands for a normal rate. */
+const pulseWords: string[] = [];
+const rateAt = (i: number): number => 61 + (i % 29);
+
+function rateOf(word: string): number {
+  if (!pulseWords.includes(word)) pulseWords.push(word);
+  return rateAt(pulseWords.indexOf(word));
+}
+
+export const wordOfRate = (rate: number): string | undefined =>
+  pulseWords.findLast((_, i) => rateAt(i) === rate);
+
 const RESOURCES = {
   allergy: ({ word, isEnded }, subject, date) => ({
     resourceType: 'AllergyIntolerance',
@@ -62,6 +74,16 @@ const RESOURCES = {
     code: { text: name },
     valueString: word,
     interpretation: [coded('v3-ObservationInterpretation', 'AA')],
+    subject,
+    effectiveDateTime: date,
+  }),
+  pulse: ({ word }, subject, date) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    category: [coded('observation-category', 'vital-signs')],
+    code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+    valueQuantity: { value: rateOf(word), unit: '/min' },
+    method: { text: word },
     subject,
     effectiveDateTime: date,
   }),

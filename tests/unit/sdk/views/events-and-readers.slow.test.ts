@@ -36,6 +36,7 @@ const CHOSEN = byTier(
     /^an import adds CDA letter, repeated after a reload, short/,
     /^the patient ends another share, cut off, short/,
     /^an import corrects result, undisturbed, short/,
+    /^the doctor enters earlier rounds after pulse, undisturbed, short/,
     /^the doctor corrects result, before a checkpoint of 0.5.0, long/,
   ],
   [

@@ -1,6 +1,7 @@
 /** What happens to an entry, and through which front end. */
+import { HOUR_MS } from '#base';
 import { toHex } from '#crypto';
-import type { Resource } from '#client/clinical';
+import { HEART_RATE, measure, type Resource } from '#client/clinical';
 import { DAY_MS, type World } from '../../../sim/lifetimes/world.ts';
 import { hl7Time, openHospital } from '../support/hospital.ts';
 import { cdaFileOf, LISTS, RESOURCE_KINDS, resourceOf, type Entry, type Kind } from './entries.ts';
@@ -276,6 +277,25 @@ const endsShare: Event = {
   effect: (now) => now,
 };
 
+/** The earlier rounds have no word, so a reader who shows one of them lacks the current pulse. */
+const entersRoundsLate: Event = {
+  ...writes('the doctor', 'pulse')[0]!,
+  does: 'enters earlier rounds after pulse',
+  async act(tab, submission) {
+    await writeOnPages(tab, submission.next, submission);
+    const { patient } = tab.world;
+    const subject = `Patient/${toHex(patient)}`;
+    const resources = Array.from({ length: 8 }, (_, i) =>
+      measure(
+        HEART_RATE,
+        { value: 60 },
+        { subject, effective: earlier(submission.date, (24 + i) * HOUR_MS) },
+      ),
+    );
+    await tab.client.outbox.create({ patient, key: `${submission.key}-late`, resources });
+  },
+};
+
 const importsCda = writes('an import', 'CDA letter')[0]!;
 
 export const EVENTS: readonly Event[] = [
@@ -290,6 +310,7 @@ export const EVENTS: readonly Event[] = [
   erases(importsCda),
   withholds('the patient', importsCda),
   endsShare,
+  entersRoundsLate,
 ];
 
 /** What a doctor on the ward does at the same moment: he corrects the same entry, or adds another. */

@@ -3,7 +3,7 @@ import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase, type Resource } from '#client/clinical';
 import type { Completeness } from '#client/sdk';
 import type { KeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
-import { KINDS, labelOf, LISTS, QUOTED, versionsIn, wordsIn, type Kind } from './entries.ts';
+import { KINDS, labelOf, LISTS, QUOTED, versionsIn, wordOfRate, wordsIn, type Kind } from './entries.ts';
 import { SHARED } from './scenes.ts';
 import type { Tab } from './tab.ts';
 
@@ -27,6 +27,8 @@ export interface Reader {
   readonly showsEnded?: boolean;
   /** Whether it leaves out a result that was too old for an alert. */
   readonly skipsOld?: boolean;
+  /** Whether it shows only the entry with the latest date. */
+  readonly showsNewest?: boolean;
   /** No watcher reloads it. Left open, it is the same client that is asked again. */
   readonly isAskedAgain?: boolean;
   readonly read: (tab: Tab) => Promise<Reading>;
@@ -94,6 +96,23 @@ const wardRow: View = {
     return {
       shown: allergies.flatMap(wordsIn),
       gaps: [gap, namesDocuments(omittedAllergies) && 'in a document'],
+    };
+  },
+};
+
+const wardValues: View = {
+  shows: ['pulse'],
+  showsNewest: true,
+  async read(tab) {
+    const patient = toHex(tab.world.patient);
+    const row = (await tab.call('team.getLatestObservations', { patients: [patient] }))[patient]!;
+    if (typeof row === 'string') return { shown: [], gaps: [row === 'unread' && row] };
+    const texts = row.moments.flatMap(({ values }) =>
+      values.map(({ value }) => renderPhraseInline(value, ENGLISH_DISPLAY_MESSAGES)),
+    );
+    return {
+      shown: texts.flatMap((text) => wordOfRate(Number(/\d+/.exec(text))) ?? []),
+      gaps: [row.isPartial && 'partial'],
     };
   },
 };
@@ -170,7 +189,7 @@ const fhir: View = {
 const shared = (view: View): Reader => ({
   ...view,
   who: 'bob',
-  shows: view.shows.filter((kind) => LISTS.includes(kind) || kind === 'result'),
+  shows: view.shows.filter((kind) => [...LISTS, 'result', 'pulse'].includes(kind)),
 });
 
 export const READERS: Readonly<Record<string, Reader>> = {
@@ -181,6 +200,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
   "colleague's search": shared(search),
   emergency: { who: 'erik', ...emergency },
   'ward row': { who: 'night', ...wardRow },
+  "ward row's values": { who: 'night', ...wardValues },
   "ward's worklist": { who: 'night', ...worklist },
   "doctor's overview": { who: 'gp', ...overview },
   "doctor's latest results": { who: 'gp', ...latestResults },
