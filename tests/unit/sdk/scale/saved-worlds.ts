@@ -12,6 +12,7 @@ import { createNativeBackend } from '#crypto/native';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { buildGrownChart, type GrownChart } from './grown-charts.ts';
 import { MeteredBrowser } from './metered-browser.ts';
+import { buildMonitoredChart } from './monitored-chart.ts';
 import { useNetworkDate } from './network-date.ts';
 import { showChart } from './page-calls.ts';
 import { buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
@@ -23,7 +24,7 @@ const SOURCES = [
   '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,client/gateway}/**/*.ts',
   'testing/*.ts',
   'tests/unit/sdk/support/*.ts',
-  'tests/unit/sdk/scale/{realistic-world,grown-charts,direct-writer,stay-records,page-calls}.ts',
+  'tests/unit/sdk/scale/{realistic-world,grown-charts,monitored-chart,direct-writer,stay-records,page-calls}.ts',
 ];
 
 interface SavedWorld extends Omit<RealisticWorld, 'network'> {
@@ -51,6 +52,11 @@ export const openReadWard = (size: Parameters<typeof buildWard>[0]): Promise<Rea
 /** One ward patient whose chart has the letters and old results of `historyRecord`. */
 export const openHistory = (years: number): Promise<RealisticWorld> =>
   openWorld(`history-${years}-years`, () => buildWard({ patients: 1, years }, {}, historyRecord));
+
+export const openMonitoredChart = (
+  size: Parameters<typeof buildMonitoredChart>[0],
+): Promise<RealisticWorld> =>
+  openWorld(`monitored-${size.days}-days-${size.devices}-devices`, () => buildMonitoredChart(size));
 
 export const openPractice = (size: Parameters<typeof buildPractice>[0]): Promise<RealisticWorld> =>
   openWorld(`practice-${size.patients}-patients`, () => buildPractice(size));
