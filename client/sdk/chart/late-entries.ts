@@ -149,9 +149,9 @@ const isMeantWhole = ({ isWholeHistory, mayTreat, includesNew }: GivenShare): bo
 async function treatmentShares(context: Context, options: CallOptions): Promise<KnownShare[]> {
   const { client, now } = context;
   const patient = await patientToChange(context, options);
-  if (!hasLiveGrants(await client.sharing.grantsOf(patient, options), now())) return [];
+  if (!hasLiveGrants(await client.sharing.currentGrantsOf(patient, options), now())) return [];
   if (!(await client.care.standing(patient, options)).acts.has('share')) return [];
-  return (await client.sharing.given(patient, options)).filter(
+  return (await client.sharing.currentShares(patient, options)).filter(
     (share): share is KnownShare => share.state === 'running' && share.terms?.purpose === TREATMENT,
   );
 }

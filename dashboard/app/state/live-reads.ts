@@ -44,6 +44,7 @@ export const TASK_LISTS = new Set<CallName>([
   'doctor.getDoctorHome',
   'doctor.listCorrections',
   'doctor.listDoctorEmergencies',
+  'doctor.listEndedShares',
   'doctor.listOpenRequests',
   'doctor.listRunningEmergencies',
   'doctor.listSharedWithMe',

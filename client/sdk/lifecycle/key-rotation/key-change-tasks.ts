@@ -168,7 +168,10 @@ const teamTasks: TaskFinder = async (client, change, options) => {
 
 /** A share is not listed once the same patient's record has been shared with this person again. */
 const shareTasks: TaskFinder = async (client, _, options) => {
-  const [grants, { time }] = await Promise.all([client.sharing.received(options), client.head(options)]);
+  const [grants, { time }] = await Promise.all([
+    client.sharing.currentReceived(options),
+    client.head(options),
+  ]);
   const stateOf = await readShareStates(client, grants, options, time);
   const running = grants.filter((grant) => stateOf(grant) === 'running');
   const lost = grants.filter(

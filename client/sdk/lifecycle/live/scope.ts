@@ -44,7 +44,8 @@ export async function readScope(
   last: Scope | undefined,
   options: CallOptions,
 ): Promise<Scope> {
-  const scope = await followState(client, (get) => scopeOf(get, client.keys.id, last), options);
+  const known = last ?? (await readKnownShares(client, options));
+  const scope = await followState(client, (get) => scopeOf(get, client.keys.id, known), options);
   const { person } = scope;
   if (person?.role !== 'doctor' && person?.role !== 'administrator') return scope;
   const lists = [person.home, CONSORTIUM];
@@ -57,7 +58,21 @@ export async function readScope(
   return { ...scope, accountKeys };
 }
 
-function scopeOf(get: Get, id: Uint8Array, last: Scope | undefined): Scope {
+type KnownShares = Pick<Scope, 'shares' | 'grantCount'>;
+
+/** The shares with which a first check starts, so that it reads no ended one. */
+async function readKnownShares(client: PhrClient, options: CallOptions): Promise<KnownShares> {
+  const { id } = client.keys;
+  const { get } = await client.read([stateKeys.person(id), listCountKey('grants-to', id)], options);
+  if (readPerson(get, id)?.role !== 'doctor') return { shares: [], grantCount: 0 };
+  const grants = await client.sharing.currentReceived(options);
+  return {
+    shares: grants.filter(({ revokedHeight }) => revokedHeight === null),
+    grantCount: readCount(get, 'grants-to', id),
+  };
+}
+
+function scopeOf(get: Get, id: Uint8Array, last: KnownShares): Scope {
   const person = readPerson(get, id);
   const scopeWith = (keys: readonly Uint8Array[]): Scope => ({
     person,
@@ -76,13 +91,13 @@ function scopeOf(get: Get, id: Uint8Array, last: Scope | undefined): Scope {
     }
     case 'doctor': {
       const teams = teamsOf(get, id);
-      const added = itemsOf(get, 'grants-to', id, last?.grantCount).flatMap(
+      const added = itemsOf(get, 'grants-to', id, last.grantCount).flatMap(
         (one) => readGrant(get, one) ?? [],
       );
       return {
         ...scopeWith([...teamKeys(id, teams), listCountKey('grants-to', id)]),
         watchers: [id, ...teams],
-        shares: [...(last?.shares ?? []), ...added.filter(({ revokedHeight }) => revokedHeight === null)],
+        shares: [...last.shares, ...added.filter(({ revokedHeight }) => revokedHeight === null)],
         grantCount: readCount(get, 'grants-to', id),
       };
     }

@@ -58,6 +58,11 @@ export class BlockClient {
     this.#sha256 = (backend.bodies ?? webBodies).sha256;
   }
 
+  /** Lets even a few concurrent reads share a request from now on. A browser has only six connections to its node. */
+  startBatching(): void {
+    this.#isBatching = true;
+  }
+
   /** A reader that fetches these small blocks in batches, as they are read in about this order. It reads any other block too. */
   readAhead(links: readonly CID[]): BlockReader {
     if (links.length < BATCH_READ_MIN) return this;

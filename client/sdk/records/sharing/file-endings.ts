@@ -6,7 +6,6 @@
  * The repair step serves the cases that this leaves out; see `../../writing/repair/endings.ts`.
  */
 import { toHex } from '#crypto';
-import { STATE } from '#consensus/ledger';
 import {
   categoryOf,
   changeOf,
@@ -17,7 +16,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { Connection } from '../../network/connection.ts';
-import { readListedEntries } from '../../network/ledger/counted-list.ts';
+import { grantListFor } from './grant-list.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { hidesEntry, isWithheld, MarkReader, type Marks } from '../marks/marks.ts';
 import type { FilingSource } from '../store/filing-source.ts';
@@ -54,8 +53,7 @@ export async function fileEndings(
     const resource = resources[i];
     return resource && mayFollowEntries(record, resource) && mayEndAnother(resource, own) ? [resource] : [];
   });
-  const all =
-    ends.length === 0 ? [] : await readListedEntries(connection, STATE.grant, 'grants-of', patient, options);
+  const all = ends.length === 0 ? [] : await grantListFor(connection, 'grants-of').current(patient, options);
   const grants = all.filter((grant) => hasLiveGrants([grant], nowMs));
   if (grants.length === 0) return [...records];
 

@@ -8,7 +8,7 @@ import {
   type GrantTerms,
   type OpenedSlot,
 } from '#crypto';
-import { ACCESS_ITEMS_MAX, STATE, type AccessRequestBody, type Grant } from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, STATE, stateKeys, type AccessRequestBody, type Grant } from '#consensus/ledger';
 import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -27,7 +27,8 @@ import { fetchAccessProof } from '../evidence/access-proof.ts';
 import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
 import { purposeCommitment } from '../../keys/sealed-note.ts';
 import type { Hit } from '../search/search.ts';
-import { withoutView } from '../../network/ledger/proven-view.ts';
+import { OpeningGroup } from '../audit/opening-group.ts';
+import { viewOf, withoutView } from '../../network/ledger/proven-view.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import { chunks, memoize } from '../../network/collections.ts';
 import { compartmentText } from '../search/search-compartments.ts';
@@ -90,16 +91,19 @@ export async function openSharedHits(
   const records: OpenedRecord[] = [];
   const batches: ConversionResult[] = [];
   const total = init.batches.reduce((sum, { hits }) => sum + hits.length, 0);
+  if (viewOf(options)) connection.blocks.startBatching();
+  const together = new OpeningGroup();
   const open = async (request: SharedHits) => {
-    const batch = await convertBatch(connection, request, { ...init, salt }, options);
+    const batch = await convertBatch(connection, request, { ...init, salt, together }, options);
     if (batch === undefined) return undefined;
     const opened = await mapConcurrently(batch.items, (one) => openConverted(connection, one, options));
     return { converted: batch.converted, opened };
   };
   const requests = accessRequests(init);
   // Send the first request alone, so that if the proxies are down or refuse, only one line is added to the
-  // audit log.
-  for (const group of [requests.slice(0, 1), ...chunks(requests.slice(1), ACCESSES_CONCURRENT)]) {
+  // audit log. The few requests of a screen go together, because somebody waits for them.
+  const first = viewOf(options) && requests.length <= ACCESSES_CONCURRENT ? requests.length : 1;
+  for (const group of [requests.slice(0, first), ...chunks(requests.slice(first), ACCESSES_CONCURRENT)]) {
     // Wait for all requests to settle, so that no access is committed after the call has failed.
     for (const outcome of await Promise.allSettled(group.map(open))) {
       if (outcome.status === 'rejected') throw outcome.reason;
@@ -151,13 +155,23 @@ interface ConvertedItem extends AnchoredHeader {
 async function convertBatch(
   connection: Connection,
   request: SharedHits,
-  { purpose, salt, access }: SharedInit & { readonly salt: Uint8Array },
+  {
+    purpose,
+    salt,
+    access,
+    together,
+  }: SharedInit & { readonly salt: Uint8Array; readonly together?: OpeningGroup },
   options: CallOptions,
 ): Promise<{ converted: ConversionResult; items: ConvertedItem[] } | undefined> {
-  const wanted = await prepareConversionItems(connection, request, access !== undefined, options);
+  const preparing = prepareConversionItems(connection, request, access !== undefined, options);
+  together?.add(preparing);
+  const wanted = await preparing;
   if (wanted.length === 0) return undefined;
   const items = wanted.map(({ hit, slot, rekey }) => ({ record: hit.recordId, slot, rekey }));
   const body = { grant: request.grant.id, items, purpose: purposeCommitment(salt, purpose) };
+  await together?.gathered();
+  // The request does not name its patient, and her new audit line must not empty the reader's views.
+  connection.state.views.expectAdvance([toHex(stateKeys.auditCount(request.grant.patient))]);
   const converted = await convertItems(connection, wanted, body, access, options);
   return { converted, items: openSlots(connection, converted, wanted) };
 }

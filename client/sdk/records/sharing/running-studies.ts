@@ -10,7 +10,9 @@ export async function runningStudies(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<GivenShare[]> {
-  const shares = (await client.sharing.given(patient, options)).filter(({ state }) => state === 'running');
+  const shares = (await client.sharing.currentShares(patient, options)).filter(
+    ({ state }) => state === 'running',
+  );
   const roles = await client.records.writerRoles(
     shares.map(({ delegate }) => ({ writer: delegate })),
     options,

@@ -96,8 +96,8 @@ export class RepairRun {
     const { patient, options } = this;
     const { sharing, records } = this.context.client;
     this.#marks = await records.marks({ patient }, options);
-    if (!hasLiveGrants(await sharing.grantsOf(patient, options), this.context.now())) return;
-    const shares = (await sharing.given(patient, options)).filter(({ state }) => state === 'running');
+    if (!hasLiveGrants(await sharing.currentGrantsOf(patient, options), this.context.now())) return;
+    const shares = (await sharing.currentShares(patient, options)).filter(({ state }) => state === 'running');
     const roles = await records.writerRoles(
       shares.map(({ delegate }) => ({ writer: delegate })),
       options,

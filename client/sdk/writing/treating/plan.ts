@@ -63,7 +63,7 @@ export async function grantsOfColleagues(
     ({ delegate }) => !equalBytes(delegate, client.keys.id),
   );
   if (shares.length === 0) return [];
-  const grants = await client.sharing.grantsOf(patient, options);
+  const grants = await client.sharing.currentGrantsOf(patient, options);
   const heads = grants.filter(({ id }) => shares.some(({ grant }) => equalBytes(grant, id)));
   return grants.filter((one) => heads.some((head) => mayBeOneShare(one, head))).map(({ id }) => id);
 }

@@ -5,7 +5,7 @@
  */
 import { BoundedMap, KeyedQueue, MINUTE_MS } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { isInCharge, listCountKey, readCount } from '#consensus/ledger';
+import { isInCharge, listCountKey, readCount, STATE, type Grant } from '#consensus/ledger';
 import { RecordsError } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { withoutView, withView } from '../../network/ledger/proven-view.ts';
@@ -16,6 +16,7 @@ import { isTransientError } from '../../network/transport/retry.ts';
 import { bestEffort } from '../../reading/emergency/summary-updater.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import type { ReadingClient } from '../../reading/reading-client.ts';
+import { readNewest } from '../../network/ledger/counted-list.ts';
 import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
 import { beginWrite, summaryStateKeys } from '../../records/store/prefetch.ts';
 import type { UploadedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
@@ -97,10 +98,14 @@ export class ChartUpkeep {
     if (!standing.acts.has('share')) return false;
     if (isInCharge(standing)) return true;
     // A pass reads the chart, so a whole team must not run it for one share. The last share may have ended meanwhile.
-    const grants = await client.sharing.grantsOf(patient, options);
-    return grants.some(
-      (one) =>
-        equalBytes(one.issuer, client.keys.id) && (one === grants.at(-1) || hasLiveGrants([one], pass.now())),
+    const isOwn = ({ issuer }: Grant): boolean => equalBytes(issuer, client.keys.id);
+    const [current, newest] = await Promise.all([
+      client.sharing.currentGrantsOf(patient, options),
+      readNewest(connection, [{ list: 'grants-of', owner: patient }], { ...options, limit: 1 }),
+    ]);
+    return (
+      hasLiveGrants(current.filter(isOwn), pass.now()) ||
+      (await connection.state.entries(STATE.grant, newest.entries, options)).some(isOwn)
     );
   }
 

@@ -172,7 +172,7 @@ export async function writeCheckpoint(
 }
 
 const isShared = async ({ client, patient, now, options }: Pass): Promise<boolean> =>
-  hasLiveGrants(await client.sharing.grantsOf(patient, options), now());
+  hasLiveGrants(await client.sharing.currentGrantsOf(patient, options), now());
 
 /** The number of people's records, and of erasures. Rules before version 5 count nothing, so every block is a change. */
 const changesOf = ({ get, height }: ProvenValues, patient: Uint8Array): unknown[] => [

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { EmptyState, FocusOnMount, Link, Literal, Notice, PageLayout } from '../../design/index.ts';
+import { EmptyState, FocusOnMount, Link, Literal, Loading, Notice, PageLayout } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -42,12 +42,19 @@ interface FormProps {
 }
 
 function NamedPatient({ recipients, id }: FormProps & { id: string }) {
-  const state = useCall('doctor.getPatientBanner', { patient: id });
+  const state = useCall('doctor.getPatientBanner', { patient: id, rightsFirst: true });
+  // The form reads the chart while the name loads, and nobody can use it before it names the patient.
+  const isUnnamed = state.kind === 'ready' && state.isPart === true;
   return (
     <CallResult state={state}>
       {({ name, acts }) =>
         acts.includes('share') ? (
-          <DelegateForm recipients={recipients} named={{ id, name }} />
+          <>
+            {isUnnamed ? <Loading /> : null}
+            <div class={isUnnamed ? undefined : 'stack'} hidden={isUnnamed}>
+              <DelegateForm recipients={recipients} named={{ id, name }} />
+            </div>
+          </>
         ) : (
           <EmptyState title={t('doctor.delegate.not-allowed')} />
         )

@@ -16,8 +16,9 @@ import { NewsPanel } from '../common/news-panel.tsx';
 import { ReferralsPanel } from '../team/referrals-panel.tsx';
 import { MissingKeys } from './missing-keys.tsx';
 import { TaskPanels } from './task-panels.tsx';
-import { isStaff } from '../../state/session.ts';
-import { refreshWorklist, worklist } from '../../state/worklist.ts';
+import { call } from '../../worker/rpc/call.ts';
+import { isReceptionist, isStaff } from '../../state/session.ts';
+import { isWorklistStale, refreshWorklist, worklist } from '../../state/worklist.ts';
 
 /** The number of further charts that one click searches for changes. */
 const MORE_CHARTS = 24;
@@ -26,7 +27,20 @@ const MORE_CHARTS = 24;
 export function Page() {
   // The shell starts the worklist only after a page has loaded. Here, urgent values must not wait for the other panels.
   useEffect(() => void (worklist.peek() ?? refreshWorklist()), []);
+  const isListed = worklist.value !== undefined && !isWorklistStale.value;
+  useEffect(() => {
+    if (isListed && !isReceptionist()) loadChartScripts();
+  }, [isListed]);
   return isStaff() ? <StaffWorklist /> : <DoctorWorklist />;
+}
+
+/** Fetches the scripts of a chart, which a clinician opens next. */
+function loadChartScripts(): void {
+  void Promise.allSettled([
+    call('doctor.loadChartScripts', undefined),
+    import('./patient-record.tsx'),
+    ...(isStaff() ? [] : [import('./patients.tsx'), import('./shared-record.tsx'), import('./delegate.tsx')]),
+  ]);
 }
 
 function StaffWorklist() {

@@ -10,7 +10,7 @@ import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
 
 export interface ListedPatient extends PatientRow {
-  /** Includes ended shares, newest first. */
+  /** The current shares and then the ended ones that are loaded, each newest first. */
   shares: SharedGrant[];
   emergency?: RunningEmergency;
 }

@@ -6,6 +6,7 @@ import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { OlderShares } from './ended-shares.tsx';
 import { hasChart, identityText, matchesPatient } from './patient-list.ts';
 import { usePatients } from './use-patients.ts';
 
@@ -29,7 +30,11 @@ export function PatientPicker(props: {
   isOwnOnly?: boolean;
 }) {
   const { patient, onChange } = props;
-  const { rows, isWhole } = usePatients({ isHurried: props.isEmergency === true });
+  const { rows, isWhole, ended } = usePatients({ isHurried: props.isEmergency === true });
+  const needsEnded = ended.hasOlder && !props.isOwnOnly;
+  useEffect(() => {
+    if (needsEnded) ended.loadFirst();
+  }, [needsEnded]);
   const [text, setText] = useState(patient);
   const known = rows.filter((row) => row.person.name !== '' && (!props.isOwnOnly || hasChart(row)));
   const [searched, setSearched] = useState<{ id: string; name: string }>();
@@ -43,7 +48,8 @@ export function PatientPicker(props: {
     setText(id);
     onChange(id, name);
   };
-  const isStranger = !isCard && isWhole && patient === '' && text.trim() !== '' && found.length === 0;
+  const isSearching = !isCard && patient === '' && text.trim() !== '';
+  const isStranger = isSearching && isWhole && ended.state.kind === 'ready' && found.length === 0;
   return (
     <div class="stack">
       <TextField
@@ -88,6 +94,7 @@ export function PatientPicker(props: {
       <p aria-live="polite">
         {isStranger ? t(props.isOwnOnly ? 'doctor.patients.unfound' : 'doctor.request.stranger') : null}
       </p>
+      {isSearching && needsEnded ? <OlderShares ended={ended} /> : null}
       {patient !== '' || props.isOwnOnly ? null : (
         <PatientSearch
           isEmergency={props.isEmergency}

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import {
   Chips,
   CommitNotice,
@@ -20,6 +20,7 @@ import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { KeyRenewal } from '../team/own-team.tsx';
+import { OlderShares } from './ended-shares.tsx';
 import { GiveKeys } from './give-keys.tsx';
 import {
   hasChart,
@@ -40,7 +41,8 @@ const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 /** The combined patient list and search box for doctors, nurses and receptionists. */
 export function Page() {
   const patients = usePatients();
-  const { rows, sources, isWhole } = patients;
+  const { rows, isWhole, ended } = patients;
+  const sources = [...patients.sources, ended.state];
   const ownTeams = useCall('team.listOwnTeams', undefined);
   const teams = valueOf(ownTeams) ?? [];
   const isLoading = [...sources, ownTeams].some(({ kind }) => kind === 'loading');
@@ -48,7 +50,7 @@ export function Page() {
   const [query, setQuery] = useState('');
   const address = new URLSearchParams(currentQuery.value);
   const isSearching = query.trim() !== '';
-  const choices = filterChoices(rows, teams);
+  const choices = filterChoices(patients, teams);
   const wanted = address.get('filter') ?? onlyWard(rows);
   const filter = (isSearching ? undefined : choices.find(({ value }) => value === wanted)?.value) ?? 'all';
   const choose = (next: PatientFilter): void => {
@@ -59,6 +61,11 @@ export function Page() {
   const shown = rows.filter((row) =>
     isSearching ? row.id === accountNumber || matchesPatient(row, query) : isInFilter(row, filter),
   );
+  const listsEnded = filter === 'shared' || filter === 'former';
+  const needsEnded = ended.hasOlder && (listsEnded || (isSearching && isWhole && shown.length === 0));
+  useEffect(() => {
+    if (needsEnded) ended.loadFirst();
+  }, [needsEnded]);
   return (
     <PageLayout title={t('doctor.patients.title')} isWide>
       <CommitNotice height={height} />
@@ -103,6 +110,7 @@ export function Page() {
             {shown.length > 0 && isLoading ? <Loading /> : null}
             <MissingNames rows={rows} teams={teams} />
           </div>
+          {listsEnded || isSearching ? <OlderShares ended={ended} /> : null}
           {isSearching ? (
             <Strangers query={query} accountNumber={shown.length === 0 ? accountNumber : ''} />
           ) : null}
@@ -116,10 +124,11 @@ export function Page() {
  * Offers only the filters that would narrow the list. Team filters are always offered, because their rows
  * show more detail.
  */
-function filterChoices(rows: readonly ListedPatient[], teams: readonly OwnTeamRow[]) {
+function filterChoices({ rows, ended }: Patients, teams: readonly OwnTeamRow[]) {
   const some = (filter: 'own' | 'shared' | 'former') =>
-    rows.some((row) => isInFilter(row, filter)) &&
-    (filter === 'former' || rows.some((row) => !isInFilter(row, filter) || !isCurrent(row)))
+    (filter !== 'own' && (ended.hasOlder || ended.rows.length > 0)) ||
+    (rows.some((row) => isInFilter(row, filter)) &&
+      (filter === 'former' || rows.some((row) => !isInFilter(row, filter) || !isCurrent(row))))
       ? [{ value: filter, label: t(`doctor.patients.filter.${filter}`) }]
       : [];
   const ownTeams = isReceptionist() && teams.length === 1 ? [] : teams;
@@ -134,8 +143,8 @@ function filterChoices(rows: readonly ListedPatient[], teams: readonly OwnTeamRo
 
 function Nobody(props: { patients: Patients; filter: PatientFilter; isSearching: boolean }) {
   const { patients, filter, isSearching } = props;
-  if (patients.sources.some(({ kind }) => kind === 'failed')) return null;
-  if (!patients.isWhole) return <Loading />;
+  if ([...patients.sources, patients.ended.state].some(({ kind }) => kind === 'failed')) return null;
+  if (!patients.isWhole || patients.ended.state.kind === 'loading') return <Loading />;
   if (isSearching) return <EmptyState title={t('doctor.patients.unfound')} />;
   if (filter !== 'all') return <EmptyState title={t('team.list.none')} />;
   return <EmptyState {...titleAndText('doctor.patients.none')} />;

@@ -73,7 +73,7 @@ function Share({ share }: { share: SharedChartView }) {
         }
         tabs={[{ id: 'advice', label, content: consultPanel }]}
       />
-      <ShareReceipts grant={grant} />
+      <ShareReceipts grant={grant} known={share} />
     </WholeHistory.Provider>
   ) : (
     <>

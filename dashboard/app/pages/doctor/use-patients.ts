@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { useCall, type CallState } from '../../state/use-call.ts';
+import { useEndedShares, type EndedSharePages } from './ended-shares.tsx';
 import { mergePatients, type ListedPatient } from './patient-list.ts';
 
 export interface Patients {
@@ -8,6 +9,8 @@ export interface Patients {
   sources: CallState<unknown>[];
   /** Whether every source has loaded, so that an unlisted patient is definitely not in the user's care. */
   isWhole: boolean;
+  /** The rows have only the ended shares that were asked for, and those with unread notes. */
+  ended: EndedSharePages;
   reload: () => void;
 }
 
@@ -17,10 +20,15 @@ export function usePatients({ isHurried = false } = {}): Patients {
   const shares = useCall('doctor.listSharedWithMe', undefined);
   const emergencies = useCall('doctor.listRunningEmergencies', undefined);
   const parts = [valueOf(inCare), valueOf(shares), valueOf(emergencies)] as const;
-  const rows = useMemo(() => mergePatients(parts[0] ?? [], parts[1] ?? [], parts[2] ?? []), [...parts]);
+  const ended = useEndedShares();
+  const rows = useMemo(() => {
+    // A share that has just ended may be in both lists.
+    const all = new Map([...(parts[1] ?? []), ...ended.rows].map((share) => [share.id, share]));
+    return mergePatients(parts[0] ?? [], [...all.values()], parts[2] ?? []);
+  }, [...parts, ended.rows]);
   const sources = [inCare, shares, emergencies];
   const isWhole = sources.every((one) => one.kind === 'ready' && !one.isPart);
-  return { rows, sources, isWhole, reload: inCare.reload };
+  return { rows, sources, isWhole, ended, reload: inCare.reload };
 }
 
 export const valueOf = <T>(state: CallState<T>): T | undefined =>

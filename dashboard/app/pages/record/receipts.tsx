@@ -14,17 +14,19 @@ export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant)
  * Shown below every page of a share: what has been opened so far. In print it also names the share, the
  * reader and the time.
  */
-export function ShareReceipts({ grant }: { grant: string }) {
-  const share = useCall('doctor.getSharedGrant', { grant });
+export function ShareReceipts({ grant, known }: { grant: string; known?: SharedGrant }) {
+  // The worker takes a repeated call for a reload, and proves the screen's entries again.
+  const loaded = useCall('doctor.getSharedGrant', { grant }, known === undefined);
+  const share = loaded.kind === 'ready' ? loaded.value : known;
   const opened = useCall('doctor.watchOpenings', { grant });
-  if (share.kind !== 'ready' || opened.kind !== 'ready' || opened.value.count === 0) return null;
-  const { home, threshold } = share.value;
+  if (share === undefined || opened.kind !== 'ready' || opened.value.count === 0) return null;
+  const { home, threshold } = share;
   const reader = session.value.kind === 'signed-in' ? session.value.person : undefined;
   return (
     <>
       <div class="print-only">
         <p>
-          {t('doctor.granted.sheet')} <Literal>{listText([issuerText(share.value), home])}</Literal> ·{' '}
+          {t('doctor.granted.sheet')} <Literal>{listText([issuerText(share), home])}</Literal> ·{' '}
           {t('doctor.granted.sheet.reader')}{' '}
           <Literal>{personNameText(reader?.name ?? '', reader?.id ?? '')}</Literal> ·{' '}
           {t('doctor.granted.sheet.printed')} <Time atMs={Date.now()} />. {t('doctor.granted.sheet.limit')}

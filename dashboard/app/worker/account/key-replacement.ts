@@ -112,7 +112,7 @@ export async function replacementStatus({
   const obstacle = await client.rotation.obstacle({ signal });
   if (obstacle !== undefined) return { obstacle, shares: 0 };
   const [grants, { time }] = await Promise.all([
-    client.sharing.received({ signal }),
+    client.sharing.currentReceived({ signal }),
     client.head({ signal }),
   ]);
   const running = await usableGrants(client, grants, { signal }, time);

@@ -1,3 +1,4 @@
+import { loadChartScripts } from '#client/sdk';
 import { countProfessionalTasks } from '../task-counts.ts';
 import { openResultsToReview } from '../alerts/results-to-review.ts';
 import { listCorrections, listUnreadConversations } from '../messaging/contacts.ts';
@@ -9,6 +10,7 @@ import { listShareRecipients } from '../sharing/recipients.ts';
 import * as delegations from './delegations.ts';
 import * as knownPatients from './known-patients.ts';
 import * as sharedWithMe from './shared-with-me.ts';
+import { listEndedShares } from './ended-shares.ts';
 import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -20,6 +22,15 @@ export const doctorCalls = {
   /** The number of pending tasks, by page. */
   'doctor.countProfessionalTasks': countProfessionalTasks,
   'doctor.getDoctorHome': home.getDoctorHome,
+  'doctor.loadChartScripts': async (): Promise<void> => {
+    await Promise.allSettled([
+      loadChartScripts(),
+      import('../record/measurements/set-scores.ts'),
+      import('../sharing/late-entries.ts'),
+      import('../sharing/left-out.ts'),
+      import('../sharing/withholding.ts'),
+    ]);
+  },
   'doctor.openResultsToReview': openResultsToReview,
   'doctor.listUnreadConversations': listUnreadConversations,
   'doctor.listCorrections': listCorrections,
@@ -40,6 +51,7 @@ export const doctorCalls = {
     revokeShares(patientChartAccess(context, input.patient), input),
   'doctor.findPatient': knownPatients.findPatient,
   'doctor.listSharedWithMe': sharedWithMe.listSharedWithMe,
+  'doctor.listEndedShares': listEndedShares,
   'doctor.getSharedGrant': sharedWithMe.getSharedGrant,
   'doctor.watchOpenings': sharedWithMe.watchOpenings,
   'doctor.listDoctorEmergencies': emergency.listDoctorEmergencies,

@@ -18,7 +18,7 @@ import { resourceSourceText } from '../record/safe-content.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { readEmergencySetting } from '../emergency-setting.ts';
-import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
+import { namesInShares, namesOfPatients, searchedPatient } from './known-patients.ts';
 import { ownReceiptView } from './receipts.ts';
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { readingContext } from '../record/chart-access.ts';
@@ -116,8 +116,8 @@ async function knownAs(context: WorkerContext, patient: string): Promise<Patient
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(DIRECTORY_MS)]);
   const searched = searchedPatient(context.signedIn().client, patient);
   if (searched !== undefined) return searched;
-  const known = await listKnownPatients({ ...context, signal }).catch(() => []);
-  return known.find(({ id }) => id === patient)?.person;
+  const known = await namesInShares({ ...context, signal }, [patient]).catch(() => undefined);
+  return known?.get(patient);
 }
 
 export async function requestEmergency(

@@ -42,7 +42,7 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, keyo
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const [received, emergencies, head] = await Promise.all([
-    client.sharing.received(options),
+    client.sharing.currentReceived(options),
     findEmergencies(client, { isOwn: true, limit: EMERGENCY_SCAN_LIMIT }, options),
     client.head(options),
   ]);

@@ -6,22 +6,17 @@ import {
   loadCachedView,
   mapConcurrently,
   mapPerClient,
-  receivedShares,
   saveCachedView,
+  sharesAmong,
+  withView,
   type IdentityLimit,
   type PhrClient,
 } from '#client/sdk';
-import { institutionDisplayName, institutionNames, isPresentPatient } from '../directory.ts';
+import { institutionDisplayName, institutionNames, isPresentPatient, parseHexId } from '../directory.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { careIndex } from '../care-index.ts';
 import { listChartAccess, patientsWith } from '../record/chart-access.ts';
-
-/** A patient whom this doctor knows by name and may request access to. */
-export interface KnownPatient {
-  id: string;
-  person: PatientIdentityView;
-}
 
 /** Up to this many patients, checking rights one by one is cheaper than loading the doctor's patient list. */
 const CHECKED_SINGLY_MAX = 4;
@@ -49,18 +44,23 @@ async function patientsByName(
   return new Map(named.filter(([, { name }]) => name !== ''));
 }
 
-/** Other doctors' patients whom this doctor knows by name from a current or past share. */
-export async function listKnownPatients(context: WorkerContext): Promise<KnownPatient[]> {
-  const { client } = context.signedIn();
-  const shares = await receivedShares(client, { signal: context.signal });
-  const people = shares.flatMap(({ grant, letter }) =>
-    letter.patient === ''
-      ? []
-      : [[toHex(grant.patient), { name: letter.patient, born: letter.born }] as const],
-  );
-  return [...new Map(people)]
-    .map(([id, person]) => ({ id, person }))
-    .toSorted((a, b) => a.person.name.localeCompare(b.person.name));
+/** The names of these patients in their newest current or past share that has one, by hex id. */
+export async function namesInShares(
+  { signedIn, signal }: WorkerContext,
+  ids: readonly string[],
+): Promise<Map<string, PatientIdentityView>> {
+  const [{ client }, options] = [signedIn(), withView({ signal })];
+  const grants = await client.sharing.receivedOf([...new Set(ids)].map(parseHexId), options);
+  const names = new Map<string, PatientIdentityView>();
+  await mapConcurrently([...Map.groupBy(grants, ({ patient }) => toHex(patient))], async ([id, own]) => {
+    for (const grant of own.toReversed()) {
+      const letter = (await sharesAmong(client, [grant], options))[0]?.letter;
+      if (!letter?.patient) continue;
+      names.set(id, { name: letter.patient, born: letter.born });
+      break;
+    }
+  });
+  return names;
 }
 
 /** Patients who were approved with this name and date of birth: their numbers, and where they are registered. */
@@ -156,11 +156,12 @@ export async function namesOfPatients(
   ids: readonly string[],
 ): Promise<Map<string, PatientIdentityView>> {
   const own = await patientsByName(context, ids);
-  if (ids.every((id) => own.has(id))) return own;
+  const others = ids.filter((id) => !own.has(id));
+  if (others.length === 0) return own;
   const { client } = context.signedIn();
-  const [known, asked] = await Promise.all([listKnownPatients(context), askedPatients(client)]);
+  const [known, asked] = await Promise.all([namesInShares(context, others), askedPatients(client)]);
   // Save again, because a view that is not saved for a month expires.
   if (asked.length > 0) saveCachedView(client, ASKED, asked);
   const found = searched(client);
-  return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
+  return new Map([...asked, ...found, ...known, ...own]);
 }

@@ -31,7 +31,7 @@ export async function newShares(context: WorkerContext): Promise<number> {
     async (last) => {
       const listed = await stateMark(client, [listCountKey('grants-to', client.keys.id)]);
       if (last?.listed === listed && !last.unseen.some(isNew)) return last;
-      const received = await client.sharing.received(options);
+      const received = await client.sharing.currentReceived(options);
       return { listed, unseen: await usableGrants(client, received.filter(isNew), options) };
     },
   );

@@ -106,13 +106,16 @@ export function patientRow(patient: CarePatient): PatientRow {
 
 /**
  * The patient's identity, shown while the record is loading. It comes from the clinician's list or the
- * identity record.
+ * identity record. With `rightsFirst`, a part without the identity comes first.
  */
 export async function getPatientBanner(
   context: WorkerContext,
-  input: { patient: string },
+  input: { patient: string; rightsFirst?: boolean },
 ): Promise<BannerView & ClinicianRights> {
   const chart = await requireInCharge(context, input.patient);
+  const { grounds, acts, isSummary } = chart;
+  if (input.rightsFirst)
+    context.part({ ...identityBanner({ name: '', born: '' }), grounds, acts, isSummary });
   const indexed = (await savedCareIndex(chart.client)).find(input.patient);
   const listed = indexed?.named?.person;
   // In an outage, the team's roster names a patient whose record does not open.
@@ -122,7 +125,6 @@ export async function getPatientBanner(
   };
   const person = listed?.name ? listed : await loadPatientIdentity(chart).catch(fromRoster);
   lastSeenIdentities(chart.client).set(input.patient, person);
-  const { grounds, acts, isSummary } = chart;
   return { ...identityBanner(person), grounds, acts, isSummary };
 }
 

@@ -2,8 +2,9 @@ import { toHex } from '#crypto';
 import {
   ClientError,
   readableProfile,
-  receivedShares,
   scopeOf,
+  sharesAmong,
+  withView,
   type PhrClient,
   type ReceivedShare,
   type SharedOpening,
@@ -12,11 +13,12 @@ import {
   type Treatment,
 } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
+import { loadReadMarks } from '../browser-store/read-marks.ts';
 import { institutionNames, lookUpPerson, parseHexId } from '../directory.ts';
 import { sharedChart, sharedChartAccess } from '../sharing/share-reader.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { namesOfPatients } from './known-patients.ts';
-import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
 import { ownReceiptView, type ReceiptView } from './receipts.ts';
 
@@ -59,9 +61,12 @@ export interface OpeningReceipts {
   refusals: string[];
 }
 
-export async function listSharedWithMe(context: WorkerContext): Promise<SharedGrant[]> {
-  if (context.signedIn().person.role !== 'doctor') return [];
-  const shares = await receivedShares(context.signedIn().client, callOptions(context));
+/** The shares that have neither expired nor been stopped. `listEndedShares` has the others. */
+export async function listSharedWithMe(given: WorkerContext): Promise<SharedGrant[]> {
+  if (given.signedIn().person.role !== 'doctor') return [];
+  const context = { ...given, action: withView(given.action ?? {}) };
+  const { client, options } = callerOf(context);
+  const shares = await sharesAmong(client, await client.sharing.currentReceived(options), options);
   const rows = await Promise.all(shares.map((share) => shareRow(context, share)));
   return rows.toSorted((a, b) => b.createdMs - a.createdMs);
 }
@@ -77,6 +82,12 @@ export async function getSharedGrant(
   input: { grant: string },
 ): Promise<SharedChartView> {
   const { client, options } = callerOf(context);
+  // The page searches the chart next. A failure is reported when the result is needed.
+  if (options.known)
+    void Promise.allSettled([
+      client.sharing.prefetch(parseHexId(input.grant), options),
+      loadReadMarks(client),
+    ]);
   const source = sharedChart(client, input.grant).records.share;
   await source?.refresh(options);
   const shares = (await source?.shares(options)) ?? [];
@@ -92,7 +103,7 @@ export async function getSharedGrant(
   return { ...named, others, treatment };
 }
 
-async function shareRow(
+export async function shareRow(
   context: WorkerContext,
   { grant, state, terms, letter, gap, mayTreat, isWholeHistory }: ReceivedShare,
 ): Promise<SharedGrant> {

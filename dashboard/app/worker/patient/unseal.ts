@@ -27,7 +27,7 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
   const [remaining, recovery, grants, head, claim] = await Promise.all([
     client.rotation.remaining(options),
     client.recoveries.find(patient, options),
-    client.sharing.grantsOf(patient, options),
+    client.sharing.currentGrantsOf(patient, options),
     client.head(options),
     getClaimStep(context),
   ]);

@@ -50,6 +50,7 @@ export function call<N extends CallName>(
 /** The calls for whose end no page waits. */
 const BACKGROUND_CALLS: ReadonlySet<CallName> = new Set([
   'account.loadFastCrypto',
+  'doctor.loadChartScripts',
   'doctor.watchOpenings',
   'live.follow',
   'live.watchChart',

@@ -17,6 +17,10 @@ const READINGS: ReadonlySet<string> = new Set<CallName>([
   'record.getKeyInformation',
   'record.getLatestMeasurements',
   'record.recordView',
+  'share.listLateEntries',
+  'share.listLeftOut',
+  'share.listWithheldCategories',
+  'share.previewShare',
   'team.getCare',
 ]);
 

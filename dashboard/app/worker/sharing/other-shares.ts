@@ -1,8 +1,8 @@
 /** The shares that a person keeps when one of his is stopped, such as the older history that somebody else gave him. */
 import { equalBytes } from '#crypto';
-import type { GivenShare } from '#client/sdk';
+import { withView, type GivenShare } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
-import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { callOptions, type WorkerContext } from '../rpc/context.ts';
 import type { WriteTarget } from '../record/resolve-access.ts';
 import { shareRow, type ShareRow } from './share-calls.ts';
 
@@ -15,10 +15,18 @@ export async function listOtherShares(
   context: WorkerContext,
   input: WriteTarget & { grant: string },
 ): Promise<OtherShare[]> {
-  const { client, options } = callerOf(context);
+  const [{ client }, options] = [context.signedIn(), withView(callOptions(context))];
   const patient = input.patient ? parseHexId(input.patient) : client.keys.id;
-  const shares = await client.sharing.given(patient, options);
-  const named = shares.find(({ parts }) => parts.some(({ id }) => equalBytes(id, parseHexId(input.grant))));
+  const grant = parseHexId(input.grant);
+  const grants = await client.sharing.currentGrantsOf(patient, options);
+  const delegate = grants.find(({ id }) => equalBytes(id, grant))?.delegate;
+  // Most recipients have one grant, which the ledger shows without any keys or terms.
+  if (delegate && grants.filter((one) => equalBytes(one.delegate, delegate)).length === 1) return [];
+  // The named share may have ended since the page listed it.
+  const shares = await (delegate
+    ? client.sharing.currentShares(patient, options)
+    : client.sharing.given(patient, options));
+  const named = shares.find(({ parts }) => parts.some(({ id }) => equalBytes(id, grant)));
   if (named === undefined) return [];
   // Withdrawing from a study ends all of its shares.
   const endsWithIt = ({ terms }: GivenShare): boolean =>

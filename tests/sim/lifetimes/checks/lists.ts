@@ -22,6 +22,7 @@ const LISTS: Readonly<Record<Part['role'], readonly CallName[]>> = {
     'doctor.getDoctorHome',
     'news.list',
     'doctor.listSharedWithMe',
+    'doctor.listEndedShares',
     'doctor.listDelegations',
     'doctor.listDoctorRequests',
     'doctor.listDoctorEmergencies',

@@ -94,6 +94,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['bob', 'doctor.listDoctorRequests', PAGE, 40, 250],
   ['bob', 'doctor.listRequestRecipients', HERS, 20, 80],
   ['bob', 'doctor.listRunningEmergencies', NONE, 40, 410],
+  ['bob', 'doctor.listEndedShares', { limit: 20 }, 30, 110],
   ['bob', 'doctor.listSharedWithMe', NONE, 30, 110],
   ['bob', 'doctor.getSharedGrant', { grant: '$grant' }, 30, 110],
   ['bob', 'record.getKeyInformation', SHARED, 40, 5_500],
@@ -280,7 +281,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     auditor.listRefusals auditor.listEmergencySearches administrator.listUntagged
     record.countPendingAuditEntries doctor.watchOpenings contact.getConsult patient.lastImport restart.*
     lost desk.listArrivals desk.listKeptEnrolments desk.forgetEnrolment desk.markHomeNoticesSeen
-    team.acknowledgeCardUses`,
+    team.acknowledgeCardUses doctor.loadChartScripts`,
   'runs until it is aborted; live/start.slow.test.ts limits an idle chart': 'live.*',
   'follows what changed; job-budgets.ts and live/news.slow.test.ts limit it': 'news.*',
   'reads one entry or file by its id': `

@@ -17,6 +17,7 @@ export async function showPatients(call: WorkerCall): Promise<{ id: string }[]> 
   const [rows] = await Promise.all([
     call('doctor.listPatients'),
     call('doctor.listSharedWithMe'),
+    call('doctor.listEndedShares', { limit: 0 }),
     call('doctor.listRunningEmergencies'),
     call('team.listOwnTeams'),
   ]);
@@ -115,8 +116,11 @@ export async function showShareForm(call: WorkerCall, choice: ShareChoice): Prom
   } = shareInputOf(choice);
   const { patient } = choice;
   const scope = { patient, categories, ...(months && { months }), includeEarlier, includeCurrent };
-  await call('doctor.getPatientBanner', { patient });
+  const rights = Promise.withResolvers<unknown>();
+  const banner = call('doctor.getPatientBanner', { patient, rightsFirst: true }, rights.resolve);
+  await Promise.race([rights.promise, banner]);
   await Promise.all([
+    banner,
     call('share.listWithheldCategories', { patient }),
     call('share.previewShare', scope),
     call('share.listLeftOut', { ...scope, purpose }),

@@ -1,0 +1,97 @@
+/** Daily pages skip ended shares. None that runs may be skipped, and the ended ones must be there on request. */
+import { expect, it, vi } from 'vitest';
+import { fromHex, toHex } from '#crypto';
+import { createClient, flushCachedViews } from '#client/sdk';
+import { listEndedShares } from '../../../../dashboard/app/worker/doctor/ended-shares.ts';
+import { namesOfPatients } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
+import { getSharedGrant, listSharedWithMe } from '../../../../dashboard/app/worker/doctor/shared-with-me.ts';
+import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+import { fetchForPages } from '../../sdk/scale/page-routes.ts';
+
+const idsOf = (all) => all.map(({ id }) => (typeof id === 'string' ? id : toHex(id)));
+
+/** Pat gives Bob a grant for each of these numbers of days. */
+async function give(world: World, days: number[]) {
+  const [pat, delegate, { network, now }] = [await world.as('pat'), await world.id('bob'), world];
+  await world.assign('alice');
+  const init = { patient: world.patient, delegate, categories: ['allergy'], months: ['all'] };
+  const grants: Uint8Array[] = [];
+  for (const one of days) {
+    const terms = { ...init, expiresAtMs: now + one * DAY_MS, letter: { patient: 'KELLER, Maria' } };
+    grants.push((await pat.sharing.grant(terms)).grant);
+  }
+  return {
+    pat,
+    ids: grants.map((id) => toHex(id)),
+    revoke: (i: number) => pat.submit('grant.revoke', { grant: grants[i] }),
+    /** A new device of Bob's, which finds the views that his others left at the node. */
+    device: (aheadMs = 0) =>
+      createClient({
+        baseUrl: 'http://node.test',
+        genesis: network.genesisBytes,
+        nodeId: toHex(network.nodes[0].id),
+        backend: network.backend,
+        keys: network.person('bob'),
+        fetch: fetchForPages(network, 0),
+        clock: { now: () => world.now + aheadMs },
+      }),
+  };
+}
+
+it('skips a grant only while the ledger proves that its whole share has ended', async () => {
+  using world = await World.open();
+  const { ids, revoke, device } = await give(world, [1, 10, 20, 20]);
+  const open = device();
+  const expectCurrent = async (positions: number[], first = device()) => {
+    const wanted = positions.map((i) => ids[i]);
+    for (const client of [first, device(), open]) {
+      expect(idsOf(await client.sharing.currentReceived({}))).toEqual(wanted);
+      expect(idsOf(await client.sharing.currentGrantsOf(world.patient, {}))).toEqual(wanted);
+      await flushCachedViews(client);
+    }
+  };
+  await expectCurrent([0, 1, 2, 3], device(15 * DAY_MS));
+  world.wait(2);
+  const restore = world.network.backUp();
+  await revoke(1);
+  await revoke(2);
+  await expectCurrent([2, 3]);
+  await revoke(3);
+  await expectCurrent([]);
+  expect(idsOf(await open.sharing.received())).toEqual(ids);
+  expect(idsOf(await open.sharing.grantsOf(world.patient))).toEqual(ids);
+  restore();
+  await expectCurrent([1, 2, 3]);
+});
+
+it('lists ended shares on request, newest first, and forgets the name of an erased patient', async () => {
+  using world = await World.open();
+  const { pat, ids, revoke, device } = await give(world, [1, 30, 2, 40]);
+  await revoke(3);
+  world.wait(3);
+  const [bob, patient] = [device(), toHex(world.patient)];
+  const page = benchWorkerContext(bob);
+  const listed = async (limit: number) => {
+    const { rows, hasOlder } = await listEndedShares(page, { limit });
+    return [idsOf(rows).map((id) => ids.indexOf(id)), hasOlder];
+  };
+  expect(idsOf(await listSharedWithMe(page))).toEqual([ids[1]]);
+  expect(await listed(0)).toEqual([[], true]);
+  expect(await listed(2)).toEqual([[3, 2], true]);
+  expect(await listed(3)).toEqual([[3, 2, 0], false]);
+  expect(await getSharedGrant(page, { grant: ids[0] })).toMatchObject({ state: 'over', others: [] });
+
+  const thread = { grant: fromHex(ids[0]), patient: world.patient, isIssuer: false, unread: 1 };
+  vi.spyOn(bob.advice, 'threads').mockResolvedValueOnce([thread]);
+  expect(await listed(0)).toEqual([[0], true]);
+
+  await revoke(1);
+  const names = async () => [
+    (await namesOfPatients(page, [patient])).get(patient)?.name ?? '',
+    ...(await listEndedShares(page, { limit: 4 })).rows.map(({ person }) => person.name),
+  ];
+  expect(await names()).toEqual(Array(5).fill('KELLER, Maria'));
+  await pat.erasure.erasePerson(world.patient);
+  expect(await names()).toEqual(Array(5).fill(''));
+});
