@@ -13,12 +13,13 @@ export class LocalWork implements Disposable {
   readonly #pending = new Set<Promise<unknown>>();
   readonly #setTimeout = globalThis.setTimeout;
 
-  constructor() {
+  /** @param delayOf replaces the delay of each timer */
+  constructor(delayOf = (ms: number): number => ms) {
     const real = this.#setTimeout;
     globalThis.setTimeout = new Proxy(real, {
       apply: (target, self, given: [() => void, number?]) => {
-        const [, ms = 0] = given;
-        const timer: unknown = Reflect.apply(target, self, given);
+        const ms = delayOf(given[1] ?? 0);
+        const timer: unknown = Reflect.apply(target, self, [given[0], ms, ...given.slice(2)]);
         if (ms <= YIELD_MS_MAX) this.#follow(new Promise((resolve) => real(resolve, ms)));
         return timer;
       },

@@ -1,4 +1,5 @@
 /** Runs the worker's handlers with the browser's cryptography and stores, and counts what they cost. */
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { createClient, flushCachedViews, type PhrClient } from '#client/sdk';
 import { loadFastGroup, workerBackend } from '../../../../dashboard/app/worker/account/worker-backend.ts';
@@ -46,18 +47,30 @@ export const userOf = (user: Clinician | User): User =>
 
 const handlers = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
 
+/**
+ * Keeps a watcher's work independent of the machine. It checks as soon as its node hints at a change, which is the worst
+ * case, and its periodic tasks never become due.
+ */
+const watcherDelayOf = (ms: number): number => (ms >= 2_000 ? DAY_MS : ms > 50 ? 0 : ms);
+
 /** One person's browser, with initially empty storage. */
 export class MeteredBrowser implements Browser<JobCost> {
   readonly #network: FakeNetwork;
   readonly #user: User;
   readonly #storage: BrowserStorage = new Map();
   readonly #meter: SequenceMeter;
+  readonly #isWatching: boolean;
   #client: PhrClient | undefined;
 
-  constructor(network: FakeNetwork, user: Clinician | User) {
+  /** @param isWatching starts the client before each job. That start counts towards the job's requests and bytes. */
+  constructor(network: FakeNetwork, user: Clinician | User, { isWatching = false } = {}) {
+    this.#isWatching = isWatching;
     this.#network = network;
     this.#user = userOf(user);
-    this.#meter = new SequenceMeter(fetchForPages(network, this.#user.node));
+    this.#meter = new SequenceMeter(
+      fetchForPages(network, this.#user.node),
+      isWatching ? watcherDelayOf : undefined,
+    );
   }
 
   /** Opens a session with keys that are already unlocked. */
@@ -85,13 +98,16 @@ export class MeteredBrowser implements Browser<JobCost> {
     endScreens(client);
     // Real nodes index each block as it is committed.
     while (this.#network.recordLog.read(client.keys.id, [], 1) === undefined);
+    await using _watcher = this.#isWatching ? { [Symbol.asyncDispose]: () => client.stop() } : undefined;
+    const start = (): Promise<void> => client.start(({ kind }) => kind !== 'audit' && endScreens(client));
+    const started = this.#isWatching ? await this.#meter.measure(start) : { bytes: 0, requests: 0 };
     const cost = await this.#meter.measure(
       (mark) => job(call, client, mark),
       // A long view is compressed in another thread before it is saved.
       () => flushCachedViews(client),
     );
     this.#network.requests.length = 0;
-    return cost;
+    return { ...cost, bytes: cost.bytes + started.bytes, requests: cost.requests + started.requests };
   }
 
   async #signIn(): Promise<PhrClient> {

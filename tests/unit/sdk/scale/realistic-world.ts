@@ -17,11 +17,14 @@ import { stayRecord } from './stay-records.ts';
 
 export const STAYS_A_YEAR = 2;
 export const STAY_INTERVAL_MS = 182 * DAY_MS;
+export const VISITS = 30;
+export const VISIT_INTERVAL_MS = 40 * DAY_MS;
 export const ALLERGEN = 'Penicillin';
 export const FAMILY_NAME = 'Lindqvist';
 const WRITERS_A_STAY = 10;
 const RECORDS_A_WRITER = 10;
 const RECORDS_AN_UPLOAD = 2;
+const RECORDS_A_VISIT = 5;
 
 export const CLINICIANS = {
   gp: { role: 'doctor', node: 0 },
@@ -83,6 +86,25 @@ export async function buildWard(
   const gp = clientOf(network, 'gp');
   for (const patient of patients) await gp.emergencies.refresh(patient);
   return { network, ward, patients };
+}
+
+/** One patient with an ordinary chart: an allergy, and 150 records that `gp` wrote at 30 visits. */
+export async function buildOrdinaryChart(founding: Founding = {}): Promise<RealisticWorld> {
+  const { network, ward, register } = await openInstitutions(founding);
+  using _ = useNetworkDate(network);
+  const [owner, gp] = [await register(0), clientOf(network, 'gp')];
+  const patient = owner.keys.id;
+  await owner.createResource({ resourceType: 'AllergyIntolerance', code: { text: ALLERGEN } });
+  await owner.emergencies.allow(patient);
+  for (let visit = 0; visit < VISITS; visit += 1) {
+    wait(network, VISIT_INTERVAL_MS);
+    const records = Array.from({ length: RECORDS_A_VISIT }, (_record, i) =>
+      stayRecord(patient, RECORDS_A_VISIT * visit + i, Date.now()),
+    );
+    await gp.records.upload({ patient, records }, { summary: 'later' });
+  }
+  await gp.emergencies.refresh(patient);
+  return { network, ward, patients: [patient] };
 }
 
 /** A practice whose patients have a name and a reading each, all from a month ago. */

@@ -15,7 +15,7 @@ import { MeteredBrowser } from './metered-browser.ts';
 import { buildMonitoredChart } from './monitored-chart.ts';
 import { useNetworkDate } from './network-date.ts';
 import { showChart } from './page-calls.ts';
-import { buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
+import { buildOrdinaryChart, buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
 import { historyRecord } from './stay-records.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -40,14 +40,12 @@ export const openWard = (size: Parameters<typeof buildWard>[0]): Promise<Realist
  * history for the latest values, which history-jobs.ts measures.
  */
 export const openReadWard = (size: Parameters<typeof buildWard>[0]): Promise<RealisticWorld> =>
-  openWorld(`read-ward-${size.patients}-patients-${size.years}-years`, async () => {
-    const world = await openWard(size);
-    using _ = useNetworkDate(world.network);
-    await new MeteredBrowser(world.network, 'gp').measure((call) =>
-      showChart(call, toHex(world.patients[0]!)),
-    );
-    return world;
-  });
+  openWorld(`read-ward-${size.patients}-patients-${size.years}-years`, async () =>
+    readOnce(await openWard(size)),
+  );
+
+export const openOrdinaryChart = (): Promise<RealisticWorld> =>
+  openWorld('ordinary', async () => readOnce(await buildOrdinaryChart()));
 
 /** One ward patient whose chart has the letters and old results of `historyRecord`. */
 export const openHistory = (years: number): Promise<RealisticWorld> =>
@@ -63,6 +61,12 @@ export const openPractice = (size: Parameters<typeof buildPractice>[0]): Promise
 
 export const openGrownChart = (kind: GrownChart, size: number): Promise<RealisticWorld> =>
   openWorld(`${kind}-${size}`, () => buildGrownChart(kind, size));
+
+async function readOnce(world: RealisticWorld): Promise<RealisticWorld> {
+  using _ = useNetworkDate(world.network);
+  await new MeteredBrowser(world.network, 'gp').measure((call) => showChart(call, toHex(world.patients[0]!)));
+  return world;
+}
 
 async function openWorld(name: string, build: () => Promise<RealisticWorld>): Promise<RealisticWorld> {
   const [file, sources] = [join(FOLDER, name), hashSources()];

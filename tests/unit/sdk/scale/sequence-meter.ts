@@ -60,12 +60,15 @@ function cpuMs(): number {
 
 export class SequenceMeter {
   readonly #wire: typeof fetch;
+  readonly #delayOf: ((ms: number) => number) | undefined;
   readonly #held = new Set<HeldRequest>();
   #now: Sequence = { roundTrips: 0, commits: 0 };
   #spent: Record<'bytes' | 'requests' | 'transactions' | 'blockReads', number> | undefined;
   #signatureChecks = 0;
 
-  constructor(wire: typeof fetch) {
+  /** @param delayOf replaces the delay of each timer that a job sets */
+  constructor(wire: typeof fetch, delayOf?: (ms: number) => number) {
+    this.#delayOf = delayOf;
     this.#wire = wire;
   }
 
@@ -117,7 +120,7 @@ export class SequenceMeter {
    * @param finish waits for background work that `LocalWork` cannot follow
    */
   async measure(job: (mark: Mark) => Promise<unknown>, finish?: () => Promise<void>): Promise<JobCost> {
-    using local = new LocalWork();
+    using local = new LocalWork(this.#delayOf);
     if (isTracing()) startTrace();
     const spent = (this.#spent = { bytes: 0, requests: 0, transactions: 0, blockReads: 0 });
     this.#now = { roundTrips: 0, commits: 0 };
