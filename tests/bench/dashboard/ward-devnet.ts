@@ -18,23 +18,24 @@ import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
-import {
-  buildWard,
-  STAY_INTERVAL_MS,
-  STAYS_A_YEAR,
-  type RealisticWorld,
-} from '../../unit/sdk/scale/realistic-world.ts';
-import { fakeNodeRoot, type FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
+import type { RealisticWorld } from '../../unit/sdk/scale/realistic-world.ts';
+import { fakeNodeRoot, type FakeNetwork, type Founding } from '../../unit/sdk/support/fake-network.ts';
 import { DAY_MS } from '../../unit/sdk/support/region.ts';
 
 export interface WardDevnet extends RealisticWorld {
   readonly plan: DevnetPlan;
 }
 
-/** Starts the devnet. The most recent hospital stay began yesterday, and every node stores every record. */
+export interface History {
+  readonly lengthMs: number;
+  build(founding: Founding): Promise<RealisticWorld>;
+}
+
+/** Starts the devnet. Its history ended yesterday, and every node stores every record. */
 export async function startWardDevnet(
   cleanup: AsyncDisposableStack,
-  size: Parameters<typeof buildWard>[0],
+  history: History,
+  entryByNode: Readonly<Record<number, string>> = {},
 ): Promise<WardDevnet> {
   const dataDir = mkdtempSync(join(tmpdir(), 'phr-ward-'));
   cleanup.defer(() => rmSync(dataDir, { recursive: true, force: true }));
@@ -46,8 +47,8 @@ export async function startWardDevnet(
       addresses: [listen],
     })),
   );
-  const startMs = Date.now() - (size.years * STAYS_A_YEAR - 1) * STAY_INTERVAL_MS - DAY_MS;
-  const world = await buildWard(size, { name: `${DEVNET_NAME_PREFIX}${plan.seed}`, startMs, peers });
+  const startMs = Date.now() - history.lengthMs - DAY_MS;
+  const world = await history.build({ name: `${DEVNET_NAME_PREFIX}${plan.seed}`, startMs, peers });
 
   await prepareDevnet(dataDir, plan);
   writeFileSync(genesisFile(dataDir), world.network.genesisBytes);
@@ -61,7 +62,7 @@ export async function startWardDevnet(
     createNodeKeyFile(key, { root: fakeNodeRoot(i), devnet: true });
   }
   cleanup.defer(async () => void (await stopNodes(dataDir)));
-  for (const name of names) startDevnetNode(dataDir, name);
+  for (const [i, name] of names.entries()) startDevnetNode(dataDir, name, entryByNode[i]);
   await waitReady(dataDir, names);
   return { ...world, plan };
 }
