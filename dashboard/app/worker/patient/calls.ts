@@ -1,12 +1,10 @@
 import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
-import { eraseEntry } from './erase.ts';
 import { markEnrolmentsSeen } from './enrolments.ts';
 import * as uploads from './uploads.ts';
 import * as sharing from './sharing.ts';
 import * as emergency from './emergency.ts';
 import * as guardians from './guardians.ts';
-import * as unseal from './unseal.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
@@ -14,7 +12,6 @@ import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.t
 import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
 import { claimKeys, getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
-import { barTeam, blockCard, getCardStatus, issueOwnCard } from '../team/patient-teams.ts';
 
 const imports = () => import('./import.ts');
 const access = () => import('./access.ts');
@@ -25,6 +22,8 @@ const invitations = () => import('../sharing/invitations.ts');
 const withholding = () => import('../sharing/withholding.ts');
 const otherShares = () => import('../sharing/other-shares.ts');
 const lateEntries = () => import('../sharing/late-entries.ts');
+const unseal = () => import('./unseal.ts');
+const teams = () => import('../team/patient-teams.ts');
 const devices = () => import('./devices.ts');
 
 /** The worker calls for a patient's own record, teams and card. */
@@ -34,7 +33,10 @@ export const patientCalls = {
   'patient.countPatientTasks': home.countPatientTasks,
   'patient.addObservations': addObservations,
   'patient.uploadDocument': uploads.uploadDocument,
-  'patient.eraseEntry': eraseEntry,
+  'patient.eraseEntry': lazyCall(
+    () => import('./erase.ts'),
+    (module) => module.eraseEntry,
+  ),
   'patient.setUploadPaused': uploads.setUploadPaused,
   'patient.eraseUnfinishedUpload': uploads.eraseUnfinishedUpload,
   'patient.previewImport': lazyCall(imports, (module) => module.previewImport),
@@ -87,8 +89,8 @@ export const patientCalls = {
   'patient.requestMove': lazyCall(institution, (module) => module.requestMove),
   'patient.cancelMove': lazyCall(institution, (module) => module.cancelMove),
   /** Whether the patient's record is still encrypted to the account's previous keys, and who can help. */
-  'patient.getSealedStatus': unseal.getSealedStatus,
-  'patient.startNewRecord': unseal.startNewRecord,
+  'patient.getSealedStatus': lazyCall(unseal, (module) => module.getSealedStatus),
+  'patient.startNewRecord': lazyCall(unseal, (module) => module.startNewRecord),
   'patient.getEmergencySummary': emergency.getEmergencySummary,
   'patient.getEmergencySettings': emergency.getEmergencySettings,
   'patient.enableEmergencyAccess': emergency.enableEmergencyAccess,
@@ -106,10 +108,10 @@ export const patientCalls = {
     () => import('../team/team-choices.ts'),
     (module) => module.listAllTeams,
   ),
-  'team.getCardStatus': getCardStatus,
-  'team.barTeam': barTeam,
-  'team.blockCard': blockCard,
-  'team.issueOwnCard': issueOwnCard,
+  'team.getCardStatus': lazyCall(teams, (module) => module.getCardStatus),
+  'team.barTeam': lazyCall(teams, (module) => module.barTeam),
+  'team.blockCard': lazyCall(teams, (module) => module.blockCard),
+  'team.issueOwnCard': lazyCall(teams, (module) => module.issueOwnCard),
   'team.getKeyHistory': getKeyHistory,
   'team.getNewCardUses': getNewCardUses,
   'team.acknowledgeCardUses': acknowledgeCardUses,
