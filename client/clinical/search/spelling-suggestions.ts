@@ -71,7 +71,7 @@ function negates(word: string, other: string): boolean {
 const stripAccents = (word: string): string => word.normalize('NFD').replaceAll(/\p{M}/gu, '');
 
 /** Whether the word starts with `part`, apart from one wrong, extra, missing or transposed letter. */
-function isTypoOf(part: string, word: string): boolean {
+export function isTypoOf(part: string, word: string): boolean {
   let i = 0;
   while (i < part.length && part[i] === word[i]) i++;
   const isSwapped = part[i] === word[i + 1] && part[i + 1] === word[i];

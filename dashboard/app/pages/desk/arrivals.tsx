@@ -14,7 +14,6 @@ import {
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
-import { matchesName } from '../../i18n/name-match.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { ArrivalOutcome } from '../../worker/desk/arrivals.ts';
@@ -25,6 +24,7 @@ import { OwnTeam } from '../team/own-team.tsx';
 import { CardForm } from './card-form.tsx';
 import { EnrolForm } from './enrol-form.tsx';
 import { HandOver, KeptEnrolments } from './enrol.tsx';
+import { findPatients } from '../common/find-patients.ts';
 
 const REFRESH_MS = 5_000;
 const ROWS_SHOWN_MAX = 50;
@@ -137,9 +137,11 @@ function ArrivalList({ team, onChoose }: { team: string; onChoose: (step: Step) 
       {({ arrivals, omitted, postedMs }) => {
         if (postedMs === null) return <EmptyState {...titleAndText('desk.arrivals.no-list')} />;
         if (arrivals.length === 0) return <EmptyState {...titleAndText('desk.arrivals.none')} />;
-        const found = arrivals.filter((one) =>
-          matchesName([one.family, one.given, one.birthDate, one.number].join(' '), query),
-        );
+        const { found, isSimilar } = findPatients(arrivals, query, (one) => ({
+          name: nameOf(one),
+          born: one.birthDate,
+          number: one.number,
+        }));
         return (
           <>
             <div class="filters" role="search">
@@ -152,6 +154,7 @@ function ArrivalList({ team, onChoose }: { team: string; onChoose: (step: Step) 
               />
             </div>
             <div role="status" class="stack">
+              {isSimilar ? <p>{t('doctor.patients.similar')}</p> : null}
               {found.length === 0 ? <p>{t('desk.arrivals.no-match')}</p> : null}
               {found.length > ROWS_SHOWN_MAX ? (
                 <p>{t('team.roster.more', { shown: ROWS_SHOWN_MAX, patients: found.length })}</p>

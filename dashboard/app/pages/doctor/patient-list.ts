@@ -4,7 +4,6 @@
  */
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
-import { matchesName } from '../../i18n/name-match.ts';
 import type { RunningEmergency } from '../../worker/doctor/emergency.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -66,10 +65,6 @@ export function isInFilter(row: ListedPatient, filter: PatientFilter): boolean {
   if (filter === 'former') return !isCurrent(row);
   return row.teams.some(({ team }) => team === filter);
 }
-
-/** Matches any parts of the name, date of birth and number. */
-export const matchesPatient = ({ person }: ListedPatient, query: string): boolean =>
-  matchesName(`${person.name} ${person.born} ${person.number ?? ''}`, query);
 
 /** The patient's date of birth and number, where known. */
 export const identityText = ({ born, number }: PatientRow['person']): string =>

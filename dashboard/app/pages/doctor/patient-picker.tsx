@@ -7,8 +7,9 @@ import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { OlderShares } from './ended-shares.tsx';
-import { hasChart, identityText, matchesPatient } from './patient-list.ts';
+import { hasChart, identityText } from './patient-list.ts';
 import { usePatients } from './use-patients.ts';
+import { findPatients } from '../common/find-patients.ts';
 
 const SHOWN_MAX = 6;
 const WHOLE_CARD = /^PHR1\w{112}$/i;
@@ -40,8 +41,9 @@ export function PatientPicker(props: {
   const [searched, setSearched] = useState<{ id: string; name: string }>();
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
-  const found = known
-    .filter((row) => (text.trim() === '' && !props.isOwnOnly ? !hasChart(row) : matchesPatient(row, text)))
+  const { found: matches, isSimilar } = findPatients(known, text, ({ person }) => person);
+  const found = matches
+    .filter((row) => text.trim() !== '' || props.isOwnOnly || !hasChart(row))
     .slice(0, SHOWN_MAX);
   const isCard = isWholeCard(text);
   const choose = (id: string, name = known.find((row) => row.id === id)?.person.name ?? ''): void => {
@@ -49,7 +51,8 @@ export function PatientPicker(props: {
     onChange(id, name);
   };
   const isSearching = !isCard && patient === '' && text.trim() !== '';
-  const isStranger = isSearching && isWhole && ended.state.kind === 'ready' && found.length === 0;
+  const isStranger =
+    isSearching && isWhole && ended.state.kind === 'ready' && (found.length === 0 || isSimilar);
   return (
     <div class="stack">
       <TextField
@@ -75,7 +78,7 @@ export function PatientPicker(props: {
       ) : null}
       {patient !== '' || found.length === 0 ? null : (
         <div class="field">
-          <p class="hint">{t('doctor.request.known')}</p>
+          <p class="hint">{t(isSimilar ? 'doctor.patients.similar' : 'doctor.request.known')}</p>
           <ul class="picks" aria-label={t('doctor.request.known')}>
             {found.map(({ id, person }) => (
               <li key={id}>

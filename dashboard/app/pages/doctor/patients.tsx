@@ -26,7 +26,6 @@ import {
   hasChart,
   isCurrent,
   isInFilter,
-  matchesPatient,
   onlyWard,
   type ListedPatient,
   type PatientFilter,
@@ -35,6 +34,7 @@ import { CardHolder, isWholeCard } from './patient-picker.tsx';
 import { PatientTable } from './patient-table.tsx';
 import { usePatients, valueOf, type Patients } from './use-patients.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
+import { findPatients } from '../common/find-patients.ts';
 
 const openPatient = (id: string): void => navigate(`/doctor/patients/${id}`);
 
@@ -58,11 +58,14 @@ export function Page() {
     navigate(`/doctor/patients?filter=${next}`, 'replace');
   };
   const accountNumber = parseAccountNumber(query);
-  const shown = rows.filter((row) =>
-    isSearching ? row.id === accountNumber || matchesPatient(row, query) : isInFilter(row, filter),
-  );
+  const numbered = rows.filter(({ id }) => id === accountNumber);
+  const { found: shown, isSimilar } =
+    isSearching && numbered.length === 0
+      ? findPatients(rows, query, ({ person }) => person)
+      : { found: isSearching ? numbered : rows.filter((row) => isInFilter(row, filter)), isSimilar: false };
   const listsEnded = filter === 'shared' || filter === 'former';
-  const needsEnded = ended.hasOlder && (listsEnded || (isSearching && isWhole && shown.length === 0));
+  const needsEnded =
+    ended.hasOlder && (listsEnded || (isSearching && isWhole && (shown.length === 0 || isSimilar)));
   useEffect(() => {
     if (needsEnded) ended.loadFirst();
   }, [needsEnded]);
@@ -92,6 +95,7 @@ export function Page() {
         <CardHolder key={query} card={query} onFound={openPatient} />
       ) : (
         <>
+          {isSimilar ? <Notice tone="wait" text={t('doctor.patients.similar')} /> : null}
           {shown.length === 0 ? null : (
             <PatientTable
               key={`${filter} ${isSearching}`}

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import {
   isInFilter,
-  matchesPatient,
   mergePatients,
   onlyWard,
   recordPath,
 } from '../../../../dashboard/app/pages/doctor/patient-list.ts';
+import { findPatients } from '../../../../dashboard/app/pages/common/find-patients.ts';
 
 const person = (name: string) => ({ name, born: '1941-03-02', number: 'P-2041' });
 const inCare = (id: string, name: string, more: object) => ({
@@ -61,8 +61,36 @@ it('the filters narrow the list, and former patients are listed separately', () 
 
 it('the search matches part of a name or number', () => {
   const found = (query: string): string[] =>
-    rows.filter((row) => matchesPatient(row, query)).map(({ id }) => id);
+    findPatients(rows, query, ({ person }) => person).found.map(({ id }) => id);
   expect([found('berg'), found('ndvi 204'), found('ndvi 999')]).toEqual([['left', 'ward'], ['own'], []]);
+});
+
+it.each([
+  [
+    'exactly',
+    [
+      'muller',
+      'Mueller, J',
+      '04-Mar-1958',
+      '04-Ma',
+      '4/3/58',
+      '3/4/1958',
+      'jürgen 4 March 1958',
+      '04031958',
+      '١٩٥٨',
+    ],
+  ],
+  ['as similar', ['Muler', 'Mülelr', 'Miller 4.3.1958', 'Jurgne']],
+  [
+    'not',
+    ['Schmidt', 'Schmidt 04-Mar-1958', 'Marta 04-Mar-1958', '5 March 1958', 'Müller 1959', '20418', 'mar'],
+  ],
+])('the search finds a patient %s by %j', (how, queries) => {
+  const patient = { name: 'MÜLLER, Jürgen', born: '1958-03-04', number: '20417' };
+  for (const query of queries) {
+    const { found, isSimilar } = findPatients([patient], query, (one) => one);
+    expect(found.length === 0 ? 'not' : isSimilar ? 'as similar' : 'exactly', query).toBe(how);
+  }
 });
 
 it("the list is filtered to a ward by default only when all of the user's patients are on that ward", () => {
