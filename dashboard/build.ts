@@ -7,9 +7,10 @@ import { brotliCompress, brotliDecompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { createBuildManifest } from './build-manifest.ts';
 import { assertNoCycle, recordChunks, type Chunks } from './build-chunks.ts';
+import { GUIDE_FILES, RENDER_GUIDES } from './build-guides.ts';
 import { withBuildLock } from './build-lock.ts';
 
-export { withBuildLock };
+export { RENDER_GUIDES, withBuildLock };
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
@@ -18,6 +19,8 @@ const INPUTS = [
   'dashboard/app',
   'dashboard/build.ts',
   'dashboard/build-chunks.ts',
+  'dashboard/build-guides.ts',
+  ...GUIDE_FILES,
   'dashboard/assets.ts',
   'dashboard/build-manifest.ts',
   'base',
@@ -165,7 +168,7 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     base: '/',
     logLevel: 'warn',
     publicDir: false,
-    plugins: [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],
+    plugins: [OMIT_ERROR_SENTENCES, RENDER_GUIDES, recordChunks(ROOT, chunks)],
     worker: {
       format: 'es',
       plugins: () => [OMIT_ERROR_SENTENCES, recordChunks(ROOT, chunks)],

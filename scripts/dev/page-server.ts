@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import prefresh from '@prefresh/vite';
 import { createServer as createVite, type Plugin } from 'vite';
+import { RENDER_GUIDES } from '#dashboard/build';
 import { ROOT } from '../devnet/entry-points.ts';
 import type { NodePlan } from '../devnet/plan.ts';
 import { apiProxy } from './api-proxy.ts';
@@ -33,7 +34,7 @@ export async function startPageServer(
     cacheDir: join(ROOT, 'node_modules/.cache/dev-pages'),
     publicDir: false,
     clearScreen: false,
-    plugins: [REPLACE_MODULES, await prefresh()],
+    plugins: [REPLACE_MODULES, RENDER_GUIDES, await prefresh()],
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     css: { devSourcemap: true },
     // Vite reloads the page whenever it discovers a library, so it must find the worker's at the start.

@@ -56,6 +56,7 @@ function UserMenu({ person, ward }: { person: SessionPerson; ward: string }) {
       icon: 'language',
       onSelect: () => void chooseLanguage(other),
     },
+    { label: t('shell.help'), icon: 'info', to: '/help' },
     { label: t('shell.sign-out'), icon: 'sign-out', onSelect: signOut },
   ];
   return (

@@ -17,5 +17,6 @@ export const publicRoutes: PageRoute[] = [
   page('/recover/code', 'public.recover.code', () => import('./recover-with-code.tsx')),
   page('/recover/clinic', 'public.recover.clinic', () => import('./recover-via-institution.tsx')),
   page('/verify', 'public.verify.title', () => import('./verify-proof.tsx')),
+  page('/help', 'shell.help', () => import('../help/help.tsx')),
   page('/about', 'public.about.title', () => import('./about.tsx')),
 ];

@@ -75,7 +75,16 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ]);
   return new Map<string, RouteVisit>([
     ...by(null, '/', '/register/patient', '/register/professional', '/application', '/recover'),
-    ...by(null, '/recover/code', '/replace-keys', '/recover/clinic', '/verify', '/about', '/network'),
+    ...by(
+      null,
+      '/recover/code',
+      '/replace-keys',
+      '/recover/clinic',
+      '/verify',
+      '/about',
+      '/help',
+      '/network',
+    ),
     ...by(null, '/sign-in/callback'),
     ...by(
       PATIENT,

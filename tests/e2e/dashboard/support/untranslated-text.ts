@@ -15,7 +15,11 @@ export function findUntranslatedText(page: Page, data: RegExp): Promise<string[]
     const isOurs = (text: string): boolean => !/\p{L}/u.test(outside(text).replaceAll(known, ''));
     const found: string[] = [];
     const look = (element: Element, text: string, where: string): void => {
-      if (isOurs(text) || element.closest('[translate="no"], script, style, noscript') !== null) return;
+      if (
+        isOurs(text) ||
+        element.closest('[translate="no"], article[lang="en"], script, style, noscript') !== null
+      )
+        return;
       found.push(
         `${where} “${text.trim().slice(0, 60)}” in ${element.tagName.toLowerCase()}.${element.className}`,
       );

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ensureBuilt, inputsHash, isBuildFresh, withBuildLock } from '../../../../dashboard/build.ts';
 import { BundleGraph, START_SOURCES, WORKER_SOURCE } from './bundle-graph.ts';
+import { GUIDE_FILES } from '../../../../dashboard/build-guides.ts';
 import { assertNoCycle } from '../../../../dashboard/build-chunks.ts';
 
 const directories: string[] = [];
@@ -22,6 +23,7 @@ function treeWith(files: Record<string, string>): string {
   for (const path of [
     'dashboard/app',
     'base',
+    'docs',
     'crypto',
     'consensus',
     'node/api',
@@ -29,9 +31,10 @@ function treeWith(files: Record<string, string>): string {
     'client/clinical',
   ])
     mkdirSync(join(root, path), { recursive: true });
-  const names = ['build', 'build-chunks', 'assets', 'build-manifest'];
+  const names = ['build', 'build-chunks', 'build-guides', 'assets', 'build-manifest'];
   const builder = Object.fromEntries(names.map((name) => [`dashboard/${name}.ts`, '']));
-  const all = { ...builder, 'package.json': '', 'package-lock.json': '', ...files };
+  const guides = Object.fromEntries(GUIDE_FILES.map((file) => [file, '']));
+  const all = { ...builder, ...guides, 'package.json': '', 'package-lock.json': '', ...files };
   for (const [path, text] of Object.entries(all)) writeFileSync(join(root, path), text);
   return root;
 }
@@ -48,6 +51,7 @@ describe('the build', () => {
     ];
     const hashes = changes.map((files) => inputsHash(treeWith(files)));
     expect(new Set([plain, ...hashes]).size).toBe(changes.length + 1);
+    expect(inputsHash(treeWith({ 'docs/DESK.md': 'a' }))).not.toBe(plain);
     expect(inputsHash(treeWith({ 'crypto/SCHEME.md': 'a' }))).toBe(plain);
     // The same bytes under another name, or split differently, are a different input.
     expect(inputsHash(treeWith({ 'crypto/a.ts': 'b' }))).not.toBe(

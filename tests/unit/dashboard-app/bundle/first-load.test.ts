@@ -56,6 +56,7 @@ describe('the first load', () => {
     'client/sdk/reading/checkpoint/upkeep.ts',
     'client/sdk/reading/emergency/summary-composer.ts',
     'client/clinical/import/open-records.ts',
+    'docs/PATIENTS.md',
     'node_modules/lean-qr/index.mjs',
   ])('leaves out %s, which is loaded on demand', (source) => {
     // `filesFor` throws for a source that is not in the build, so a rename cannot make this pass.
