@@ -29,6 +29,7 @@ import { watchTasks } from '../state/watch-tasks.ts';
 import { menuOf } from '../router/menu.ts';
 import { timeZoneName } from '../i18n/format.ts';
 import { watchCalendarAndPrinting } from '../i18n/relative-time.ts';
+import { loadOwnUnits } from '../state/remember-units.ts';
 
 /**
  * The menu's counts are deferred until the first page has loaded, for at most this many checks. With 200
@@ -96,6 +97,7 @@ export function Shell() {
     };
   }, [person]);
   useEffect(() => (person === undefined ? undefined : loadFastCryptoWhenIdle()), [person]);
+  useEffect(() => (person === undefined ? undefined : loadOwnUnits()), [person]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
   const ward = role === 'patient' && isActive ? actingFor.value : '';
@@ -151,6 +153,9 @@ function Footer() {
         {t('shell.footer.zone', { zone: timeZoneName() })}
       </p>
       <ul>
+        <li>
+          <a href="/help">{t('shell.help')}</a>
+        </li>
         <li>
           <a href="/network">{t('shell.network')}</a>
         </li>

@@ -4,6 +4,7 @@ import { createRecordContext, isClinicianKind } from '#client/clinical';
 import type { NewsList } from '#client/sdk';
 import { parseHexId } from './directory.ts';
 import type { WorkerContext } from './rpc/context.ts';
+import { plainReadingOf } from './record/measurements/plain-reading.ts';
 
 type NewsItem = NewsList['charts'][number]['items'][number];
 export type NewsView = ReturnType<typeof viewOf>;
@@ -59,12 +60,11 @@ const viewOf = (list: NewsList) => ({
     ...chart,
     patient: toHex(chart.patient),
     grant: chart.grant && toHex(chart.grant),
-    items: chart.items.map(
-      ({ id, author, resource: _resource, text: _text, isReplaced: _isReplaced, ...item }) => ({
-        ...item,
-        id: toHex(id),
-        author: { kind: author?.kind ?? 'staff', name: author?.name ?? '' },
-      }),
-    ),
+    items: chart.items.map(({ id, author, resource, text: _text, isReplaced: _isReplaced, ...item }) => ({
+      ...item,
+      id: toHex(id),
+      reading: plainReadingOf(resource),
+      author: { kind: author?.kind ?? 'staff', name: author?.name ?? '' },
+    })),
   })),
 });

@@ -96,7 +96,7 @@ describe('adding records', () => {
     await summary.waitFor();
     expect(await summary.locator('a').allInnerTexts()).toEqual([
       'Systolic pressure must be between 40 and 300 mmHg',
-      'Diastolic pressure: enter a number',
+      'Diastolic pressure: Enter a number',
     ]);
     await summary.locator('a').last().click();
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('diastolic');

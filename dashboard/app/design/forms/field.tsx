@@ -75,7 +75,7 @@ interface TextProps extends FieldProps {
   inputMode?: 'text' | 'decimal' | 'numeric';
   /** Sizes the box to the expected length of the answer. */
   width?: 'short' | 'medium' | 'full';
-  suffix?: string;
+  suffix?: ComponentChildren;
   lengthMax?: number;
 }
 

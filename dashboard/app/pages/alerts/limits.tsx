@@ -29,7 +29,7 @@ import { useDraft } from '../../state/use-draft.ts';
 import type { LimitsView } from '../../worker/alerts/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
-import { parseTypedNumber } from '../common/parse-input.ts';
+import { parseTypedNumber, typedText } from '../common/typed-number.ts';
 import type { ChartFormProps } from '../entry/chart-forms.ts';
 
 const SIDES = ['low', 'high'] as const;
@@ -50,7 +50,10 @@ function nameOf(code: string): string {
 const typedOf = (limits: PatientLimits): Typed =>
   Object.fromEntries(
     URGENT_MEASURES.flatMap(({ code }) =>
-      SIDES.map((side) => [fieldOf(code, side), String(limits[code]?.[side] ?? '')]),
+      SIDES.map((side) => {
+        const limit = limits[code]?.[side] ?? null;
+        return [fieldOf(code, side), limit === null ? '' : typedText(limit)];
+      }),
     ),
   );
 
@@ -63,14 +66,15 @@ function parseLimits(
   defaults: PatientLimits,
 ): { limits: PatientLimits; problems: FieldError[] } {
   const problems: FieldError[] = [];
-  const changed = URGENT_MEASURES.flatMap(({ code }) => {
+  const changed = URGENT_MEASURES.flatMap(({ code, ucum }) => {
     const name = nameOf(code);
     const [low = null, high = null] = SIDES.map((side) => {
       const text = typed[fieldOf(code, side)]?.trim() ?? '';
-      const value = text === '' ? null : parseTypedNumber(text);
-      problems.push(
-        ...fieldErrorIf(Number.isNaN(value), fieldOf(code, side), t('urgent.limits.not-a-number', { name })),
-      );
+      if (text === '') return null;
+      const { value = Number.NaN, error } = parseTypedNumber(text, [ucum]);
+      const reason =
+        error === undefined ? t('urgent.limits.negative', { name }) : t('entry.typed.named', { name, error });
+      problems.push(...fieldErrorIf(!(value >= 0), fieldOf(code, side), reason));
       return value;
     });
     const isCrossed = low !== null && high !== null && low >= high;
@@ -99,9 +103,12 @@ function Limits({ chart, view, onSaved }: ChartFormProps & { view: LimitsView })
   });
   const { values: typed, bind } = form;
   const { limits, problems } = parseLimits(typed, defaults);
-  const silenceHours = typed[SILENCE]?.trim() ? parseTypedNumber(typed[SILENCE]) : null;
+  const silenceHours = typed[SILENCE]?.trim()
+    ? (parseTypedNumber(typed[SILENCE], ['h', 'hours']).value ?? Number.NaN)
+    : null;
   const isSilenceWrong =
-    silenceHours !== null && (!Number.isInteger(silenceHours) || silenceHours > SILENCE_HOURS_MAX);
+    silenceHours !== null &&
+    (!Number.isInteger(silenceHours) || silenceHours < 0 || silenceHours > SILENCE_HOURS_MAX);
   const isAdult = hasEpisodeBounds(view.birthDate, Date.now());
   const settling = isAdult ? (typed['settling'] ?? '').split(' ').filter(Boolean) : [];
   // Expand the section if it has custom limits, whether saved or from a restored draft.

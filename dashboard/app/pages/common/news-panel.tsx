@@ -23,6 +23,7 @@ import { MedicineDose, MedicineName } from '../record/medicine-line.tsx';
 import { CallResult } from './call-result.tsx';
 import { patientNameText } from './name-text.ts';
 import { arrangeNews } from './news-order.ts';
+import { withOwnUnit } from '../record/measurements/other-units.ts';
 
 const RETRY_MS = 30_000;
 
@@ -166,7 +167,7 @@ function Item({ item, base }: { item: NewsRow; base: string }) {
             <MedicineDose line={medicine} isTaken={isTaken} />
           ) : (
             <span class="news-text">
-              <Literal>{formatPhrase(phrase[1])}</Literal>
+              <Literal>{formatPhrase(withOwnUnit(phrase[1], item.reading))}</Literal>
             </span>
           )}
           {isCut ? <span class="news-more">{t('news.whole')}</span> : null}{' '}

@@ -1,14 +1,5 @@
 import { wallClockMs } from '#base';
 
-/** Parses a typed number with a decimal point or comma, in Latin or Arabic-Indic digits. */
-export function parseTypedNumber(text: string): number {
-  const latin = text
-    .trim()
-    .replaceAll(/[٠-٩]/g, (digit) => String('٠١٢٣٤٥٦٧٨٩'.indexOf(digit)))
-    .replace(/[,٫]/, '.');
-  return /^\d{1,6}(\.\d{1,4})?$/.test(latin) ? Number(latin) : Number.NaN;
-}
-
 /** Adds this browser's UTC offset to a `datetime-local` value, e.g. `2026-11-22T10:30:00+01:00`. */
 export function withLocalOffset(local: string): string {
   const offset = -new Date(local).getTimezoneOffset();

@@ -43,8 +43,9 @@ export function parseTypedNumber(typed: string, units: readonly string[] = []): 
   const { value: quantity, error } = parseTypedQuantity(typed);
   if (quantity === undefined) return { error };
   const { value, unit, comparator } = quantity;
-  const isPlain = comparator === undefined && (unit === undefined || findUnit(unit, units) !== undefined);
-  return isPlain ? { value } : { error: t('entry.number.wrong') };
+  if (unit !== undefined && findUnit(unit, units) === undefined)
+    return { error: t('entry.unit.unknown', { unit }) };
+  return comparator === undefined ? { value } : { error: t('entry.number.wrong') };
 }
 
 /** Finds a typed unit among UCUM codes, by its common spellings and by the one that the pages display. */

@@ -4,11 +4,12 @@ import { useCall } from '../../state/use-call.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
+import { localNow, withLocalOffset } from '../common/parse-input.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 import { SavedNotice } from './saved-notice.tsx';
+import { parseTypedNumber } from '../common/typed-number.ts';
 
 type Entry = OutputOf<'entry.readAppointment'>;
 
@@ -46,9 +47,11 @@ const typedOf = (entry: Entry): Typed => ({
   minutes: String(entry.minutes),
 });
 
+const parseMinutes = (text: string): number => parseTypedNumber(text, ['min', 'minutes']).value ?? Number.NaN;
+
 function problemsOf({ what, start, minutes }: Typed, before: string): FieldError[] {
   const startMs = new Date(start).getTime();
-  const length = parseTypedNumber(minutes);
+  const length = parseMinutes(minutes);
   // A past appointment can still be corrected.
   const isAhead = startMs > Date.now() || start === before;
   return [
@@ -74,7 +77,7 @@ function Form({
   const input = (submission: string) => {
     const isMoved = stored === undefined || typed.start !== initial.start;
     const start = isMoved ? withLocalOffset(typed.start) : stored;
-    return { ...locator, submission, entry: { ...typed, start, minutes: parseTypedNumber(typed.minutes) } };
+    return { ...locator, submission, entry: { ...typed, start, minutes: parseMinutes(typed.minutes) } };
   };
   return (
     <DraftForm

@@ -53,6 +53,7 @@ export const CHART_FORMS = {
   reading: {
     title: 'entry.reading.title',
     shared: 'vital-signs',
+    editTitle: 'entry.correct.title',
     load: async () => (await withDeferredTexts(import('./observations-form.tsx'))).ObservationsForm,
     menu: { label: 'entry.menu.reading', icon: 'vital-signs' },
     isRepeatable: true,

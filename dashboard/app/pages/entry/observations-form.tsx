@@ -12,19 +12,19 @@ import {
   fieldErrorIf,
   Link,
   Literal,
+  Notice,
   Panel,
   ResultFlags,
   SelectField,
-  TextField,
   UncheckedNote,
 } from '../../design/index.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { recentTimeText } from '../../i18n/format.ts';
-import { currentLocale, listText } from '../../i18n/locale.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { useCall } from '../../state/use-call.ts';
-import { useDraft } from '../../state/use-draft.ts';
+import { useCall, useInitialCall } from '../../state/use-call.ts';
+import { useDraft, type FormState } from '../../state/use-draft.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import type { ObservationsInput, TypedReading } from '../../worker/record/measurements/add-observations.ts';
 import type { ObservationValue } from '../../worker/record/measurements/observation-sets.ts';
@@ -37,17 +37,27 @@ import type { ChartFormProps } from './chart-forms.ts';
 import { writesAsClinician } from './writer.ts';
 import {
   BLOOD_PRESSURE,
+  chosenUnits,
   deviceFields,
+  deviceReadings,
   EMPTY_OBSERVATIONS,
   MANUAL_MEASURES,
+  readingFields,
   typedReadings,
   upgradeReadingDraft,
   validateObservations,
+  type ObservationFields,
 } from './observation-fields.ts';
 import { SavedNotice } from './saved-notice.tsx';
 import { localNow } from '../common/parse-input.ts';
 import { News2, News2Source, news2Text } from '../record/measurements/news2.tsx';
 import { DeviceReader, StoredReadings, type StoredReading } from './device-reader.tsx';
+import { inOwnUnit } from '../record/measurements/other-units.ts';
+import { rememberUnits } from '../../state/remember-units.ts';
+import { useSettledText } from '../common/scan-results.tsx';
+import { isEditableReading } from './editable-reading.ts';
+import { MeasureField } from './measure-field.tsx';
+import { UnlikelyReadings } from './unlikely-readings.tsx';
 
 const EMPTY_FORM = {
   ...EMPTY_OBSERVATIONS,
@@ -67,13 +77,17 @@ const findingOptions = <V extends Consciousness | OxygenTherapy>(findings: reado
 
 const findingText = (finding: Consciousness | OxygenTherapy): string => t(`news2.finding.${finding}`);
 
-export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
+export const ObservationsForm = (props: ChartFormProps) =>
+  props.record === '' ? <NewSet {...props} /> : <Correction {...props} />;
+
+function NewSet({ chart, onSaved }: ChartFormProps) {
   const { patient } = chart.chartRef;
   const form = useDraft(patient === '' ? 'reading' : `reading:${patient}`, EMPTY_FORM, upgradeReadingDraft);
   const { when, measuredMs, consciousness, therapy, stored } = form.values;
   const findings = [consciousness, therapy].filter((one) => one !== '');
   const chosen = stored.filter(({ isChosen }) => isChosen);
   const isLay = !writesAsClinician(chart);
+  const settled = useSettledText(JSON.stringify(typedReadings(form.values)));
   return (
     <DraftForm
       form={form}
@@ -94,7 +108,10 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
         effective: when === localNow(measuredMs) ? timeOrNow(null, measuredMs) : timeOrNow(when, nowMs),
         submission,
       })}
-      onSent={(written, input) => onSaved(<Confirmation {...{ chart, written, input }} />)}
+      onSent={(written, input) => {
+        rememberUnits(chosenUnits(form.values));
+        onSaved(<Confirmation {...{ chart, written, input }} />);
+      }}
       action={t('patient.reading.add')}
       working={t('design.commit.waiting')}
     >
@@ -109,22 +126,8 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
         }
       />
       <StoredReadings readings={stored} onChange={(all) => form.set({ stored: all })} />
-      <div class="observation-fields">
-        {MANUAL_MEASURES.map(({ field, code, unit }) => (
-          <TextField
-            key={field}
-            {...form.bind(field)}
-            label={
-              isLay && (field === 'systolic' || field === 'diastolic')
-                ? t(`patient.reading.${field}`)
-                : measurementName(code)
-            }
-            inputMode="decimal"
-            lengthMax={12}
-            suffix={currentLocale().unit(unit)}
-          />
-        ))}
-      </div>
+      <Measures bind={form.bind} shown={EMPTY_OBSERVATIONS} isLay={isLay} />
+      <UnlikelyReadings chart={chart} readings={JSON.parse(settled) as TypedReading[]} />
       {isLay ? null : (
         <div class="observation-fields">
           <SelectField
@@ -154,10 +157,82 @@ export function ObservationsForm({ chart, onSaved }: ChartFormProps) {
   );
 }
 
+function Measures(props: {
+  bind: FormState<ObservationFields>['bind'];
+  shown: Partial<ObservationFields>;
+  isLay: boolean;
+}) {
+  return (
+    <div class="observation-fields">
+      {MANUAL_MEASURES.filter(({ field }) => field in props.shown).map(({ field, sign }) => (
+        <MeasureField
+          key={field}
+          {...props.bind(field)}
+          sign={sign}
+          label={
+            props.isLay && (field === 'systolic' || field === 'diastolic')
+              ? t(`patient.reading.${field}`)
+              : measurementName(sign.code)
+          }
+        />
+      ))}
+    </div>
+  );
+}
+
+function Correction(props: ChartFormProps) {
+  const state = useInitialCall('record.recordView', { ...props.chart.chartRef, record: props.record });
+  return (
+    <CallResult state={state}>
+      {(view) =>
+        view.read?.reading && isEditableReading(props.chart, view) ? (
+          <CorrectionForm
+            {...props}
+            stored={readingFields(view.read.reading)}
+            effective={view.read.written}
+          />
+        ) : (
+          <Notice tone="wait" text={t('entry.change.outdated')} />
+        )
+      }
+    </CallResult>
+  );
+}
+
+function CorrectionForm(props: ChartFormProps & { stored: Partial<ObservationFields>; effective: string }) {
+  const { chart, record, stored, effective, onSaved } = props;
+  const form = useDraft(`reading:${chart.chartRef.patient}:${record}`, { ...EMPTY_OBSERVATIONS, ...stored });
+  return (
+    <DraftForm
+      form={form}
+      call="entry.correctReading"
+      check={() => validateObservations(form.values)}
+      input={(submission) => ({
+        ...chart.chartRef,
+        record,
+        readings: typedReadings(form.values),
+        effective,
+        submission,
+      })}
+      onSent={(written, input) => {
+        rememberUnits(chosenUnits(form.values));
+        onSaved(<Confirmation {...{ chart, written, input }} />);
+      }}
+      action={t('entry.save')}
+      working={t('design.commit.waiting')}
+    >
+      <p class="hint">
+        {t('patient.reading.measured', { time: formatPhrase({ date: effective }) })} {t('entry.correct.lead')}
+      </p>
+      <Measures bind={form.bind} shown={stored} isLay={!writesAsClinician(chart)} />
+    </DraftForm>
+  );
+}
+
 const storedReadings = ({ values, timeMs }: StoredReading): TypedReading[] =>
   timeMs === undefined
     ? []
-    : typedReadings({ ...EMPTY_OBSERVATIONS, ...deviceFields(values) }).map((one) => ({
+    : deviceReadings(values).map((one) => ({
         ...one,
         effective: timeOrNow(null, timeMs),
       }));
@@ -168,10 +243,15 @@ function Confirmation(props: {
   input: ObservationsInput;
 }) {
   const { chart, written, input } = props;
+  const question =
+    'pending' in written || 'record' in input ? null : (
+      <UnlikelyReadings chart={chart} readings={input.readings} records={written.records} />
+    );
   if (writesAsClinician(chart)) {
     const time = recentTimeText(Date.parse(input.effective));
     return (
       <>
+        {question}
         <Assessment
           input={input}
           isPending={'pending' in written}
@@ -185,6 +265,7 @@ function Confirmation(props: {
   const series = others.length > 0 ? 'all' : first?.code === BLOOD_PRESSURE ? '8480-6' : first?.code;
   return (
     <>
+      {question}
       {'pending' in written ? null : <PatientAlerts patient={input.patient} records={written.records} />}
       <SavedNotice written={written} title={t('patient.reading.added')}>
         <Link to={`${chart.base}/series/${series}`}>{t('patient.reading.see')}</Link>
@@ -193,8 +274,8 @@ function Confirmation(props: {
   );
 }
 
-const valueText = ({ code, value }: ObservationValue): string =>
-  listText([measurementName(code), formatPhrase(value)], ' ');
+const valueText = (one: ObservationValue): string =>
+  listText([measurementName(one.code), formatPhrase(inOwnUnit(one))], ' ');
 
 /** Shows the saved values to a clinician, and highlights those outside the patient's alert limits. */
 function Assessment(props: { input: ObservationsInput; isPending: boolean; score: News2Score | undefined }) {

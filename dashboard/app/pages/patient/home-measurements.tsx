@@ -9,6 +9,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { emptyText, LatestCoverage, latestTitle } from '../record/measurements/latest-coverage.tsx';
 import { PreviousValue, ReadingTime } from '../record/measurements/previous-value.tsx';
 import type { Latest } from '../record/measurements/use-latest.ts';
+import { inOwnUnit } from '../record/measurements/other-units.ts';
 
 /** The maximum number of unflagged results shown. Flagged results are always shown. */
 const RESULTS_SHOWN = 4;
@@ -54,7 +55,7 @@ function LatestReadings({ base, view }: { base: string; view: LatestView }) {
                   <PreviousValue of={previous} />
                 </>
               }
-              action={<Value value={value} flags={flags} />}
+              action={<Value value={inOwnUnit({ value, ...reading })} flags={flags} />}
             />
           ))}
         </List>
@@ -72,7 +73,7 @@ function LatestResults({ base, view }: { base: string; view: LatestView }) {
         <p class="soft">{emptyText(view, 'results')}</p>
       ) : (
         <List>
-          {shown.map(({ record, course, value, flags, status, time, previous }, i) => (
+          {shown.map(({ record, course, value, reading, flags, status, time, previous }, i) => (
             <ListRow
               key={i}
               title={<Literal>{formatPhrase(course.name) || t('clinical.untitled')}</Literal>}
@@ -83,7 +84,7 @@ function LatestResults({ base, view }: { base: string; view: LatestView }) {
                   <PreviousValue of={previous} />
                 </>
               }
-              action={<Value value={value} flags={flags} />}
+              action={<Value value={inOwnUnit({ value, reading })} flags={flags} />}
             />
           ))}
         </List>

@@ -15,6 +15,7 @@ import { isStaff } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { OtherReadings } from './other-readings.tsx';
+import { isEditableReading } from '../entry/editable-reading.ts';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, ChartFormKind>> = {
@@ -38,7 +39,11 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   const { reader, chartRef, base } = props.chart;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
-  const kind = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
+  const kind = Object.hasOwn(FORMS, type)
+    ? FORMS[type]
+    : isEditableReading(props.chart, view)
+      ? 'reading'
+      : undefined;
   const form = kind && mayUseForm(CHART_FORMS[kind], props.chart, rights.writable) ? kind : undefined;
   const isClinician = writesAsClinician(props.chart);
   const isDoubted = read.mayBeOtherPatient === true && isClinician && !isStaff();

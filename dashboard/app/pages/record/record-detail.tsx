@@ -53,6 +53,7 @@ import { LetterText } from './letter.tsx';
 import { TextLines } from './text-lines.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
+import { inOwnUnit } from './measurements/other-units.ts';
 
 /** The full view of one record, for any user who may read it. */
 export function Page({ parameters }: PageProps) {
@@ -203,7 +204,7 @@ const isText = (value: string): boolean => value.length > GLANCE_LENGTH_MAX || v
 
 /** The finding, in large type. */
 function Finding({ read }: { read: ResourceDisplayView }) {
-  const value = formatPhrase(read.value);
+  const value = formatPhrase(inOwnUnit(read));
   return (
     <div class={read.struck === null ? 'finding' : 'finding is-struck'}>
       {value === '' ? null : HAS_FINDING.test(read.type) && !isText(value) ? (

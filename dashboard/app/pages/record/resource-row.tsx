@@ -6,6 +6,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { MedicineDose, MedicineName } from './medicine-line.tsx';
 import { InlineText } from './text-lines.tsx';
+import { inOwnUnit } from './measurements/other-units.ts';
 
 /** Maximum characters of a letter shown in a list. The letter's own page shows the full text. */
 const LINE_LENGTH_MAX = 200;
@@ -79,12 +80,12 @@ export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean
 
 /** Formats the value and its components on one line. */
 export function resourceValueText(read: ResourceDisplayView): string {
-  const { value, parts } = read;
+  const { parts } = read;
   const isMarked = hasSeveralResults(read);
   const named = parts.map((part) => {
     const found = isMarked ? markedPhrase(part.value, part.flags) : part.value;
     const text = formatPhrase(found);
     return listText([formatPhrase(part.name), hasColumns(text) ? `\n${text}` : text].filter(Boolean), ': ');
   });
-  return listText([formatPhrase(value), ...named].filter(Boolean), '; ');
+  return listText([formatPhrase(inOwnUnit(read)), ...named].filter(Boolean), '; ');
 }

@@ -9,6 +9,7 @@ import type { LatestObservations } from '../../worker/team/latest-observations.t
 import type { WardBanner } from '../../worker/team/ward-banners.ts';
 import { Ago } from '../alerts/alert-value.tsx';
 import { News2 } from '../record/measurements/news2.tsx';
+import { inOwnUnit } from '../record/measurements/other-units.ts';
 
 const Loading = () => <span class="soft">{t('design.loading')}</span>;
 
@@ -48,17 +49,17 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
         <div>
           <News2 score={news2} />{' '}
           <span class="soft small">
-            <Ago atMs={news2.timeMs} />
+            (<Ago atMs={news2.timeMs} />)
           </span>
         </div>
       )}
       {moments.map(({ timeMs, values }) => (
         <ul key={timeMs} class="latest-observations">
-          {values.map(({ code, value, flags, unchecked }) => (
+          {values.map(({ code, value, reading, flags, unchecked }) => (
             <li key={code}>
               <span class="soft small">{measurementName(code)}</span>{' '}
               <strong>
-                <Literal>{formatPhrase(value)}</Literal>
+                <Literal>{formatPhrase(inOwnUnit({ value, reading }))}</Literal>
               </strong>{' '}
               <ResultFlags flags={flags} />
               <UncheckedNote reason={unchecked} />

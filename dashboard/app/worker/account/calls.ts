@@ -20,8 +20,10 @@ import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery-request.ts';
 import { loadFastCrypto } from './worker-backend.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
+import { rememberUnits } from './own-units.ts';
 
 export const accountCalls = {
+  'account.rememberUnits': rememberUnits,
   ...restartCalls,
   /** The node's description of the network, for forms and the About page. */
   'account.describeNode': async ({ signal }: WorkerContext) => {

@@ -11,6 +11,7 @@ import {
 } from './entries.ts';
 import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
+import { correctReading } from '../record/measurements/add-observations.ts';
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
 export const entryCalls = {
@@ -23,6 +24,7 @@ export const entryCalls = {
   'entry.listAllergens': listAllergens,
   'entry.markEnteredInError': markEnteredInError,
   'entry.getReadingCopies': getReadingCopies,
+  'entry.correctReading': correctReading,
   'entry.keepCopy': keepCopy,
   'entry.changeEntry': changeEntry,
   'entry.answerCorrection': answerCorrection,

@@ -35,6 +35,7 @@ import {
   type UncheckedReason,
 } from '#client/clinical';
 import { equalBytes, toHex } from '#crypto';
+import { plainReadingOf, type PlainReading } from './measurements/plain-reading.ts';
 
 /** The entries that have clinical actions: a medicine can be stopped or changed, a problem resolved or ruled out. */
 export type EntryKind = 'medicine' | 'problem';
@@ -60,6 +61,7 @@ export interface ResourceDisplayView {
   type: string;
   head: Phrase;
   value: Phrase;
+  reading?: PlainReading;
   parts: readonly DisplayPart[];
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
@@ -145,6 +147,7 @@ export function resourceDisplayView(
   // not be struck out.
   const isStruck = isVoid && corrects === undefined;
   const [cda] = cdasOf(resource, displayContext);
+  const reading = plainReadingOf(resource);
   const isLetter = isImportedCda(resource);
   const excerpt = cda?.rows
     .filter(({ isHeading }) => !isHeading)
@@ -155,6 +158,7 @@ export function resourceDisplayView(
       author: { kind: author.kind, writer: author.writer, isImported: author.isImported || isLetter },
     }),
     ...(entryKind && { entryKind }),
+    ...(reading && { reading }),
     ...(medicine && { medicine }),
     ...(mayBeOtherPatient(resource) && { mayBeOtherPatient: true }),
     ...(corrects && { corrects }),

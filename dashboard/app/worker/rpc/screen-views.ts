@@ -31,6 +31,7 @@ const SAVES: ReadonlySet<string> = new Set<CallName>([
   'entry.answerCorrection',
   'entry.changeEntry',
   'entry.confirmMedication',
+  'entry.correctReading',
   'entry.keepCopy',
   'entry.markEnteredInError',
   'entry.saveEntry',

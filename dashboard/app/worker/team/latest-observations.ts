@@ -28,7 +28,10 @@ import { WARD_PATIENTS_MAX } from './ward-list.ts';
 export type LatestObservations =
   | {
       /** The newest value of each sign, grouped by their time, newest first. */
-      moments: { timeMs: number; values: Pick<VitalView, 'code' | 'value' | 'flags' | 'unchecked'>[] }[];
+      moments: {
+        timeMs: number;
+        values: Pick<VitalView, 'code' | 'value' | 'reading' | 'flags' | 'unchecked'>[];
+      }[];
       news2: ScoredSet | undefined;
       /** Set if a recent record was not opened, which may have a newer value. */
       isPartial?: true;
@@ -156,9 +159,10 @@ async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
     return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled: isComplete };
   const moments = [...Map.groupBy(vitals, ({ timeMs }) => timeMs)].map(([timeMs, same]) => ({
     timeMs,
-    values: same.map(({ code, value, flags, unchecked }) => ({
+    values: same.map(({ code, value, reading, flags, unchecked }) => ({
       code,
       value,
+      ...(reading && { reading }),
       flags,
       ...(unchecked && { unchecked }),
     })),

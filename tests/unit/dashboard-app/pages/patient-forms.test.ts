@@ -23,23 +23,13 @@ import { aggregateIntoBands, zoomSeries } from '../../../../dashboard/app/design
 import { minMax } from '../../../../dashboard/app/design/plot/min-max.ts';
 import { nearestValue, sharedSpan, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
 import { measurementPlots } from '../../../../dashboard/app/worker/record/measurements/series.ts';
-import {
-  localNow,
-  parseTypedNumber,
-  withLocalOffset,
-} from '../../../../dashboard/app/pages/common/parse-input.ts';
+import { localNow, withLocalOffset } from '../../../../dashboard/app/pages/common/parse-input.ts';
 
 const nowMs = Date.UTC(2026, 10, 22, 12);
 
 describe('a manually entered reading', () => {
   const fields = (part: object): string[] =>
     validateObservations({ ...EMPTY_OBSERVATIONS, ...part }).map(({ field }) => field);
-
-  it('parses only the usual number formats', () => {
-    expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(parseTypedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
-    for (const text of ['', '1e3', '-5', '1,2,3', '0x10', '12345678', 'NaN', '1.23456'])
-      expect(parseTypedNumber(text), text).toBeNaN();
-  });
 
   it('rejects physiologically impossible values, and requires both values of a blood pressure', () => {
     expect(fields({ temperature: '36,6' })).toEqual([]);

@@ -296,7 +296,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'reads the whole chain, which is what it is for': 'auditor.replayAndReport',
   'writes as one of WRITES does, or one entry by its id': `
     alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
-    entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy
+    entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy entry.correctReading
     entry.cancelAppointment contact.markRead contact.dismissMessages contact.sendConsultNote patient.uploadDocument
     patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
     patient.refuseRequest patient.acceptDoctor

@@ -1,31 +1,22 @@
-/** The units in which plots and rows of readings show a vital sign. */
-import { signal } from '@preact/signals';
-import { GLUCOSE, glucoseMgPerDl, signScale, SYSTOLIC, vitalSignOf } from '#client/clinical';
+/** Shows vital signs in the reader's own units. They are stored, and compared with limits, in the sign's unit. */
+import { convertUnit, signScale, SYSTOLIC, vitalSignOf, type VitalSign } from '#client/clinical';
+import { isInOtherUnit, OTHER_UNITS, roundReading, type DisplayScale } from './other-units.ts';
 
-export const GLUCOSE_UNITS = ['mmol/L', 'mg/dL'] as const;
-type GlucoseUnit = (typeof GLUCOSE_UNITS)[number];
-const STORAGE_KEY = 'phr.units';
+/** The UCUM codes that a person can choose from, the sign's own first. */
+export const unitChoices = ({ code, ucum }: VitalSign): string[] =>
+  [ucum, OTHER_UNITS[code]?.ucum ?? []].flat();
 
-/** The unit of glucose that was chosen in this browser. */
-export const glucoseUnit = signal<GlucoseUnit>(
-  GLUCOSE_UNITS.find((unit) => unit === localStorage.getItem(STORAGE_KEY)) ?? 'mmol/L',
-);
-
-export function chooseGlucoseUnit(unit: GlucoseUnit): void {
-  glucoseUnit.value = unit;
-  localStorage.setItem(STORAGE_KEY, unit);
-}
-
-export interface DisplayScale {
-  readonly unit: string;
-  /** Converts a value from the sign's own unit, and rounds it as a device would. */
-  readonly convert: (value: number) => number;
+/** Converts from the sign's own unit, and rounds as a device would. */
+export function fromSignUnit({ ucum }: VitalSign, value: number, unit: string): number {
+  const [zero = 0, one = 1] = [0, 1].map((point) => convertUnit(point, unit, ucum));
+  const converted = (value - zero) / (one - zero);
+  return unit === 'mg/dL' ? Math.round(converted) : roundReading(converted);
 }
 
 /** @param code a vital sign's, or the panel's for a blood pressure @param largest in the sign's own unit */
 export function displayScale(code: string, largest = 0): DisplayScale {
-  if (code === GLUCOSE.code && glucoseUnit.value === 'mg/dL')
-    return { unit: 'mg/dL', convert: (value) => Math.round(glucoseMgPerDl(value)) };
-  const { unit, factor, places } = signScale((vitalSignOf(code) ?? SYSTOLIC).ucum, largest);
+  const [sign, other] = [vitalSignOf(code) ?? SYSTOLIC, OTHER_UNITS[code]];
+  if (other !== undefined && isInOtherUnit(code)) return other;
+  const { unit, factor, places } = signScale(sign.ucum, largest);
   return { unit, convert: (value) => Number((value * factor).toFixed(places)) };
 }

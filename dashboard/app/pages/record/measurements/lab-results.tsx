@@ -11,6 +11,7 @@ import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
 import { PreviousValue } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
 import { InlineText } from '../text-lines.tsx';
+import { inOwnUnit } from './other-units.ts';
 
 /**
  * The newest result of each test, urgent ones first, with its range and the previous result. `base` is the path of the
@@ -95,12 +96,12 @@ export function FurtherResults(props: {
 const nameOf = ({ name }: LabResultView['course']): string => formatPhrase(name) || t('clinical.untitled');
 
 /** A result as the laboratory wrote it, with its level and status. */
-export function LabValue({ result: { value, flags, unchecked, status } }: { result: LabValueView }) {
+export function LabValue({ result: { value, reading, flags, unchecked, status } }: { result: LabValueView }) {
   return (
     <>
       <strong>
         <Literal>
-          <InlineText text={formatPhrase(value)} />
+          <InlineText text={formatPhrase(inOwnUnit({ value, reading }))} />
         </Literal>
       </strong>{' '}
       <ResultFlags flags={flags} />{' '}

@@ -1,4 +1,4 @@
-import { GLUCOSE, hasReferenceRange } from '#client/clinical';
+import { GLUCOSE, hasReferenceRange, unitText, vitalSignOf, type VitalSign } from '#client/clinical';
 import { useMemo } from 'preact/hooks';
 import { Chips, Notice, Panel, Plot, type PlotSeries } from '../../../design/index.ts';
 import type { SeriesView } from '../../../worker/record/measurements/series.ts';
@@ -6,43 +6,57 @@ import { measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { language, t } from '../../../i18n/translate.ts';
-import { chooseGlucoseUnit, displayScale, GLUCOSE_UNITS, glucoseUnit } from './display-scale.ts';
+import { displayScale, unitChoices } from './display-scale.ts';
+import { isInOtherUnit } from './other-units.ts';
 import { SummaryLine } from './summary-line.tsx';
+import { ownUnits } from '../../../state/own-units.ts';
+import { rememberUnits } from '../../../state/remember-units.ts';
 
 /** Vital signs or laboratory tests, stacked on one time axis. */
 export function MeasurementPlots({ found }: { found: readonly SeriesView[] }) {
-  const series = useMemo(() => found.map(toPlotSeries), [found, language.value, glucoseUnit.value]);
+  const series = useMemo(() => found.map(toPlotSeries), [found, language.value, ownUnits.value]);
   const doubted = found.reduce((sum, one) => sum + one.doubted, 0);
   const mixed = series.filter((_, i) => found[i]?.hasOtherPatient).map(({ label }) => label);
+  const signs = found
+    .flatMap(({ code }) => vitalSignOf(code) ?? [])
+    .filter((sign) => unitChoices(sign).length > 1);
   if (found.length === 0) return null;
   return (
     <Panel>
       {mixed.length === 0 ? null : (
         <Notice tone="wait" title={t('record.series.other-patient')} text={listText(mixed)} />
       )}
-      {found.some(isGlucose) ? (
-        <Chips
-          label={t('record.series.glucose-unit')}
-          choices={GLUCOSE_UNITS.map((value) => ({
-            value,
-            label: currentLocale().unit(value),
-            isLiteral: true,
-          }))}
-          value={glucoseUnit.value}
-          onChange={chooseGlucoseUnit}
-        />
-      ) : null}
+      {signs.length === 0 ? null : (
+        <div class="actions">
+          {signs.map((sign) => (
+            <UnitChips key={sign.code} sign={sign} />
+          ))}
+        </div>
+      )}
       <Plot series={series} />
       {doubted === 0 ? null : <p class="soft small">{t('record.series.doubted', { count: doubted })}</p>}
     </Panel>
   );
 }
 
-const isGlucose = ({ code }: SeriesView): boolean => code === GLUCOSE.code;
+const UnitChips = ({ sign }: { sign: VitalSign }) => (
+  <Chips
+    label={t('record.series.unit', { sign: measurementName(sign.code) })}
+    choices={unitChoices(sign).map((value) => ({
+      value,
+      label: currentLocale().unit(unitText(value)),
+      isLiteral: true,
+    }))}
+    value={ownUnits.value[sign.code] ?? sign.ucum}
+    onChange={(unit) => rememberUnits({ [sign.code]: unit })}
+  />
+);
 
 function inChosenUnit(plot: SeriesView): SeriesView {
-  if (!isGlucose(plot)) return plot;
-  const { unit, convert } = displayScale(plot.code);
+  if (plot.code !== GLUCOSE.code && !isInOtherUnit(plot.code)) return plot;
+  const { unit, convert: fromOwn } = displayScale(plot.code);
+  // A newborn's weights arrive in grams.
+  const convert = (value: number): number => fromOwn(plot.unit === 'g' ? value / 1000 : value);
   const lines = plot.lines.map(({ usual, values, ...line }): SeriesView['lines'][number] => ({
     ...line,
     usual: usual && [convert(usual[0]), convert(usual[1])],

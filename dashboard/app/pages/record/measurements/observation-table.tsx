@@ -1,6 +1,7 @@
 /** The observation chart: one row for each vital sign and one column for each set, newest first. */
 import './observation-table.css';
 import { useState } from 'preact/hooks';
+import { WEIGHT } from '#client/clinical';
 import { Button, Literal, Panel, ResultFlags, UncheckedNote } from '../../../design/index.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { clockText, dateText, numberText } from '../../../i18n/format.ts';
@@ -15,6 +16,8 @@ import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { BLOOD_PRESSURE, MANUAL_MEASURES } from '../../entry/observation-fields.ts';
 import { News2, News2Source } from './news2.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
+import { displayScale } from './display-scale.ts';
+import { isInOtherUnit } from './other-units.ts';
 
 const SIGNS = MANUAL_MEASURES.filter(({ field }) => field !== 'diastolic').map(({ field, code, unit }) => ({
   code: field === 'systolic' ? BLOOD_PRESSURE : code,
@@ -90,7 +93,10 @@ function Sets({ sets, base }: { sets: readonly ObservationSet[]; base: string })
           {signs.map(({ code, unit }) => (
             <tr key={code}>
               <th scope="row">
-                {measurementName(code)} <Literal>{currentLocale().unit(unit)}</Literal>
+                {measurementName(code)}{' '}
+                <Literal>
+                  {currentLocale().unit(isInOtherUnit(code) ? displayScale(code).unit : unit)}
+                </Literal>
               </th>
               {sets.map((set, i) => (
                 <Cell key={i} value={valueOf(set, code)} base={base} />
@@ -120,8 +126,13 @@ function Sets({ sets, base }: { sets: readonly ObservationSet[]; base: string })
 
 function Cell({ value, base }: { value: ObservationValue | undefined; base: string }) {
   if (value === undefined) return <td />;
+  // Kilograms are never shown as grams here, because a row has one unit.
+  const shown = (number: number): number =>
+    value.code === WEIGHT.code && !isInOtherUnit(value.code)
+      ? number
+      : displayScale(value.code).convert(number);
   const text = value.numbers
-    .map((one) => (one ? `${one.bound ?? ''}${numberText(one.value)}` : '–'))
+    .map((one) => (one ? `${one.bound ?? ''}${numberText(shown(one.value))}` : '–'))
     .join('/');
   return (
     <td>

@@ -6,6 +6,7 @@ import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import type { ReadingView } from '../../../worker/record/measurements/vitals.ts';
+import { inOwnUnit } from './other-units.ts';
 
 /** An older previous value gets only its day. */
 const CLOCK_SHOWN_MS = 7 * DAY_MS;
@@ -31,7 +32,7 @@ export function PreviousValue(props: { of: ReadingView | LabValueView | undefine
       <span>
         {isLabelled ? `${t('latest.previous')}: ` : null}
         <span class="previous-value">
-          <Literal>{formatPhrase(previous.value)}</Literal>
+          <Literal>{formatPhrase(inOwnUnit(previous))}</Literal>
         </span>
         {'status' in previous && previous.status !== '' ? (
           <Literal> ({formatPhrase(previous.status)})</Literal>

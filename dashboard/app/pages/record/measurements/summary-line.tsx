@@ -7,10 +7,10 @@ import type { SeriesView } from '../../../worker/record/measurements/series.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { currentLocale } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
-import { displayScale, glucoseUnit } from './display-scale.ts';
+import { displayScale } from './display-scale.ts';
 
 /** The consensus ranges as they are published in each unit. */
-const RANGE_LIMITS: Record<GlucoseRange, Record<typeof glucoseUnit.value, string>> = {
+const RANGE_LIMITS: Record<GlucoseRange, Record<'mmol/L' | 'mg/dL', string>> = {
   'very-low': { 'mmol/L': '<3.0', 'mg/dL': '<54' },
   low: { 'mmol/L': '3.0–3.8', 'mg/dL': '54–69' },
   target: { 'mmol/L': '3.9–10.0', 'mg/dL': '70–180' },
@@ -44,7 +44,7 @@ export function SummaryLine({ plot: { code, spanMs, summaries = [] } }: { plot: 
         <Figure
           key={range}
           label={t(`record.series.range.${range}`)}
-          detail={<Numbers text={RANGE_LIMITS[range][glucoseUnit.value]} />}
+          detail={<Numbers text={RANGE_LIMITS[range][unit === 'mg/dL' ? unit : 'mmol/L']} />}
         >
           <Numbers text={shareText(share)} />
         </Figure>

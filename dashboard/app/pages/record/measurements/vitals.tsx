@@ -6,11 +6,13 @@ import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
+import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { formPath } from '../chart-location.ts';
 import { emptyText, latestTitle, WholeHistory } from './latest-coverage.tsx';
 import { PreviousValue, ReadingTime } from './previous-value.tsx';
 import { UncheckedList } from './unchecked-list.tsx';
+import { inOwnUnit } from './other-units.ts';
 
 /** `base` is the path of the series pages. */
 export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean }) {
@@ -43,13 +45,13 @@ export function Vitals(props: { view: LatestView; base: string; mayAdd?: boolean
 }
 
 function Vital({ vital, base }: { vital: VitalView; base: string }) {
-  const { code, value, flags, doubted, origin } = vital;
+  const { code, bmi, flags, doubted, origin } = vital;
   return (
     <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
       <span class="vital-name">{measurementName(code)}</span>
       <span class="vital-reading">
         <span class="vital-value">
-          <Literal>{formatPhrase(value)}</Literal>
+          <Literal>{formatPhrase(inOwnUnit(vital))}</Literal>
         </span>
         <ResultFlags flags={flags} />
         <UncheckedNote reason={vital.unchecked} />
@@ -62,6 +64,14 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
       )}
       <span class="vital-more soft">
         {origin === 'sensed' ? <span>{t('record.origin.sensed')} </span> : null}
+        {bmi && (
+          <span>
+            {t('latest.bmi', {
+              bmi: numberText(bmi.value, 1),
+              height: formatPhrase(inOwnUnit(bmi.height)),
+            })}{' '}
+          </span>
+        )}
         <PreviousValue of={vital.previous} />
       </span>
     </a>

@@ -19,14 +19,11 @@ import { loadDisplayContext } from '../display-context.ts';
 import { isClinician, newEntryAccess, requireFormAccess } from '../resolve-access.ts';
 import { saveOrQueue, type FormInput, type FormResult } from '../write-records.ts';
 import { observationSets, type ObservationValue } from './observation-sets.ts';
+import { plainReadingOf, type PlainReading } from './plain-reading.ts';
+import { openedResource, replaceRecord } from '../../entry/entries.ts';
+import { recordById } from '../find-and-open.ts';
 
-export interface TypedReading {
-  /** LOINC; the panel's code for a blood pressure. */
-  code: string;
-  /** In the sign's own unit. */
-  value: number;
-  /** The diastolic pressure. */
-  second?: number;
+export interface TypedReading extends PlainReading {
   /** The time of a reading that a device had stored. Default: the time of the set. */
   effective?: string;
 }
@@ -48,6 +45,26 @@ export async function addObservations(context: WorkerContext, input: Observation
     parseResource(encodeResource(one)),
   );
   return await saveOrQueue(chart, input, { resources });
+}
+
+/** Replaces the number of a reading. Its time stays, so it remains part of its set. */
+export async function correctReading(
+  context: WorkerContext,
+  input: ObservationsInput & { record: string },
+): Promise<FormResult> {
+  const chart = await requireFormAccess(context, input);
+  const before = await recordById(chart, input.record);
+  const stored = openedResource(before);
+  const [typed] = observationResources(context, chart, input);
+  if (typed === undefined || plainReadingOf(stored)?.code !== input.readings[0]?.code)
+    throw new ClientError('input-invalid', { what: 'measure' });
+  const { component, valueQuantity } = typed;
+  const corrected = { ...stored, ...(component ? { component } : { valueQuantity }) };
+  const written = await replaceRecord(chart, before, corrected, {
+    key: input.submission,
+    input: input.readings,
+  });
+  return { ...written, records: [written.id] };
 }
 
 /**

@@ -21,6 +21,7 @@ import { labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, openVersions, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
+import { plainReadingOf, type PlainReading } from './plain-reading.ts';
 
 /** One numeric or text result. */
 export interface LabValueView {
@@ -28,6 +29,8 @@ export interface LabValueView {
   record: string;
   /** The value with its unit, as the laboratory wrote it. */
   value: Phrase;
+  /** Set for a glucose from a meter. */
+  reading?: PlainReading | undefined;
   time: Phrase;
   /** For sorting; 0 if it has no date. */
   timeMs: number;
@@ -46,6 +49,7 @@ export interface LabResultView extends LabValueView {
 }
 
 const valueView = (result: LabResult): LabValueView => ({
+  reading: plainReadingOf(result.resource),
   record: result.recordId,
   value: result.text,
   time: labResultTime(result),
@@ -69,7 +73,9 @@ export function labResultViews(
       const course: LabResultView['course'] = { code: `${test} ${unit}`, name };
       if (range) course.range = [range[0] ?? -Infinity, range[1] ?? Infinity];
       return series.current.map((result): LabResultView => {
-        const [view, previous] = [{ ...valueView(result), course }, previousResult(series, result)];
+        // The range is shown without a unit, so the value beside it must not be converted.
+        const view = { ...valueView(result), ...(range && { reading: undefined }), course };
+        const previous = previousResult(series, result);
         if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
         const isPlain = isSettledResult(previous, displayContext);
         return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };

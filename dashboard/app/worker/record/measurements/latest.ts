@@ -19,7 +19,7 @@ import { searchProofView, withUnavailable, type ProofView } from '../proof.ts';
 import { requireReadAccess, type ChartRef } from '../resolve-access.ts';
 import { labResultViews, type LabResultView } from './lab-results.ts';
 import { observationSets, type ObservationSet } from './observation-sets.ts';
-import { latestVitals, type IsGapless, type VitalView } from './vitals.ts';
+import { latestVitals, withBodyMassIndex, type IsGapless, type VitalView } from './vitals.ts';
 
 const RECENT_MONTHS = 2;
 /** Maximum observation sets shown: one day of hourly observations. */
@@ -91,7 +91,10 @@ async function latestOf(
       timeMs >= streams.gaplessFromMs ||
       !readings.some(({ recordId }) => streams.ids.has(recordId)));
   const view = {
-    vitals: latestVitals(seriesOf(records.map(toSeriesRecord), displayContext), isGapless),
+    vitals: withBodyMassIndex(
+      latestVitals(seriesOf(records.map(toSeriesRecord), displayContext), isGapless),
+      displayContext.birthDate,
+    ),
     results: labResultViews(records, displayContext, isGapless),
     observations: await observationsOf(chart, reading, months, displayContext),
     periods: {

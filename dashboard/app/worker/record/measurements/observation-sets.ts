@@ -12,6 +12,7 @@ import {
 } from '#client/clinical';
 import { vitalRank } from './vitals.ts';
 import type { ScoredSet } from '#client/sdk';
+import { plainPoint, type PlainReading } from './plain-reading.ts';
 
 /** One sign of a set, or both parts of its blood pressure. */
 export interface ObservationValue {
@@ -21,6 +22,7 @@ export interface ObservationValue {
   record: string;
   /** The value with its unit. */
   value: Phrase;
+  reading?: PlainReading;
   /** In the sign's own unit; systolic and diastolic for a blood pressure, with null for a missing part. */
   numbers: (Pick<SeriesReading, 'value' | 'bound'> | null)[];
   flags: ResultFlag[];
@@ -77,6 +79,7 @@ function valueOf(parts: readonly SignReading[]): ObservationValue {
     code,
     record: first.recordId,
     value: latestValuePhrase({ ucum: first.sign.ucum, readings }),
+    ...plainPoint(code, readings),
     numbers: readings.map((one) =>
       one ? { value: one.value, ...(one.bound && { bound: one.bound }) } : null,
     ),

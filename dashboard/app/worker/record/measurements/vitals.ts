@@ -1,6 +1,9 @@
 import { DAY_MS } from '#base';
 import { MEASUREMENT_CATEGORIES, toSeriesRecord } from '#client/sdk';
 import {
+  ageInYears,
+  HEIGHT,
+  WEIGHT,
   latestValuePhrase,
   latestValues,
   previousValue,
@@ -15,11 +18,13 @@ import {
 import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
+import { plainPoint, type PlainReading } from './plain-reading.ts';
 
 /** One value of a sign, or of both parts of a blood pressure. */
 export interface ReadingView {
   /** The value with its unit. */
   value: Phrase;
+  reading?: PlainReading;
   timeMs: number;
   /** Set if the source gave no time of day. */
   date?: string;
@@ -40,6 +45,8 @@ export interface VitalView extends ReadingView {
   /** The number of later readings that were rejected as doubtful. */
   doubted: number;
   previous?: ReadingView;
+  /** For a weight: the body mass index, and the height from which it was calculated. */
+  bmi?: { value: number; height: ReadingView };
 }
 
 /** The same order for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight, then the others. */
@@ -55,6 +62,19 @@ export const latestVitals = (all: readonly Series[], isGapless?: IsGapless): Vit
   latestValues(all, Date.now())
     .map((newest) => vitalOf(newest, all, isGapless))
     .toSorted((a, b) => vitalRank(a.code) - vitalRank(b.code));
+
+/** Maximum time between a height and a weight, unless the height is known to be an adult's. */
+const GROWING_MS_MAX = 31 * DAY_MS;
+
+/** Adds the body mass index to the latest weight. It is not stored, and has no flag. */
+export function withBodyMassIndex(vitals: VitalView[], birthDate: unknown): VitalView[] {
+  const [weight, height] = [WEIGHT, HEIGHT].map((sign) => vitals.find(({ code }) => code === sign.code));
+  if (!weight?.reading || !height?.reading) return vitals;
+  const isAdult = (ageInYears(birthDate, Math.min(height.timeMs, weight.timeMs)) ?? 0) >= 18;
+  if (!isAdult && Math.abs(weight.timeMs - height.timeMs) > GROWING_MS_MAX) return vitals;
+  const value = weight.reading.value / (height.reading.value / 100) ** 2;
+  return vitals.with(vitals.indexOf(weight), { ...weight, bmi: { value, height } });
+}
 
 /** A record is filed under its local month, which may be a day behind UTC. */
 const ZONE_MARGIN_MS = DAY_MS;
@@ -96,6 +116,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[], isGapless: IsGaple
 
 const readingOf = (one: LatestValue): ReadingView => ({
   value: latestValuePhrase(one),
+  ...plainPoint(one.code, one.readings),
   timeMs: one.timeMs,
   ...(one.written?.includes('T') === false && { date: one.written }),
   ...(one.readings.some((part) => part?.mayBeOtherPatient) && { mayBeOtherPatient: true }),
