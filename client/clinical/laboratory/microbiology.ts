@@ -17,6 +17,15 @@ const SPECIES =
   /\b[A-Z](?:[a-z]{2,24}(?:a|(?<!o)us|um|es|as|o)|\.) [a-z]{2,24}(?:a|ae|i|is|us|um|[ae]ns|(?<!i)es)\b/;
 const NO_FINDING =
   /^\W*(?:see|pending|final|prelim\w*)\b|^\W*(?:positive?|abnormal|detected|(?:\w+ )?growth)\W*$/i;
+/** Kinds of organism that a laboratory reports before, or instead of, a species. */
+const GROUP =
+  /yeast|mou?ld|fung(?:us|i)\b|\brods\b|gram\b|coliform|cocci|bacilli|diphtheroid|anaerobe\b|hefe/i;
+/** Words that only tell how far a culture has got. A finding of nothing else names no organism. */
+const PROGRESS_WORD =
+  /\b(?:st[eé]rile?|follows?|folgt|pending|await\w*|(?:re-?)?incubat\w+|progress|process|continu\w+|cancell?ed|[ck]ultur\w*|identification|results?|report|further|final|prelim\w*|remains?|still|will|after|hours?|hrs|days?|date|far)\b/gi;
+/** Says that an organism was found, but not named. */
+const UNNAMED =
+  /\bnot (?:(?:further|fully|yet) identified|identified (?:further|to\b.*))|(?<=[,(-] ?)not identified/i;
 const STAGE = /^(?:final|prelim\w*)(?: report| result)?\s?[:-]/i;
 const SENTENCE_END = /;|(?<=isolated|grown),|(?<=[\w)]{3})(?<!\b(?:spp|staph|strep|coag|neg))\.\s/i;
 
@@ -45,7 +54,8 @@ export const namesOrganismTest = (name: string): boolean => ORGANISM_TEST.test(n
 
 /** A finding without what it denies. */
 function affirmedIn(finding: string): string {
-  const text = ORGANISM.test(finding) ? finding.replace(STAGE, '') : finding;
+  const found = GROUP.test(finding) ? finding.replace(UNNAMED, '') : finding;
+  const text = ORGANISM.test(found) || GROUP.test(found) ? found.replace(STAGE, '') : found;
   if (NO_FINDING.test(text)) return '';
   const [first = '', ...rest] = text.split(SENTENCE_END).map(withoutDeniedTraits).map(affirmedInSentence);
   // What follows "No growth" is a remark, unless it names an organism.
@@ -112,13 +122,23 @@ export function isOrganism(result: JsonObject): boolean {
 
 /** Whether a finding affirms any word. One that runs into a digit is the number of an isolate. */
 const hasName = (finding: string): boolean =>
-  /\p{L}{3}(?![\p{L}\d]|-\d)/u.test(affirmedIn(finding.slice(0, 4 * ORGANISM_LENGTH_MAX)));
+  /\p{L}{3}(?![\p{L}\d]|-\d)/u.test(
+    affirmedIn(finding.slice(0, 4 * ORGANISM_LENGTH_MAX)).replaceAll(PROGRESS_WORD, ''),
+  );
 
 /** Whether a result that `isOrganism` does not recognise may still name one, such as a rare species under "Result 2". */
 export function mayBeOrganism(result: JsonObject): boolean {
   const [name, finding] = [testNameOf(result), findingOf(result)];
-  if (isOtherTest(name) || !hasName(finding)) return false;
+  if (isOtherTest(name)) return false;
+  // An isolate that has no name yet may still have susceptibilities.
+  if (!hasName(finding))
+    return (
+      !DENIES_NEXT.test(finding) &&
+      ((ORGANISM_TEST.test(name) && /identif/i.test(finding)) ||
+        (IDENTIFYING_TEST.test(name) && /follow|folgt|pending|await|progress/i.test(finding)))
+    );
   return (
+    (/^result\b/i.test(name) && GROUP.test(finding)) ||
     SPECIES.test(finding) ||
     (finding.length > ORGANISM_LENGTH_MAX && namesOrganism(finding.slice(0, ORGANISM_LENGTH_MAX)))
   );

@@ -252,6 +252,9 @@ describe('a susceptibility', () => {
     ['Organism', 'Staphylococcus, coagulase negative'],
     ['Organism', 'Gram-negative rods'],
     ['Organism', 'Coag negative staph'],
+    ['Organism', 'Yeast, not identified'],
+    ['Organism', 'Mould not further identified'],
+    ['Culture', 'Preliminary: yeast, identification to follow'],
     ['Organism', `${KLEBSIELLA} KPC negative`],
     ['Organism', `Preliminary: ${KLEBSIELLA}`],
     ['Organism', 'Haemophilus influenzae (not typed)'],
@@ -288,14 +291,29 @@ describe('a susceptibility', () => {
     expect(sterile.latest.join()).toContain('No growth');
   });
 
-  it.each(['No growth. Incubation continues', 'MRSA not detected by PCR'])(
-    'never belongs to "%s"',
-    (text) => {
-      const other = organism(text, '', { 3: 'C2^Culture' });
-      const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), other, drug('Mero', 'R')));
-      expect(chart.latest).toContain(`Mero (${COLI}): R`);
-    },
-  );
+  it.each([
+    'No growth. Incubation continues',
+    'MRSA not detected by PCR',
+    'Sterile',
+    'Sterile after 48 hours',
+    'To follow',
+    'Culture in progress',
+  ])('never belongs to "%s"', (text) => {
+    const other = organism(text, '', { 3: 'C2^Culture' });
+    const chart = filed(report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), other, drug('Mero', 'R')));
+    expect(chart.latest).toContain(`Mero (${COLI}): R`);
+  });
+
+  it.each([
+    ['Organism 2', 'To follow'],
+    ['Organism', 'Not identified'],
+    ['Culture', 'Identification pending'],
+    ['Result 2', 'Yeast'],
+  ])('is held after a possible isolate under "%s": %s', (test, text) => {
+    const second = organism(text, '', { 3: `O2^${test}` });
+    const sent = report(9, CULTURE, organism(COLI, ''), drug('Amp', 'S'), second, drug('Mero', 'R'));
+    expect(() => filed(sent)).toThrow('which organism');
+  });
 
   it('is held until its culture arrives, and is updated when the organism is corrected', () => {
     const tested = report(12, { 4: 'MIC^Panel', 26: 'ORG^2' }, drug('Mero', 'R'));
