@@ -177,6 +177,7 @@ function continuesPart(first: FilePart, tail: readonly FilePart[], next: FilePar
   }
   if (next.subtype !== '' && next.subtype !== first.subtype) return false;
   if (nextKind !== undefined) {
+    if (kind === 'jpeg') return tail[0] === first ? endsInJpegHeader(first, tail) : !hasEnded(first, tail);
     // A part may begin with a picture inside an unfinished file, or with the next member of an Office file.
     const mayBeInside =
       nextKind === 'zip'
@@ -186,6 +187,15 @@ function continuesPart(first: FilePart, tail: readonly FilePart[], next: FilePar
   }
   if (mayBeWord(next) && hasEnded(first, tail) === true) return hasEnded(first, [...tail, next]) === true;
   return next.subtype === '' || kind !== undefined || first.data.length >= PART_LENGTH_MIN;
+}
+
+/** Whether these parts end within a JPEG's metadata segments (T.81, B.2.4.6), which can hold a thumbnail, TIFF or XML. */
+function endsInJpegHeader({ encoding }: FilePart, parts: readonly FilePart[]): boolean {
+  const bytes = atob(base64Of(encoding, parts) ?? '');
+  let end = 2;
+  while (/^\u00FF[\u00E0-\u00EF\u00FE]/.test(bytes.slice(end, end + 2)))
+    end += 2 + 256 * bytes.charCodeAt(end + 2) + bytes.charCodeAt(end + 3) || bytes.length;
+  return end > bytes.length;
 }
 
 const mayBeWord = ({ isGuessed, data }: FilePart): boolean =>

@@ -203,11 +203,19 @@ describe('an embedded file', () => {
   );
   const members = ['[Content_Types].xml..', '_rels/.rels'].map((name) => 'PK\u0003\u0004'.padEnd(30) + name);
   const word = btoa(members.join(''));
+  const exif = [
+    '\u00FF\u00D8\u00FF\u00E1\0\u0011Exif\0\0',
+    'II*\0',
+    '\u00FF\u00D8\u00FF\u00FF\u00D9scan\u00FF\u00D9',
+  ];
+  const photos = [`${exif.join('')}trailer`, exif.join('')];
   const padded = pdf + '\0'.repeat(2_000);
 
   it.each<[string, string[], string[]]>([
     ['a PDF whose second part begins with a picture', encoded('PDF', start, picture), [start + picture]],
     ['a picture after a whole PDF', encoded('PDF', pdf, picture), [pdf, picture]],
+    ['a JPEG that is cut at its thumbnail', encoded('JPEG', ...exif), [exif.join('')]],
+    ['two JPEG files, one with a trailer', encoded('JPEG', ...photos), photos],
     ['several Word files', encoded('MSWORD', ...letters), letters],
     ['a Word file that is cut between its members', encoded('DOCX', ...members), [atob(word)]],
     [
