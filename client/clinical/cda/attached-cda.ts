@@ -1,5 +1,6 @@
 /** Reads the CDA document in a Binary or an attachment. */
 import { attachedText } from '../datatypes/attached-text.ts';
+import type { Layout } from '../datatypes/narrative-lines.ts';
 import { RecordsError } from '../records-error.ts';
 import { textOf, type JsonObject } from '../resource.ts';
 import { extractCdaNarrative, type CdaNarrative } from './narrative.ts';
@@ -14,14 +15,17 @@ export const isXml = ({ contentType }: JsonObject): boolean =>
 const parsed = new WeakMap<JsonObject, CdaNarrative | undefined>();
 
 export function readCda(file: JsonObject): CdaNarrative | undefined {
-  if (!parsed.has(file)) parsed.set(file, parseCda(file));
+  if (!parsed.has(file)) parsed.set(file, parseAttachedCda(file, 'quoted'));
   return parsed.get(file);
 }
 
-function parseCda({ contentType, data }: JsonObject): CdaNarrative | undefined {
+export function parseAttachedCda(
+  { contentType, data }: JsonObject,
+  layout: Layout,
+): CdaNarrative | undefined {
   const xml = attachedText((textOf(contentType) ?? '').replace(/^[^;]*/, 'application/xml'), data);
   try {
-    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml) : undefined;
+    return xml.includes('ClinicalDocument') ? extractCdaNarrative(xml, layout) : undefined;
   } catch (error) {
     if (error instanceof RecordsError) return undefined;
     throw error;

@@ -1,7 +1,7 @@
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../records-error.ts';
 import { restricts } from './confidentiality.ts';
-import { NarrativeLines, type NarrativeRow } from '../datatypes/narrative-lines.ts';
+import { NarrativeLines, type Layout, type NarrativeRow } from '../datatypes/narrative-lines.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
 /** A section of a CDA document. */
@@ -79,8 +79,8 @@ class NarrativeReader {
   /** The open section text or entry, and its depth. */
   #block: { readonly is: 'text' | 'entry'; readonly depth: number } | undefined;
 
-  constructor(isAsImported: boolean) {
-    this.#lines = new NarrativeLines(isAsImported);
+  constructor(layout: Layout) {
+    this.#lines = new NarrativeLines(layout);
   }
 
   open(name: string, said: (attribute: string) => string): void {
@@ -268,12 +268,11 @@ export function parseHl7Date(value: string): string | undefined {
  * machine-readable form, so their texts are omitted. Otherwise a reference range could appear after the wrong
  * result.
  *
- * @param isAsImported see `NarrativeLines`
  * @throws RecordsError `breaks-off`, `too-large`
  */
-export function extractCdaNarrative(document: string, isAsImported = false): CdaNarrative {
+export function extractCdaNarrative(document: string, layout: Layout = 'quoted'): CdaNarrative {
   const parser = new SaxesParser();
-  const reader = new NarrativeReader(isAsImported);
+  const reader = new NarrativeReader(layout);
   const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
   parser.on('error', (error) => {
     throw error;

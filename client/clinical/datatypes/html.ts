@@ -1,9 +1,14 @@
 /** Reads HTML and XHTML as rows of plain text. No markup survives, and nothing is loaded or run. */
 import { Parser } from 'htmlparser2';
-import { NarrativeLines, type NarrativeRow } from './narrative-lines.ts';
+import { NarrativeLines, type Layout, type NarrativeRow } from './narrative-lines.ts';
 
 const BLOCK =
-  /^(?:p|li|div|h[1-6r]|d[tdl]|[uo]l|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea)$/;
+  /^(?:p|div|h[1-6r]|d[tdl]|pre|blockquote|section|article|aside|main|nav|header|footer|address|center|title|figure|figcaption|fieldset|legend|details|summary|option|textarea)$/;
+const LIST_ELEMENTS = new Map([
+  ['ol', 'list'],
+  ['ul', 'list'],
+  ['li', 'item'],
+]);
 /** Matches CDATA, and a `<` that begins no tag, which would swallow the words up to the next one. */
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
 /** Word writes `text-line-through: none` for text that is not struck out. */
@@ -13,19 +18,16 @@ const SYMBOLS: Readonly<Record<string, string>> = { a: 'α', b: 'β', g: 'γ', m
 /** The parser's work for each tag grows with the depth, so deeper markup is continued by a new parser. */
 const DEPTH_MAX = 256;
 
-/**
- * All rows of a text, without truncation.
- * @param marksPictures whether to say where a picture was left out
- */
-export function narrativeRows(html: string, { marksPictures = false } = {}): NarrativeRow[] {
-  const reader = new HtmlReader(marksPictures);
+/** All rows of a text, without truncation. */
+export function narrativeRows(html: string, layout: Layout = 'quoted'): NarrativeRow[] {
+  const reader = new HtmlReader(layout);
   let rest = html.replaceAll(LITERAL, (whole, data?: string) => (data ?? whole).replaceAll('<', '&lt;'));
   while (rest !== '') rest = rest.slice(reader.read(rest));
   return reader.lines.rows();
 }
 
 class HtmlReader {
-  readonly lines = new NarrativeLines();
+  readonly lines: NarrativeLines;
   /** The open elements, each with the style around it and its own font. One that was ended early has no name. */
   readonly #elements: {
     readonly name: string;
@@ -35,8 +37,9 @@ class HtmlReader {
   readonly #struckSelectors = new Set<string>();
   readonly #marksPictures: boolean;
 
-  constructor(marksPictures: boolean) {
-    this.#marksPictures = marksPictures;
+  constructor(layout: Layout) {
+    this.lines = new NarrativeLines(layout);
+    this.#marksPictures = layout === 'whole';
   }
 
   /** Returns the number of characters that it read. */
@@ -74,12 +77,15 @@ class HtmlReader {
         ? 'renderMultiMedia'
         : /vertical-align:\s*super/i.test(style) && tag === 'span'
           ? 'sup'
-          : tag;
+          : (LIST_ELEMENTS.get(tag) ?? tag);
     if (/^t[rdh]$/.test(tag)) this.#endOpen(/^t[dh]$/);
     if (tag === 'tr') this.#endOpen(/^tr$/);
     const font = /(?<!-)font-family:([^;]*)/i.exec(style)?.[1] ?? face ?? this.#elements.at(-1)?.font;
     this.#elements.push({ name, style: lines.style, font });
-    lines.open(name, (key) => (key === 'styleCode' && isStruck ? 'strike' : (attributes[key] ?? '')));
+    // A list that counts down gets no numbers, because its length is not known yet.
+    const listType = tag === 'ol' && !('reversed' in attributes) ? 'ordered' : '';
+    const mapped: Record<string, string> = { ...attributes, listType, styleCode: isStruck ? 'strike' : '' };
+    lines.open(name, (key) => mapped[key] ?? '');
     if (/^h\d$/.test(tag)) lines.style = 'title';
     else if (tag === 'pre') lines.style = 'preformatted';
     else if (tag === 'input' && /^(?:checkbox|radio)$/i.test(type))

@@ -1,4 +1,11 @@
 /** Lays out the markup of letters as lines and rows. Elements have CDA's names, to which HTML's are mapped. */
+import { ListNumbers } from './list-numbers.ts';
+
+/**
+ * `imported` is the text that an import stores. Record ids depend on it, so it keeps its faults. `quoted` gives rows that are
+ * compared and listed by themselves. `whole` is for reading a letter, and also numbers its lists and marks its pictures.
+ */
+export type Layout = 'imported' | 'quoted' | 'whole';
 
 /** A title, a paragraph, an item of a list, or a row of a table. A cell can have several lines. */
 export interface NarrativeRow {
@@ -59,6 +66,7 @@ export class NarrativeLines {
   readonly #cells: { readonly lines: Line[]; readonly columns: number; readonly rows: number }[] = [];
   readonly #tables: Table[] = [];
   readonly #isAsImported: boolean;
+  readonly #numbers: ListNumbers | undefined;
   /** Nesting depths within content that a revision deleted, and content that is struck out. */
   #deleted = 0;
   #struck = 0;
@@ -68,9 +76,9 @@ export class NarrativeLines {
   /** The block that has just ended, from which the next text must be separated. */
   #ended = '';
 
-  /** @param isAsImported gives the text that an import stores. Record ids depend on it, so it keeps its faults. */
-  constructor(isAsImported = false) {
-    this.#isAsImported = isAsImported;
+  constructor(layout: Layout) {
+    this.#isAsImported = layout === 'imported';
+    this.#numbers = layout === 'whole' ? new ListNumbers() : undefined;
   }
 
   open(name: string, said: (attribute: string) => string): void {
@@ -85,6 +93,7 @@ export class NarrativeLines {
     if (name === 'content' && this.#closed === 'content') this.#write(' ');
     this.#closed = '';
     if (LINES.has(name)) this.line('');
+    this.#numbers?.open(name, said);
     this.#write(MARKS.get(name)?.[0] ?? '');
     if (name === 'table')
       this.#tables.push({
@@ -121,6 +130,7 @@ export class NarrativeLines {
       return;
     }
     this.#closed = name;
+    this.#numbers?.close(name);
     this.#write(MARKS.get(name)?.[1] ?? '');
     const table = this.#tables.at(-1);
     const isCell = name === 'td' || name === 'th';
@@ -182,6 +192,7 @@ export class NarrativeLines {
       else if (follows || (line.row && !this.#isAsImported)) line = this.#newLine();
       this.#ended = '';
       line.style ??= this.style;
+      line.text += this.#numbers?.take() ?? '';
       // Each line and cell gets its own mark, because it may be quoted without the others.
       if (this.#struck > 0 && this.#struckLine !== line) {
         this.#endStrike();

@@ -1,5 +1,5 @@
 /** Reads a whole letter from its stored original: a CDA document, an HTML file or a FHIR Composition. */
-import { isXml, readCda } from '../cda/attached-cda.ts';
+import { isXml, parseAttachedCda } from '../cda/attached-cda.ts';
 import { attachedText } from '../datatypes/attached-text.ts';
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { narrativeRows } from '../datatypes/html.ts';
@@ -27,18 +27,18 @@ const SECTION_DEPTH_MAX = 6;
 
 /** Reads an attachment or a Binary. Undefined if it is neither HTML nor CDA. */
 export function attachedLetter(file: JsonObject): Letter | undefined {
-  const cda = isXml(file) ? readCda(file) : undefined;
+  const cda = isXml(file) ? parseAttachedCda(file, 'whole') : undefined;
   if (cda) return { rows: cda.rows, author: cda.author, people: cda.people };
   const { contentType, data } = file;
   const html = /html/i.test(textOf(contentType) ?? '') ? attachedText(contentType, data) : '';
-  return html === '' ? undefined : { rows: narrativeRows(html, { marksPictures: true }) };
+  return html === '' ? undefined : { rows: narrativeRows(html, 'whole') };
 }
 
 /** A Composition's own text and that of its sections. Undefined if it has none. */
 export function compositionLetter(composition: Resource): Letter | undefined {
   const rows = [composition, ...sectionsIn(composition)].flatMap((part): NarrativeRow[] => {
     const div = divOf(part);
-    const written = narrativeRows(div, { marksPictures: true });
+    const written = narrativeRows(div, 'whole');
     if (part === composition) return isMachineNarrative(div) ? [] : written;
     const title = textOf(part['title']);
     // A title with nothing below it would be read as "none".

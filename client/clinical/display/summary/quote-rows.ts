@@ -45,14 +45,26 @@ const LEADING: readonly Column[] = ['dose', 'reaction', 'severity', 'status'];
 const SURE_HEADING = /^(?:reactions?|reaction\(s\)|severity|status|dose|dates?|directions|instructions)$/i;
 /** Limits the headings and spanned cells that every row repeats. */
 const REPEATED_LENGTH_MAX = 500;
+/** The number of rows that are read to tell a heading from a value. */
+const SAMPLE_ROWS = 20;
 
 export const quoteRows = (text: string): NarrativeRow[] =>
   text.split(ROW_BREAK).map((row, i, rows) => {
     const cells = row.split(' | ');
     // Within a table, "Drug allergy | Resolved" is an entry, although it consists of heading words.
     const mayBegin = !rows[i - 1]?.includes(' | ') || cells.some((cell) => SURE_HEADING.test(cell));
-    return { cells, isHeading: cells.length > 1 && mayBegin && cells.every(isHeadingCell) };
+    return { cells, isHeading: cells.length > 1 && mayBegin && areHeadings(cells, rows, i) };
   });
+
+/** A word such as "Resolved" is an entry's status, unless the rows below give its column a date, a yes or a no. */
+function areHeadings(cells: readonly string[], rows: readonly string[], at: number): boolean {
+  if (!cells.every(isHeadingCell)) return false;
+  if (cells.some((cell) => SURE_HEADING.test(cell))) return true;
+  const below = rows.slice(at + 1, at + 1 + SAMPLE_ROWS).map((row) => row.split(' | '));
+  const states = cells.flatMap((cell, i) => (/^(?:\w+ed|inactive)$/i.test(cell) ? i : []));
+  const isAnswer = (value = ''): boolean => isOneDate(value) || /^(?:yes|no|[ynx]|true|false)$/i.test(value);
+  return states.length === 0 || below.some((row) => states.some((i) => isAnswer(row[i])));
+}
 
 /** The rows of a quote. Named rows carry their headings in their fields, so a row of headings precedes only the others. */
 export function shortRows(text: string): ShortRow[] {

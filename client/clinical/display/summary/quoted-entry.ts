@@ -1,8 +1,8 @@
 /** Fills in the form of an allergy, a medicine or a problem from a quoted row. A person checks it before saving. */
 import { parseHl7Date } from '../../cda/narrative.ts';
-import { STRUCK_OUT } from '../../datatypes/narrative-lines.ts';
+import { CELL, STRUCK_OUT } from '../../datatypes/narrative-lines.ts';
 import type { KeyInformationEntry } from '../../fhir/key-information-entry.ts';
-import type { Column } from './quote-columns.ts';
+import { isHeadingCell, type Column } from './quote-columns.ts';
 import { fieldText, isOneDate, OVER, UNLISTABLE, type Field, type ShortRow } from './quote-rows.ts';
 import type { QuotedList } from './quoted-lists.ts';
 
@@ -35,8 +35,18 @@ export function quotedEntries(
     const isCaption = name === '' && (hasTable ? text === cells[0] : CAPTION.test(text));
     if (isCaption) caption = text;
     const above = [title, caption];
+    // "Timing | daily | Route | oral" is part of an entry, whose name and status are in other rows.
+    const isPart =
+      name === '' &&
+      cells.length > 2 &&
+      cells.every((cell, i) => i % 2 === 1 || cell === CELL.left || isHeadingCell(cell));
     const isLeft =
-      isHeading || isCaption || ITEM_LABEL.test(text) || DENIAL.test(text) || text.includes(STRUCK_OUT);
+      isHeading ||
+      isPart ||
+      isCaption ||
+      ITEM_LABEL.test(text) ||
+      DENIAL.test(text) ||
+      text.includes(STRUCK_OUT);
     const statuses = [...above, ...statusesOf(row)];
     if (isLeft || RELATIVE.test(above.join()) || statuses.some((one) => UNLISTABLE.test(one)))
       return undefined;

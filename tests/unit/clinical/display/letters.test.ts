@@ -80,6 +80,12 @@ describe('the reader of markup', () => {
       '<table><tr><td>A<td>1<td rowspan=2>2<tr><td>B<tr><td>C<td>3<td>4',
       ['A | 1 | 2', 'B | – | ″', 'C | 3 | 4'],
     ],
+    ['<ol><li><p>5 mg<ul><li>daily</ul><li><li>Stop</ol>End', ['(1) 5 mg', 'daily', '(3) Stop', 'End']],
+    [
+      '<ol start=3><li>A<ol type=a><li>B<li>C</ol><li value=7>D<li>E',
+      ['(3) A', '(a) B', '(b) C', '(7) D', '(8) E'],
+    ],
+    [table('Plan|<ol type=I start=4><li>A<li>B</ol>'), ['Plan | (IV) A / (V) B']],
     ['<pre>Na   K\n     4.1</pre>', ['Na   K', '     4.1']],
     ['<input type=checkbox>Latex<input type=checkbox checked>Egg', ['☐ Latex ☑ Egg']],
     [
@@ -92,10 +98,16 @@ describe('the reader of markup', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
   });
 
+  it('numbers a list in its letter, but not in a quote, whose rows are names', () => {
+    const list = '<list listType="ordered"><item>No known allergies</item></list>';
+    const { rows } = attachedLetter({ contentType: 'text/xml', data: base64(cda(list, 'Allergies')) });
+    expect([rows.at(-1).cells, red(letter(list))]).toEqual([['(1) No known allergies'], '']);
+  });
+
   it('separates a caption from its dose, except in the text on which record ids depend', () => {
     const document = cda('<list><item><caption>week 2</caption>5 mg</item></list>', 'Plan');
     expect(extractCdaNarrative(document).text).toBe('Plan\n\nweek 2: 5 mg');
-    expect(extractCdaNarrative(document, true).text).toBe('Plan\n\nweek 25 mg');
+    expect(extractCdaNarrative(document, 'imported').text).toBe('Plan\n\nweek 25 mg');
   });
 });
 
@@ -116,6 +128,7 @@ describe('the banner', () => {
     [['Substance|Reaction', 'No latex allergy|'], ''],
     [['Substance|Reaction', 'Novocaine allergy|', 'Sinemet allergy|'], 'Novocaine allergy; Sinemet allergy'],
     [['Allergen|Source', 'Egg|Refuted on 1/2/2010'], 'Egg (Source: Refuted on 1/2/2010)'],
+    [['Allergen|Resolved', 'Nut|', 'Egg|2003'], 'Nut; Egg (Resolved: 2003)'],
     [['Allergen|Effective to', 'Egg|2003'], 'Egg (Effective to: 2003)'],
     [['Allergen|Dates', 'Egg|Jan-Mar 2003'], 'Egg (Dates: Jan-Mar 2003)'],
     [['Allergen|Status code', 'Egg|73425007'], 'Egg (Status code: 73425007)'],
@@ -135,6 +148,8 @@ describe('the banner', () => {
       table('Tolerated drug|Status', 'Cefalexin|Active'),
       'Tolerated drug, Status; Cefalexin, Active',
     ],
+    ['Allergies', table('Drug allergy|Resolved', 'Egg|Active'), 'Drug allergy, Resolved; Egg, Active'],
+    ['Allergies', table('Drug intolerance|Verified', 'Egg|'), 'Drug intolerance, Verified; Egg'],
     ['Outgrown allergies', table('Substance|Reaction', 'Egg|Rash'), 'Egg (Rash)'],
     ['Allergies', `Her mother’s${table('Substance|Reaction', 'Egg|Rash')}`, 'Her mother’s; Egg (Rash)'],
     [
@@ -199,6 +214,7 @@ describe('the entry that a quoted row proposes', () => {
     ],
     ['drug', table('Medication|Directions', 'Iron|daily until completed'), { isOver: false }],
     ['drug', `Discontinued${table('Medication|Dose', 'Iron|200 mg')}`, { isOver: true }],
+    ['drug', table('Name|Iron|Status|Inactive', 'Timing|daily|Route|oral'), undefined],
     ['drug', table('Medication|Status', 'Iron|On hold'), undefined],
     ['drug', table('Medication|Status', 'Iron|Not taking'), { isOver: true }],
     ['drug', table('Medication|Discontinued', 'Iron|Yes'), { isOver: true }],
