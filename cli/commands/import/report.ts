@@ -30,7 +30,7 @@ export function reportJson(report: ImportReport) {
     duplicates,
     anchoredBefore: report.alreadyPresent,
     withdrawn,
-    rejected: report.rejectedByCode,
+    rejected: withoutLetters(report.rejectedByCode),
     listed,
     unlisted: report.unlisted + skipped.length - listed.length,
     bytes: report.bytesRead,
@@ -45,6 +45,9 @@ export function reportJson(report: ImportReport) {
 
 export type ImportReportJson = ReturnType<typeof reportJson>;
 
+/** A letter that is stored whole is listed with a remark, but nothing of it was left out. */
+const withoutLetters = ({ 'document-alone': _, ...others }: ImportReport['rejectedByCode']) => others;
+
 const sumOf = (counts: Readonly<Partial<Record<string, number>>>): number =>
   Object.values(counts).reduce((sum: number, n = 0) => sum + n, 0);
 
@@ -53,7 +56,7 @@ export function formatImportProgress(
   size: number,
 ): string {
   const { stored, alreadyPresent, duplicates, rejectedByCode } = report;
-  const counts = `${stored} records, ${alreadyPresent + duplicates} known, ${sumOf(rejectedByCode)} left out`;
+  const counts = `${stored} records, ${alreadyPresent + duplicates} known, ${sumOf(withoutLetters(rejectedByCode))} left out`;
   if (documents)
     return formatProgressLine(
       documents.done,

@@ -89,7 +89,7 @@ export class ImportOverviewBuilder {
   add(item: ImportItem): void {
     if (item.kind === 'duplicate') this.#duplicates += 1;
     else if (item.kind === 'reject') {
-      this.#leftOutCount += item.about?.count ?? 1;
+      if (item.code !== 'document-alone') this.#leftOutCount += item.about?.count ?? 1;
       if (this.#leftOut.length < LEFT_OUT_MAX) this.#leftOut.push(leftOutOf(item));
     } else {
       this.#records += 1;

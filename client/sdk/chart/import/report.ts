@@ -72,6 +72,7 @@ export interface ImportReport {
 export const LISTED_MAX = 200;
 /** Codes that are reported but do not mean that a record was lost. */
 const NO_LOSS: ReadonlySet<RejectCode> = new Set([
+  'document-alone',
   'file-erased',
   'column-unknown',
   'system-file',

@@ -44,7 +44,7 @@ export function ImportResultNotice({
             value: numberText(report.withdrawn),
           },
           { label: t('patient.import.duplicates'), value: numberText(report.duplicates) },
-          { label: t('patient.import.rejected'), value: numberText(rejectedCount(report)) },
+          { label: t('patient.import.rejected'), value: numberText(report.rejected) },
           ...Object.entries(report.unchecked).map(([reason, count]) => ({
             label: t('design.unchecked', {
               reason: formatPhrase({ word: `unchecked.${reason as UncheckedReason}` }),
@@ -59,14 +59,9 @@ export function ImportResultNotice({
   );
 }
 
-/** A letter that is stored whole has been imported, although its rows did not become entries. */
-const rejectedCount = ({ rejected, rejectedByCode }: BrowserImportReport): number =>
-  rejected - (rejectedByCode['document-alone'] ?? 0);
-
-function titleOf(report: BrowserImportReport): string {
-  const { isDone, rejectedByCode, failure } = report;
+function titleOf({ isDone, rejected, rejectedByCode, failure }: BrowserImportReport): string {
   if (!isDone) return t('patient.import.paused');
-  if (rejectedCount(report) > 0 || failure !== undefined) return t('patient.import.done.partly');
+  if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
   return t('column-unknown' in rejectedByCode ? 'patient.import.done.columns' : 'patient.import.done');
 }
 
