@@ -1,27 +1,66 @@
 /** A letter's titles, paragraphs and tables. Only text reaches the page. */
 import './letter.css';
 import type { ComponentChildren } from 'preact';
+import { useId } from 'preact/hooks';
 import { CELL, type NarrativeRow } from '#client/clinical';
+import { t } from '../../i18n/translate.ts';
 import { TextLines } from './text-lines.tsx';
+
+/** A letter with this many titles gets a table of contents. */
+const CONTENTS_TITLES_MIN = 6;
 
 export function LetterText({ rows }: { rows: readonly NarrativeRow[] }) {
   const continues = (row: NarrativeRow, above: NarrativeRow): boolean =>
     row.style === 'preformatted' ? above.style === row.style : continuesTable(row, above);
+  const id = useId();
+  const blocks = blocksOf(
+    rows.filter((row, i) => !repeatsTitle(row, rows[i - 1])),
+    continues,
+  );
+  const titles = blocks.flatMap(([{ style, cells }], i) =>
+    style === 'title' ? { cells, to: `${id}-${i}` } : [],
+  );
   return (
     <div class="letter" dir="auto" translate={false}>
-      {blocksOf(rows, continues).map((block, i) => {
+      {titles.length >= CONTENTS_TITLES_MIN && (
+        <details class="letter-contents no-print">
+          <summary>{t('record.letter.contents')}</summary>
+          <ul>
+            {titles.map(({ cells, to }) => (
+              <li key={to}>
+                <button type="button" onClick={() => goTo(to)}>
+                  {cells}
+                </button>
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+      {blocks.map((block, i) => {
         const [{ cells, style, isHeading }] = block;
         if (cells.length > 1) return <LetterTable key={i} rows={block} />;
         if (style === 'preformatted')
           return <TextLines key={i} text={block.flatMap((row) => row.cells).join('\n')} />;
         return style === 'title' ? (
-          <h2 key={i}>{cells}</h2>
+          <h2 key={i} id={`${id}-${i}`} tabIndex={-1}>
+            {cells}
+          </h2>
         ) : (
           <p key={i}>{isHeading ? <b>{cells}</b> : cells}</p>
         );
       })}
     </div>
   );
+}
+
+/** Many systems give a table its section's title as a caption. */
+const repeatsTitle = ({ cells }: NarrativeRow, above: NarrativeRow | undefined): boolean =>
+  above?.style === 'title' && cells.join().toLowerCase() === above.cells.join().toLowerCase();
+
+function goTo(id: string): void {
+  const title = document.getElementById(id);
+  title?.focus({ preventScroll: true });
+  title?.scrollIntoView();
 }
 
 export const continuesTable = (row: NarrativeRow, above: NarrativeRow): boolean =>
