@@ -37,6 +37,12 @@ export const isFromImport = (extract: unknown): boolean =>
 export const isNotice = (extract: unknown): boolean =>
   at(extract, 'section', 'emptyReason', 'coding', 'code') === 'withheld';
 
+/** The text of a notice's reason if it stands only for pictures, which nobody has withheld. Earlier releases ignore it. */
+export const UNREAD_PICTURES = 'unread pictures';
+
+export const isPictureNotice = (extract: unknown): boolean =>
+  at(extract, 'section', 'emptyReason', 'text') === UNREAD_PICTURES;
+
 /** The hex ids of the records that an extract was made from, beginning with its document's. */
 export const extractSources = (extract: JsonObject | undefined): string[] =>
   objectsOf(extract?.['relatesTo'])

@@ -1,12 +1,18 @@
 /** Decides which extracts a record needs, so that a colleague reads from them what the patient reads from her documents. */
 import { isMedicationConfirmation } from '../../category.ts';
 import { escapeMarkup } from '../../escape-markup.ts';
-import { EXTRACT_SECTIONS, EXTRACT_SYSTEM, IMPORTED_TAG, type ExtractSection } from '../../fhir/extract.ts';
+import {
+  EXTRACT_SECTIONS,
+  EXTRACT_SYSTEM,
+  IMPORTED_TAG,
+  UNREAD_PICTURES,
+  type ExtractSection,
+} from '../../fhir/extract.ts';
 import { authorshipOf } from '../../identity/authorship.ts';
 import { referencesIn } from '../../identity/reference.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { keyInformationSectionFor } from '../../meaning/sections.ts';
-import type { JsonObject, Resource } from '../../resource.ts';
+import { ALLERGY_NAME, keyInformationSectionFor } from '../../meaning/sections.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../../wording/english.ts';
 import { renderPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
@@ -22,6 +28,8 @@ export interface Extract {
   readonly date?: string | undefined;
   /** Empty in a notice. */
   readonly parts: readonly Part[];
+  /** See `UNREAD_PICTURES`. */
+  readonly isOfPictures?: boolean;
 }
 
 interface Part {
@@ -64,7 +72,9 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
     // A reader who has the notice's document ignores the notice, so name the one that the fewest shares open.
     const candidates = entries.map(({ resource }) => resource).filter((one) => untold.has(one));
     const noticed = candidates.findLast(isWithheld) ?? candidates.at(-1);
-    return noticed === undefined ? extracts : [...extracts, { section, sources: [noticed], parts: [] }];
+    if (noticed === undefined) return extracts;
+    const isOfPictures = candidates.every((one) => isPicture(one) && !isWithheld(one));
+    return [...extracts, { section, sources: [noticed], parts: [], ...(isOfPictures && { isOfPictures }) }];
   });
 }
 
@@ -73,13 +83,14 @@ export function planExtracts(context: RecordContext, isWithheld: (resource: Reso
  * @param ids see `extractSources`
  */
 export function extractResource(
-  { section, sources, date, parts }: Extract,
+  { section, sources, date, parts, isOfPictures }: Extract,
   ids: readonly string[],
 ): Resource {
   const tag = [
     ...(authorshipOf(sources[0])?.isImported ? [IMPORTED_TAG] : []),
     ...(mayBeOtherPatient(sources[0]) ? [OTHER_PATIENT_TAG] : []),
   ];
+  const emptyReason = { ...reasonConcept('withheld'), ...(isOfPictures && { text: UNREAD_PICTURES }) };
   return {
     resourceType: 'Composition',
     meta: tag.length > 0 ? { tag } : undefined,
@@ -87,8 +98,19 @@ export function extractResource(
     type: { coding: [{ system: EXTRACT_SYSTEM, code: section }] },
     date,
     relatesTo: ids.map((value) => ({ code: 'transforms', targetIdentifier: { value } })),
-    section: parts.length === 0 ? [{ emptyReason: reasonConcept('withheld') }] : parts.map(sectionElement),
+    section: parts.length === 0 ? [{ emptyReason }] : parts.map(sectionElement),
   };
+}
+
+/** A TIFF file is usually a faxed letter, and a title such as "Allergy card" says what a picture shows. */
+function isPicture({ content, description, type }: Resource): boolean {
+  const files = objectsOf(content).flatMap(({ attachment }) => objectsOf(attachment));
+  const titles = [description, at(type, 'text'), ...files.map(({ title }) => title)];
+  return (
+    files.length > 0 &&
+    files.every(({ contentType }) => /^image\/(?!tif)/i.test(textOf(contentType) ?? '')) &&
+    !titles.some((title) => ALLERGY_NAME.test(textOf(title) ?? ''))
+  );
 }
 
 const groupsOf = (section: ExtractSection, groups: readonly KeyInformationGroup[]): KeyInformationGroup[] =>

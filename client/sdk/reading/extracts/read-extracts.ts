@@ -1,6 +1,6 @@
 /** Adds the extracts of the documents that a delegate cannot open to the sources of his key information. */
 import { equalBytes, toHex } from '#crypto';
-import { extractSectionOf, isFromImport, isNotice, type AuthorKind } from '#client/clinical';
+import { extractSectionOf, isFromImport, isNotice, isPictureNotice, type AuthorKind } from '#client/clinical';
 import type { ChartRecords } from '../entries/chart-records.ts';
 import { recordGaps, type ChartGap } from '../entries/gaps.ts';
 import { authorKindOf, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
@@ -81,6 +81,7 @@ function topicOf(extract: StoredExtract): string {
   const resource = parseRecordResource(extract) ?? {};
   return [
     extractSectionOf(resource),
+    isPictureNotice(resource),
     isNotice(resource) || extract.sources.map(({ id }) => toHex(id)),
   ].join();
 }

@@ -38,7 +38,7 @@ interface CheckInit {
   chart: ChartLocation;
   record?: string;
   isWanted?: boolean;
-  /** The patient already takes the medicine, so an unread document is mentioned but needs no confirmation. */
+  /** The patient already takes the medicine, so an unread picture is mentioned but needs no confirmation. */
   isTaken?: boolean;
 }
 
@@ -96,7 +96,7 @@ export function useAllergyCheck(
     </Notice>
   );
   const hint =
-    isTaken && known.list?.lacksOnlyDocuments ? <p class="hint">{t('entry.check.unread')}</p> : undefined;
+    isTaken && known.list?.lacksOnlyPictures ? <p class="hint">{t('entry.check.unread')}</p> : undefined;
   return { problems, recheck, warning: warning ?? hint };
 }
 

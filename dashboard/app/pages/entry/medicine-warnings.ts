@@ -35,7 +35,7 @@ export function medicineWarnings(
     .map(({ text }): MedicineWarning => ({ kind: 'match', text: formatPhrase(text) }));
   if (isWithheld) warnings.push({ kind: 'withheld' });
   if (isUnreached) warnings.push({ kind: list === undefined ? 'unchecked' : 'unreached' });
-  if (!isComplete && !isWithheld) warnings.push({ kind: list?.lacksOnlyDocuments ? 'unread' : 'incomplete' });
+  if (!isComplete && !isWithheld) warnings.push({ kind: list?.lacksOnlyPictures ? 'unread' : 'incomplete' });
   for (const { name, dose, records } of medicines)
     if (record !== undefined && !records.includes(record) && isSameDrug(medicine, formatPhrase(name)))
       warnings.push({

@@ -12,6 +12,7 @@ import {
   allergenNames,
   buildKeyInformation,
   createRecordContext,
+  isPictureNotice,
   chartEntryResource,
   encodeResource,
   enteredInErrorCopy,
@@ -90,8 +91,8 @@ export interface AllergenList {
   medicines: { name: Phrase; dose: Phrase; records: string[] }[];
   /** False if some allergies could not be found or read. */
   isComplete: boolean;
-  /** Set if the only doubt is a document outside the share that may name an allergy, such as a picture. */
-  lacksOnlyDocuments?: true;
+  /** Set if the only doubt is an unread picture outside the share. */
+  lacksOnlyPictures?: true;
 }
 
 export async function listAllergens(context: WorkerContext, input: ChartRef): Promise<AllergenList> {
@@ -133,14 +134,14 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
       ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
     ]),
     isComplete: hasLists && !lacksDocuments,
-    ...(hasLists && lacksDocuments && { lacksOnlyDocuments: true }),
+    ...(hasLists && lacksDocuments && { lacksOnlyPictures: true }),
   };
 }
 
 const hasUnsharedDocument = ({ omitted }: KeyInformationGroup): boolean =>
   omitted.some(({ reason }) => reason === 'not-shared');
 
-/** Whether a share has every allergy, alert and medicine, except for allergies in documents. */
+/** Whether a share has every allergy, alert and medicine, except for allergies in pictures. */
 const hasSafetyLists = (
   share: NonNullable<RecordContext['share']>,
   groups: readonly KeyInformationGroup[],
@@ -149,7 +150,11 @@ const hasSafetyLists = (
   ['allergy', 'medication'].every(
     (list) => !share.incomplete.includes(list) && !mayBeWithheld(list, share),
   ) &&
-  groups.every((group) => ['conditions', 'allergies'].includes(group.section) || !hasUnsharedDocument(group));
+  groups.every(
+    ({ section, omitted }) =>
+      section === 'conditions' ||
+      omitted.every(({ reason, resource }) => reason !== 'not-shared' || isPictureNotice(resource)),
+  );
 
 const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   id: crypto.randomUUID(),

@@ -4,6 +4,7 @@ import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/wo
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { allergy, drug, note as noteOf, openScene, reasonOf } from '../../sdk/treating/scene.ts';
 import { ago } from '../../sdk/worklist/support.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from './helpers.ts';
 import { textOf } from '../../sdk/planted-words/open-everything.ts';
 
@@ -84,22 +85,39 @@ it('a colleague treats a card patient with the usual forms, in one chart of his 
   expect((await bob('entry.listAllergens')).isComplete).toBe(false);
 });
 
-it('tells an unread picture apart from a withheld allergy, because only the second holds up a change of dose', async () => {
+const attached = (contentType, text) => ({
+  resourceType: 'DocumentReference',
+  status: 'current',
+  content: [{ attachment: { contentType, data: btoa(text) } }],
+});
+
+it.each([
+  ['a withheld allergy', async ({ doctor }) => doctor.withhold(await doctor.create(allergy('Abacavir')))],
+  ['a letter that names one', ({ doctor }) => doctor.create(attached('text/plain', 'Allergic to abacavir'))],
+  [
+    'a withheld picture',
+    async ({ doctor }) => doctor.withhold(await doctor.create(attached('image/png', 'x'))),
+  ],
+  [
+    'the notice of 0.6.0, which stays',
+    async ({ world, doctor }) => {
+      await (await releasedClient('0.6.0', world, 'pat')).chart().repairShares();
+      await doctor.repairShares();
+    },
+  ],
+])('tells an unread picture, which holds up no change of dose, from %s', async (_, add) => {
   using scene = await openScene();
   const { world, doctor } = scene;
   const bob = pagesOf(await world.as('bob'), 'doctor', {
     patient: toHex(scene.patient),
     grant: toHex(scene.grant),
   });
-  await doctor.create({
-    resourceType: 'DocumentReference',
-    status: 'current',
-    content: [{ attachment: { contentType: 'image/png', data: btoa('picture') } }],
-  });
+  await doctor.create(attached('image/png', 'picture'));
   await doctor.keepUp();
-  expect(await bob('entry.listAllergens')).toMatchObject({ isComplete: false, lacksOnlyDocuments: true });
-  await doctor.withhold(await doctor.create(allergy('Abacavir')));
-  expect(await bob('entry.listAllergens')).not.toHaveProperty('lacksOnlyDocuments');
+  expect(await bob('entry.listAllergens')).toMatchObject({ isComplete: false, lacksOnlyPictures: true });
+  await add(scene);
+  const { isComplete, lacksOnlyPictures } = await bob('entry.listAllergens');
+  expect([isComplete, lacksOnlyPictures]).toEqual([false, undefined]);
 });
 
 it('the patient and her doctor learn what the colleague changed and wrote', async () => {
