@@ -3,6 +3,7 @@ import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { contentDigest, differingElements, type ClinicianEdit } from '../identity/source-version.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { isEqual, type ChartDraft } from './chart-draft.ts';
+import { contentOf } from './message-content.ts';
 import type { PatientMessage } from './message.ts';
 import { isWithdrawn, revisionOf } from './revision.ts';
 
@@ -87,15 +88,6 @@ function repetitionOf(
   const isOutdated = (key: string): boolean =>
     (revisionOf(draft.get(key))?.sent ?? message.sent) !== message.sent;
   return reports.every((key) => isLast(key) || isOutdated(key)) ? 'resend' : 'earlier';
-}
-
-/** A message without the two fields that an interface engine sets anew: MSH-7 and MSH-10. */
-function contentOf(bytes: Uint8Array): string {
-  const [msh = '', ...rest] = new TextDecoder('windows-1252')
-    .decode(bytes)
-    .trim()
-    .split(/[\r\n]+/);
-  return [...msh.split(msh.charAt(3)).filter((_, i) => i !== 6 && i !== 9), ...rest].join('\r');
 }
 
 /**

@@ -14,6 +14,7 @@ import { reportFormsOf, storedFormsOf } from './earlier-conversions/hl7-original
 import { ChartDraft, Hl7Conflict } from '../hl7/chart-draft.ts';
 import { compact, derivedId, instant } from '../hl7/datatypes.ts';
 import { Hl7Error } from '../hl7/hl7-error.ts';
+import { erasureMarkerOf } from '../hl7/message-content.ts';
 import { parseMessage, withoutBlocked, type PatientMessage } from '../hl7/message.ts';
 import { isOriginal } from '../codes/hl7-names.ts';
 import { findRestricted } from '../hl7/restrictions.ts';
@@ -162,7 +163,7 @@ class FileCharts {
         this.#sources.set(key, { line, recorded, subject, before });
     }
     for (const [key, resource] of draft.changes) chart.set(key, resource);
-    const forms = isNew && original ? storedFormsOf(original) : [];
+    const forms = isNew && original ? storedFormsOf(original).concat(erasureMarkerOf(original) ?? []) : [];
     for (const key of [...draft.changes.keys(), ...marked])
       if (key !== subject) this.#originals.set(key, forms);
     if (unconverted.length > 0)

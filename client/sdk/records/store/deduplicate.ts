@@ -108,7 +108,10 @@ export async function findUnanchored(
     options,
   );
   const erased = new Set(
-    originals.filter(({ slots }) => findAnchors(slots, idsOf, get, own) === 'erased').map(({ form }) => form),
+    originals.flatMap(({ form, slots }) => {
+      const anchors = findAnchors(slots, idsOf, get, own);
+      return anchors === 'erased' || (form.isMarker && anchors.length > 0) ? form : [];
+    }),
   );
   const opened: Hit[] = [];
   const locate = locator(connection, keyrings, patient, options);

@@ -174,7 +174,7 @@ function optionsOf(flags: readonly string[]): ImportOptions {
   return parseImportOptions({ list, text, choice: text });
 }
 
-function resultMessage(results: readonly string[], controlId = 'M1'): string {
+export function resultMessage(results: readonly string[], controlId = 'M1'): string {
   return [
     `MSH|^~\\&|LAB|EAST|||20240412120000+0000||ORU^R01|${controlId}|P|2.5.1`,
     'PID|1||7^^^EAST^MR||Lund^Signe||19700203',

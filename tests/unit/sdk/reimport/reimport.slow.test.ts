@@ -1,10 +1,11 @@
 import { describe, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
+import { reportJson } from '../../../../cli/commands/import/report.ts';
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { IS_LONG } from '../../../tier.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
-import { CONVERSIONS, FIXTURES, type ReimportCase } from './corpus.ts';
+import { CONVERSIONS, FIXTURES, resultMessage, type ReimportCase } from './corpus.ts';
 
 const RELEASES = INSTALLED_RELEASES.slice(INSTALLED_RELEASES.indexOf('0.6.0'));
 
@@ -87,6 +88,12 @@ it.each(CONVERSIONS)('gives an empty chart the right values of $name', async (in
   expect(shown).toEqual(expect.arrayContaining(input.shown));
 });
 
+it('counts no stored letter as rejected', async () => {
+  const letter = CONVERSIONS.find(({ file }) => file === 'letter.xml');
+  const report = await importInto((await openClinic()).maria.chart(), letter);
+  expect([report.rejected, reportJson(report).rejected]).toEqual([0, {}]);
+});
+
 describe.each(RELEASES)('importing again what %s imported', (release) => {
   let clinic: Clinic | undefined;
 
@@ -95,6 +102,27 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     const stored = await formsOf(await releasedClientOf(release, network, maria.keys), input);
     const sought = new Set((await formsOf(maria, input)).flat());
     expect(stored.map(([first]) => first).filter((form) => !sought.has(form))).toEqual([]);
+  });
+
+  it('keeps an HL7 result erased when it is resent with a new time, but stores a new value', async () => {
+    const { network, maria, alice } = await openClinic();
+    const sent = (value: number, day: number) => ({
+      name: '',
+      file: `${day}.hl7`,
+      content: resultMessage([`OBX|1|NM|2345-7^Glucose^LN||${value}|mg/dL|||||F`], `M${day}`).replace(
+        '20240412120000',
+        `202405${day}120000`,
+      ),
+    });
+    const released = (await releasedClientOf(release, network, maria.keys)).chart();
+    const doctor = alice.chart({ patient: maria.keys.id });
+    const results = () => doctor.search({ categories: ['laboratory'] });
+    await importInto(released, sent(91, 11));
+    await maria.chart().erase((await released.search({ type: 'Observation' })).entries[0].id);
+    for (const chart of [doctor, maria.chart()]) await importInto(chart, sent(91, 12));
+    for (const found of [await results(), await released.search({ categories: ['laboratory'] })])
+      expect(found).toMatchObject({ entries: [], complete: true });
+    expect(await importInto(doctor, sent(92, 13))).toMatchObject({ stored: 3 });
   });
 
   describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
