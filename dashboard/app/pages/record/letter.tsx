@@ -8,6 +8,8 @@ import { TextLines } from './text-lines.tsx';
 
 /** A letter with this many titles gets a table of contents. */
 const CONTENTS_TITLES_MIN = 6;
+/** A number, a date or a status, which is misread if it breaks across lines. */
+const SHORT_VALUE = /^\S{1,10}$/;
 
 export function LetterText({ rows }: { rows: readonly NarrativeRow[] }) {
   const continues = (row: NarrativeRow, above: NarrativeRow): boolean =>
@@ -97,7 +99,11 @@ export function LetterTable<Row extends NarrativeRow>({
               {blocksOf(row.cells, (cell) => cell === CELL.left).map(([cell, ...spanned], at) => {
                 const Cell = row.isHeading ? 'th' : 'td';
                 return (
-                  <Cell key={at} colSpan={spanned.length + 1}>
+                  <Cell
+                    key={at}
+                    colSpan={spanned.length + 1}
+                    class={SHORT_VALUE.test(cell) ? 'letter-value' : undefined}
+                  >
                     {cell}
                   </Cell>
                 );
