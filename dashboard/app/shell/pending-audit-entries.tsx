@@ -11,8 +11,14 @@ export function PendingAuditNotice() {
   const [count, setCount] = useState(0);
   const [hasFailed, setFailed] = useState(false);
   useEffect(() => {
+    // An entry is also queued while it is being sent, so only one that outlasts a check is reported.
+    let wasPending = true;
+    const show = (pending: number): void => {
+      setCount(wasPending ? pending : 0);
+      wasPending = pending > 0;
+    };
     const check = (): void =>
-      void call('record.countPendingAuditEntries', undefined).then(setCount, () => undefined);
+      void call('record.countPendingAuditEntries', undefined).then(show, () => undefined);
     const timer = window.setInterval(check, CHECK_INTERVAL_MS);
     check();
     return () => window.clearInterval(timer);
