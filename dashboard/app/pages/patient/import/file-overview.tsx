@@ -17,6 +17,7 @@ const TYPE_WORDS = new Map<string, TranslationKey>([
   ['Condition', 'patient.import.kind.conditions'],
   ['Device', 'patient.import.kind.devices'],
   ['DiagnosticReport', 'patient.import.kind.reports'],
+  ['Binary', 'patient.import.files'],
   ['DocumentReference', 'patient.import.kind.documents'],
   ['Encounter', 'patient.import.kind.visits'],
   ['ExplanationOfBenefit', 'patient.import.kind.statements'],

@@ -39,9 +39,7 @@ export function SkippedRowsTable({ rows }: { rows: readonly SkippedRow[] }) {
   return (
     <div class="stack">
       <Reasons rows={rows.filter((row) => !isUnread(row) && row.code !== 'document-alone')} />
-      {rows.some(({ code }) => code === 'document-alone') && (
-        <p class="sentence">{reasonText('document-alone', {})}</p>
-      )}
+      {rows.some(({ code }) => code === 'document-alone') && <p>{t('patient.import.letter')}</p>}
       {unread.length === 0 ? null : (
         <p>
           {t('patient.import.unread')} <Literal>{listText(unread)}</Literal>
