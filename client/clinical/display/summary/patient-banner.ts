@@ -8,7 +8,7 @@ import {
   type KeyInformationGroup,
   type Quote,
 } from './key-information.ts';
-import { bannerQuote, onlyDeniesAllergies, quotedAllergies } from './quoted-lists.ts';
+import { bannerQuote, isEmptyTemplate, onlyDeniesAllergies, quotedAllergies } from './quoted-lists.ts';
 import { dayOrUndated } from './shared-lists.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../../datatypes/person.ts';
@@ -17,6 +17,7 @@ import {
   joinPhrases,
   keyedPhrase,
   renderPhraseInline,
+  withoutFirstPhrase,
   type Phrase,
 } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -52,7 +53,9 @@ export interface PatientBannerData {
 
 /** The quotes of one kind, without the rows that the banner shows as entries. */
 const shownQuotes = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Quote[] =>
-  (group?.quotes ?? []).filter((quote) => quote.kind === kind && quote.rest !== '');
+  (group?.quotes ?? []).filter(
+    (quote) => quote.kind === kind && quote.rest !== '' && !(group && isEmptyTemplate(quote, group.section)),
+  );
 
 const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Phrase[] =>
   shownQuotes(group, kind).map(bannerQuote);
@@ -62,6 +65,8 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
+  const { items = [], quotes: quoted = [], warning = '' } = directives ?? {};
+  const hasDirective = items.length > 0 || quoted.some((quote) => !isEmptyTemplate(quote, 'directives'));
   const omitted = allergies?.omitted.filter(({ reason }) => reason !== 'absence') ?? [];
   const listed = (allergies?.items ?? []).flatMap((item) => [
     { text: shortAllergyPhrase(item, language), entries: ownEntries(item) },
@@ -96,7 +101,7 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     ],
     omittedDirectives: joinPhrases(
       [
-        directives?.warning ?? '',
+        hasDirective ? warning : withoutFirstPhrase(warning, keyedPhrase('confirm-directive')),
         ...quotesIn(directives, 'note'),
         omissionPhrase(directives?.omitted ?? []),
         ...quotesIn(directives, 'count'),

@@ -6,6 +6,7 @@ import { keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { isDocument } from './document-sections.ts';
 import { comparable } from './entry.ts';
 import { quotePhrase, type Quote } from './key-information.ts';
+import { isHeadingCell } from './quote-columns.ts';
 import { namedText, ROW_BREAK, shortRows, type ShortRow } from './quote-rows.ts';
 
 export interface QuotedList {
@@ -23,6 +24,10 @@ const STORED = /^([^“|\n]+): “(.*)”$/s;
 const BEFORE_TITLE = /^.*?, (?:\d\d-)?(?:[a-z]{3}-)?\d{4}(?:, |$)/;
 const NO_DATA =
   /^no (?:known )?allerg(?:y|ies) (?:(?:data|information) (?:is )?(?:applicable|available)|or alert(?:s| problems))\.?$/i;
+/** The whole text of a section that a template includes although it has nothing for it. */
+const NO_CONTENT =
+  /^(?:unknown|none(?: recorded)?|(?:advance directives? |information |data )?(?:excluded\/)?not available|no (?:known )?(?:information|data|(?:advance directives?|medical equipment|implant(?:ed|able) devices|implants)(?: information)?)(?: available| recorded| documented| on file| in the system| exist for this patient)?)\.?$/i;
+const OTHER_HEADING = /^(?:yes \/ no|file name|device|udi|procedure)$/i;
 
 /** Undefined for a quote that is not a document's own text. */
 export function quotedList(quote: Quote, text = quote.text): QuotedList | undefined {
@@ -86,4 +91,15 @@ export function onlyDeniesAllergies(quote: Quote): boolean {
       ({ text }) => NO_DATA.test(text) || (/allerg|^nk/i.test(text) && writtenAbsence(text, 'allergies')),
     )
   );
+}
+
+/** Whether a quote has only its template's headings and a "No information" or the like. */
+export function isEmptyTemplate(quote: Quote, section: KeyInformationSectionId): boolean {
+  const list = section === 'directives' || section === 'devices' ? quotedList(quote) : undefined;
+  if (list === undefined || (section === 'directives' && !/^(?:advanced? directives?)?$/.test(list.title)))
+    return false;
+  const isHeading = ({ cells }: ShortRow): boolean =>
+    cells.length > 1 && cells.every((cell) => isHeadingCell(cell) || OTHER_HEADING.test(cell));
+  const rows = list.rows.filter((row, i) => i > 0 || !isHeading(row));
+  return rows.length > 0 && rows.every(({ text }) => NO_CONTENT.test(text));
 }

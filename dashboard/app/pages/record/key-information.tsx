@@ -62,10 +62,40 @@ const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-di
 
 const COLUMNS = ['risks', 'drugs', 'conditions'] as const;
 
+/** The number of quoted rows that fit in a section's column. */
+const QUOTED_ROWS_MAX = new Map([
+  ['drugs-quoted', 16],
+  ['devices', 4],
+]);
+
+type PlacedSection = KeyInformationSectionView & { isContinued?: boolean; isWide?: boolean };
+
+/** Moves the quotes that are too long or too wide for their column below the results. */
+function splitQuotes(view: KeyInformationSectionView): PlacedSection[] {
+  const { section, lines } = view;
+  let room = QUOTED_ROWS_MAX.get(section) ?? Infinity;
+  const end = lines.findIndex(({ table }) => {
+    room -= table?.rows.length ?? 0;
+    return room < 0 || (section === 'drugs-quoted' && table?.rows.some(isWideRow));
+  });
+  if (end === -1 || isEmptySection(view)) return [view];
+  return [
+    { ...view, lines: lines.slice(0, end), isContinued: true },
+    { ...view, lines: lines.slice(end), isWide: true },
+  ];
+}
+
+const isEmptySection = ({ lines, gap, isPartial }: KeyInformationSectionView): boolean =>
+  gap === null &&
+  !isPartial &&
+  lines.some(({ table }) => table) &&
+  lines.every(({ kind, table }) => kind === 'warning' || table?.isEmpty);
+
 /** The column of the first screen that has a section. The others follow the results. */
-function columnOf({ section, lines }: KeyInformationSectionView): (typeof COLUMNS)[number] | 'wide' | 'rest' {
-  const rows = section === 'drugs-quoted' ? lines.flatMap(({ table }) => table?.rows ?? []) : [];
-  if (rows.length > SHOWN_FIRST.above || rows.some(isWideRow)) return 'wide';
+function columnOf(view: PlacedSection): (typeof COLUMNS)[number] | 'wide' | 'rest' {
+  const { section, isWide } = view;
+  if (isWide) return 'wide';
+  if (isEmptySection(view)) return 'rest';
   if (section.startsWith('drugs')) return 'drugs';
   if (GRAVE.includes(section) || section === 'pregnancy') return 'risks';
   return section === 'conditions' || section === 'devices' ? 'conditions' : 'rest';
@@ -151,7 +181,10 @@ export function KeyInformationSections({
   const seen = sections.flatMap(({ records = [] }) => records);
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   const columns = Object.groupBy(
-    sections.filter((one) => !unshared.includes(one)).toSorted((a, b) => rankOf(a) - rankOf(b)),
+    sections
+      .filter((one) => !unshared.includes(one))
+      .toSorted((a, b) => rankOf(a) - rankOf(b))
+      .flatMap(splitQuotes),
     columnOf,
   );
   const column = (name: keyof typeof columns) =>
@@ -165,10 +198,9 @@ export function KeyInformationSections({
               lines={view.lines.map(({ text }) => formatPhrase(text))}
             />
           ) : (
-            <Section key={view.section} view={view} seen={seen} {...rest} />
+            <Section key={view.section} view={view} seen={seen} hasRoom={name === 'wide'} {...rest} />
           ),
         )}
-        {name === 'drugs' && columns.wide && <Notice tone="wait" text={t('record.quote.below')} />}
       </div>
     );
   return (
@@ -196,7 +228,7 @@ export function KeyInformationSections({
   );
 }
 
-type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names' | 'withheld'>;
+type LineContext = Pick<KeyInformationProps, 'base' | 'scope' | 'names' | 'withheld'> & { hasRoom?: boolean };
 
 /** Sorts a section's remarks into those that stay visible and the reasons why it may be incomplete. */
 function splitRemarks({ lines, isPartial, gap, toOpen }: KeyInformationSectionView, isMarkedAbove: boolean) {
@@ -242,7 +274,7 @@ function Section({
   seen,
   hasBanner = false,
   ...context
-}: LineContext & { view: KeyInformationSectionView; seen: string[]; hasBanner?: boolean }) {
+}: LineContext & { view: PlacedSection; seen: string[]; hasBanner?: boolean }) {
   const { base, scope } = context;
   const { section, lines, gap } = view;
   // A colleague may read the conditions through one share, and treat through another.
@@ -277,7 +309,7 @@ function Section({
         {add}
         <ConfirmMedication scope={scope} seen={seen} />
       </span>
-    ) : section === 'drugs-quoted' && scope ? (
+    ) : section === 'drugs-quoted' && scope && items.length > 0 ? (
       <span class="held-actions no-print">
         <ChangeLinks scope={scope} kind="medicine" name={title} />
       </span>
@@ -285,14 +317,20 @@ function Section({
       add
     );
   return (
-    <Panel title={title} actions={actions} icon={SECTION_ICONS.get(section) ?? 'other'}>
+    <Panel
+      title={view.isWide ? t('record.quote.continued', { title }) : title}
+      actions={actions}
+      icon={SECTION_ICONS.get(section) ?? 'other'}
+    >
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
       {isMarkedAbove ? null : <IncompleteMark {...reasons} toOpen={view.toOpen} base={base} />}
       {items.length + remarks.length === 0 ? null : (
         <ul
           class="held"
           data-section={section}
-          data-grave={isGrave && items.some(({ isNote }) => isNote !== true) ? '' : undefined}
+          data-grave={
+            isGrave && items.some(({ isNote, table }) => !isNote && !table?.isEmpty) ? '' : undefined
+          }
         >
           {listed.map((line, i) => (
             <Fragment key={lineKey(listed, i)}>
@@ -318,6 +356,11 @@ function Section({
           {t('design.table.more', { count: items.length - shown })}
         </Button>
       )}
+      {view.isContinued && (
+        <p class="small">
+          <b>{t('record.quote.below')}</b>
+        </p>
+      )}
     </Panel>
   );
 }
@@ -340,7 +383,7 @@ function Line(props: LineContext & { line: SourcedLine; section: string }) {
       {table ? (
         <Quote
           quote={table}
-          hasRoom={section === 'drugs-quoted'}
+          hasRoom={props.hasRoom === true}
           href={href}
           scope={table.records.some((id) => withheld.includes(id)) ? undefined : scope}
         />

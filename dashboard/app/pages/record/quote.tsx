@@ -27,10 +27,12 @@ interface QuoteProps {
 }
 
 export function Quote({ quote: { source, rows, isRepeat }, href, scope, hasRoom }: QuoteProps) {
-  const add = ({ proposal, name, cells }: QuotedRowView) =>
-    proposal &&
-    scope?.canCorrect &&
-    mayUseForm(CHART_FORMS[proposal.entry.kind], scope.chart, scope.writable) ? (
+  const add = ({ proposal, name, cells, isListed }: QuotedRowView) =>
+    isListed ? (
+      <span class="held-actions soft no-print">{t('record.quote.listed')}</span>
+    ) : proposal &&
+      scope?.canCorrect &&
+      mayUseForm(CHART_FORMS[proposal.entry.kind], scope.chart, scope.writable) ? (
       <span class="held-actions no-print">
         <Link
           to={`${formPath(scope.chart.base, proposal.entry.kind)}&row=${proposal.id}`}

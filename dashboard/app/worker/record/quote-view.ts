@@ -4,6 +4,8 @@ import { sha256, toHex, utf8 } from '#crypto';
 import {
   cdasOf,
   fieldText,
+  isEmptyTemplate,
+  ownTextOf,
   quotedEntries,
   quotedList,
   referencesIn,
@@ -25,6 +27,8 @@ export interface QuotedRowView extends NarrativeRow {
   details: string[];
   /** `id` stands for the row in the form's address, which must not hold its text. */
   proposal?: { id: string; entry: KeyInformationEntry };
+  /** Set if the row is current, and so is an entry with exactly its name. */
+  isListed?: true;
 }
 
 export interface QuoteView {
@@ -36,6 +40,8 @@ export interface QuoteView {
   records: string[];
   /** Whether newer letters have all its rows. */
   isRepeat: boolean;
+  /** Whether it says only "No information" or the like. */
+  isEmpty: boolean;
 }
 
 const ENTRY_KINDS: Partial<Record<KeyInformationSectionId, KeyInformationEntry['kind']>> = {
@@ -46,12 +52,17 @@ const ENTRY_KINDS: Partial<Record<KeyInformationSectionId, KeyInformationEntry['
 
 /** One view for each line of the kind `quote`, in their order; undefined for a quote that has no rows. */
 export function quoteViews(
-  { section, quotes }: KeyInformationGroup,
+  { section, quotes, items }: KeyInformationGroup,
   context: RecordContext,
   ids: ReadonlyMap<Resource | undefined, string>,
 ): (QuoteView | undefined)[] {
   const kind = ENTRY_KINDS[section];
   const today = localDateTime(new Date(context.nowMs).toISOString()).slice(0, 10);
+  const listed = new Set(
+    items.flatMap(({ display }) =>
+      display.standing === 'current' ? ownTextOf(display.statement).trim().toLowerCase() || [] : [],
+    ),
+  );
   const seen = new Set<string>();
   return quotes
     .filter((quote) => quote.kind !== 'count')
@@ -84,9 +95,12 @@ export function quoteViews(
           name,
           details: fields.map(fieldText),
           ...(entries[i] && { proposal: { id: `${quoteId}-${i}`, entry: entries[i] } }),
+          ...(entries[i]?.isOver === false &&
+            listed.has(entries[i].name.toLowerCase()) && { isListed: true as const }),
         })),
         records: parts.flatMap((one) => ids.get(one) ?? []),
         isRepeat,
+        isEmpty: isEmptyTemplate(quote, section),
       };
     });
 }

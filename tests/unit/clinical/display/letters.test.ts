@@ -166,6 +166,16 @@ describe('the banner', () => {
     expect(red(letter(text, title))).toBe(`Letter, 2019, ${title}: “${shown}”`);
   });
 
+  it.each([
+    [table('Directive|Yes / No|File Name', 'No information||'), 0],
+    ['Advance Directive excluded/not available', 0],
+    [table('Resuscitation|No', 'No information|'), 1],
+    ['No resuscitation', 1],
+    ['No advance directives on file, but she refuses blood', 1],
+  ])('warns of directives only if they say something: %s', (text, count) => {
+    expect(buildPatientBanner(contextOf(letter(text, 'Advance Directives'))).directives).toHaveLength(count);
+  });
+
   it('does not take a name that begins with "No" for a denial', () => {
     expect(red({ resourceType: 'AllergyIntolerance', code: { text: 'Norco allergy' } })).toBe(
       'Norco allergy',
