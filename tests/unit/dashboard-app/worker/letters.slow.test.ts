@@ -44,3 +44,18 @@ it('shows an imported letter as its author’s, and offers its rows unless it is
     ],
   });
 });
+
+it('gives a colleague neither the name nor the allergy in a child’s letter as the patient’s', async () => {
+  using scene = await openScene();
+  const header =
+    '<recordTarget><patientRole><patient><name>Tim Lund</name><birthTime value="20150101"/></patient></patientRole></recordTarget>';
+  const file = letter(2019, allergyTo('Latex'), { header });
+  const { people } = await scene.own.previewImport(file);
+  await scene.own.import(file, { people: people.map(({ id }) => id) });
+  const { grant } = await scene.share('document', 'allergy');
+  const { banner } = await recordCalls['record.getKeyInformation'](fakeWorkerContext(scene.bob, 'doctor'), {
+    patient: toHex(scene.patient),
+    grant: toHex(grant),
+  });
+  expect(banner).toMatchObject({ name: 'EXAMPLE, pat', allergies: [] });
+});
