@@ -46,7 +46,7 @@ export function reportJson(report: ImportReport) {
 export type ImportReportJson = ReturnType<typeof reportJson>;
 
 /** A letter that is stored whole is listed with a remark, but nothing of it was left out. */
-const withoutLetters = ({ 'document-alone': _, ...others }: ImportReport['rejectedByCode']) => others;
+const withoutLetters = ({ 'document-alone': _letters, ...others }: ImportReport['rejectedByCode']) => others;
 
 const sumOf = (counts: Readonly<Partial<Record<string, number>>>): number =>
   Object.values(counts).reduce((sum: number, n = 0) => sum + n, 0);
