@@ -31,7 +31,7 @@ const BUDGETS = {
   'emergency summary':            [14, 270],
   'patient’s Home':               [20, 1_250],
   'first share':                  [15, 400],
-  'colleague’s first screen':     [25, 3_000],
+  'colleague’s first screen':     [15, 2_900],
 } as const;
 
 async function openChart(size: Parameters<typeof openMonitoredChart>[0]) {
