@@ -26,20 +26,37 @@ function humanName(name: JsonObject): string {
   return full === '' ? (nonEmptyText(name['text']) ?? '') : full;
 }
 
+export const currentNameOf = (person: JsonObject, clock: Clock): string =>
+  humanName(currentName(person, clock) ?? {});
+
 /** The current name: official is preferred, then usual. Expired names come last. */
-export function currentNameOf(person: JsonObject, clock: Clock): string {
+export function currentName(person: JsonObject, clock: Clock): JsonObject | undefined {
   const rank = (name: JsonObject): number => {
     const place = USES.indexOf(firstConceptCode(name['use']));
     const isExpired = hasPassed(textOf(at(name, 'period', 'end')), clock);
     return (place < 0 ? 1 : place) + (isExpired ? USES.length : 0);
   };
   const names = typeof person['name'] === 'string' ? [{ text: person['name'] }] : objectsOf(person['name']);
-  return (
-    names
-      .toSorted((a, b) => rank(a) - rank(b))
-      .map(humanName)
-      .find((name) => name !== '') ?? ''
-  );
+  return names.toSorted((a, b) => rank(a) - rank(b)).find((name) => humanName(name) !== '');
+}
+
+const inUse = (elements: unknown): JsonObject[] =>
+  objectsOf(elements).filter(({ use, period }) => use !== 'old' && at(period, 'end') === undefined);
+
+/** The current telephone numbers, or else the other ways to reach the person. */
+export function contactPointsOf(person: JsonObject): JsonObject[] {
+  const all = inUse(person['telecom']).filter(({ value }) => nonEmptyText(value));
+  const phones = all.filter(({ system }) => system === 'phone');
+  return phones.length > 0 ? phones : all;
+}
+
+/** The current address on one line; '' if there is none. */
+export function addressOf(person: JsonObject): string {
+  const all = inUse(person['address']);
+  const { text, line, city, state, postalCode, country } =
+    all.find(({ use }) => use === 'home') ?? all[0] ?? {};
+  const parts = [line, city, state, postalCode, country].flat().flatMap((part) => nonEmptyText(part) ?? []);
+  return nonEmptyText(text) ?? parts.join(', ');
 }
 
 /** The institution's number for the patient, preferring identifiers of type MR or PI. */

@@ -7,6 +7,7 @@ import { originOf, withOrigin } from '../identity/origin.ts';
 import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
+import { isStated } from '../identity/stated-details.ts';
 
 /** Placeholder for an element that a profile requires but the record lacks. */
 export const DATA_ABSENT_UNKNOWN = {
@@ -118,15 +119,16 @@ export function linkSummaryEntries(
   const resource = context.patient ?? unknown;
   const patient = entries.find((entry) => entry.resource === resource) ?? { fullUrl: freshUrl(), resource };
   const urlOfResource = new Map(entries.map(({ fullUrl, resource: one }) => [one, fullUrl]));
+  const completed = isStated(resource) ? { ...patient, resource: context.details ?? resource } : patient;
   return {
-    patient,
+    patient: completed,
     // Linking changes the data that distinguishes versions from id clashes, so older versions are removed
     // first.
     entries: entries
       .filter((entry) => entry === patient || !context.isSuperseded(entry.resource))
       .map((entry) => {
         const { fullUrl, resource: own } = entry;
-        if (entry === patient) return entry;
+        if (entry === patient) return completed;
         const hers = patientReferenceIn(own, context);
         const linked = mapReferences(own, (reference, text) => {
           const found = context.resolve(text, own);

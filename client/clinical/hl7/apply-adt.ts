@@ -9,6 +9,7 @@ import { TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
 import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Visit } from './visit.ts';
+import { isRetiredName, isStated, retiredNames } from '../identity/stated-details.ts';
 
 const STATED_URL = `${HL7_SYSTEM}:stated`;
 
@@ -58,6 +59,8 @@ function withoutStated(elements: JsonObject, originals: readonly Resource[]): Js
 const spellings = (names: unknown): string[] =>
   objectsOf(names).map(({ family, given }) => [family, given].flat().map(textOf).join(' ').toUpperCase());
 
+const plainValue = ({ value }: JsonObject): string | undefined => textOf(value)?.replaceAll(/[\s()./-]/g, '');
+
 /** The record is shared with other institutions, so a less detailed value does not replace a fuller one. */
 function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boolean): void {
   const stored = draft.get(draft.subject);
@@ -66,7 +69,10 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
   const next: Record<string, unknown> = { ...plain };
   const isKnown = (spelling: string, i: number): boolean =>
     `${spellings(stored['name'])[i]} `.startsWith(`${spelling.trim()} `);
-  if (!spellings(name).every(isKnown)) next['name'] = name;
+  if (!spellings(name).every(isKnown) && !isRetiredName(stored, objectsOf(name)[0])) {
+    const retired = retiredNames(stored).filter((one) => !objectsOf(name).some((sent) => isEqual(sent, one)));
+    next['name'] = [...objectsOf(name), ...retired];
+  }
   if (typeof birthDate === 'string' && !textOf(stored['birthDate'])?.startsWith(birthDate))
     next['birthDate'] = birthDate;
   if (telecom !== undefined) {
@@ -74,7 +80,13 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
     const kept = objectsOf(stored['telecom']).filter(
       ({ system, use }) => use === 'work' || !replaced.includes(system),
     );
-    next['telecom'] = [...objectsOf(telecom), ...kept];
+    const typed = isStated(stored, 'telecom')
+      ? objectsOf(stored['telecom']).filter(({ rank }) => rank === 1)
+      : [];
+    const others = [...objectsOf(telecom), ...kept].filter(
+      (one) => !typed.map(plainValue).includes(plainValue(one)),
+    );
+    next['telecom'] = [...typed, ...others];
   }
   const hasDied = Boolean(stored['deceasedDateTime'] ?? stored['deceasedBoolean']);
   if (typeof deceased === 'string')

@@ -12,6 +12,8 @@ import {
 } from './reference.ts';
 import type { ReferenceResolver } from './resolver.ts';
 import { writtenMs } from './versions.ts';
+import { authorshipOf } from './authorship.ts';
+import { isStated, lastSavedPatient, withGapsFilled } from './stated-details.ts';
 
 /** An `unsure` resource counts as the patient's, with a warning. */
 type Subject = 'patient' | 'other' | 'unsure';
@@ -50,6 +52,8 @@ export const mayFollowDocument = (entry: JsonObject): boolean =>
 
 export class Subjects {
   readonly patient: Resource | null;
+  /** The patient as she is shown; see `withGapsFilled`. */
+  readonly details: Resource | null;
   readonly #resolver: ReferenceResolver;
   readonly #known: Resource | undefined;
   readonly #isOneSource: boolean;
@@ -69,10 +73,13 @@ export class Subjects {
     this.#isOneSource = isOneSource;
     const people = all.filter(isPatient).toSorted((a, b) => writtenMs(b) - writtenMs(a));
     const named = known ?? mostNamed(all, people, resolver);
-    // If several systems describe the same person, the newest Patient is used.
+    // If several systems describe the same person, the newest Patient is used, unless somebody typed her details.
     const hers = named === undefined ? [] : people.filter((one) => isSamePerson(one, named));
-    this.patient =
-      hers.find((one) => named && comparePeople(one, named) === 'same') ?? hers[0] ?? named ?? null;
+    const same = hers.filter((one) => named && comparePeople(one, named) === 'same');
+    const [newest, own] = [same[0] ?? hers[0] ?? named ?? null, lastSavedPatient(hers)];
+    this.patient = own && isStated(own) ? own : newest;
+    this.details =
+      own && (isStated(own) || authorshipOf(newest)?.isImported) ? withGapsFilled(own, same) : newest;
     for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
     for (const one of all)
       if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))

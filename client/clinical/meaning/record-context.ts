@@ -28,6 +28,8 @@ export interface IdentityDoubts {
 export interface RecordContext extends Clock {
   /** The patient who owns the record; null if no Patient resource identifies the owner. */
   readonly patient: Resource | null;
+  /** The patient as she is shown: the chart's own details, completed from imports. @internal */
+  readonly details?: Resource | null;
   readonly resources: readonly Resource[];
   /** Counts of further entries that are not among `resources`, because the key information only counts them. */
   readonly history?: readonly HistoryCount[] | undefined;
@@ -99,12 +101,13 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
       .filter(({ length }) => length > 0);
   return {
     patient: subjects.patient,
+    details: subjects.details,
     resources: all,
     history: init.history,
     share: init.share,
     // Limits that were imported into a chart raise no alerts, so they must not mark values either.
     limits: patientLimitsIn(all.filter((one) => !(authorshipOf(one) && originOf(one).fileId))),
-    birthDate: textOf(subjects.patient?.['birthDate']),
+    birthDate: textOf(subjects.patient?.['birthDate'] ?? subjects.details?.['birthDate']),
     language: init.language ?? 'en',
     nowMs: init.nowMs,
     calendar: init.calendar,

@@ -7,6 +7,7 @@ import {
   isObject,
   isSamePerson,
   isShared,
+  isStated,
   mapSubjects,
   markCorrection,
   mayCollide,
@@ -124,11 +125,15 @@ export function buildResourceViews(
       return author && isSaid ? { ...rest, author } : rest;
     };
   };
+  // A typed phone number must not hide the imported numbers by which senders find the patient.
+  const isCompleted = person !== undefined && !wasWrittenHere(person) && isStated(newestResource(person));
+  const complete = (stored: Resource): Resource =>
+    link(isCompleted && toR4(stored) === context.patient ? (context.details ?? stored) : stored);
   const views = [...keys]
     .filter(([kept]) => !duplicates.includes(kept))
     .map(([kept, key]) => {
       const corrected = context.correctedEntry(newestResource(kept));
-      const served = corrected ? (stored: Resource) => markCorrection(link(stored)) : link;
+      const served = corrected ? (stored: Resource) => markCorrection(link(stored)) : complete;
       const corrects = authorshipOf(corrected)?.record;
       const view = {
         ...buildResourceView({ patient, key, kept, link: served, describe: describerOf(kept, corrects) }),

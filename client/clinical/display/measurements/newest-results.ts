@@ -13,6 +13,7 @@ import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf, testIdentity } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
 import { mayBeOtherPatient } from '../../identity/undone-merge.ts';
+import { isSelfReported } from '../../meaning/self-reported.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
 export interface DatedResult {
@@ -39,7 +40,8 @@ export const isSettledResult = ({ resource }: DatedResult, context: RecordContex
 /**
  * The results of one test that have not been superseded, newest first. Two results from the same time or
  * report are both kept, such as two organisms in one culture. A preliminary or failed result does not replace
- * the last final one, and a susceptibility never replaces a susceptibility of another isolate.
+ * the last final one, and a susceptibility never replaces a susceptibility of another isolate. A self-reported
+ * result replaces no laboratory's.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
@@ -58,7 +60,10 @@ function isolateKey(resource: Resource, context: RecordContext): unknown {
 }
 
 function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
-  const newest = [sorted[0], sorted.find((one) => isSettledResult(one, context))].flatMap((one) => one ?? []);
+  const reported = sorted.find(({ resource }) => !isSelfReported(resource));
+  const newest = [sorted[0], reported, sorted.find((one) => isSettledResult(one, context))].flatMap(
+    (one) => one ?? [],
+  );
   const isBeside = (one: T, other: T): boolean => {
     if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;
     // A report for a whole stay may list a numeric value for every day, and later values do supersede earlier

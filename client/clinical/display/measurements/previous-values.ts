@@ -6,6 +6,7 @@ import { resultsOf } from '../../meaning/specimen.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../codes/vital-sign-codes.ts';
 import type { LabResult, LabResultSeries } from './lab-results.ts';
 import { latestValues, type LatestValue, type Series } from './series.ts';
+import { isSelfReported } from '../../meaning/self-reported.ts';
 
 /** The series behind a latest value with this code: one sign, or both parts of a blood pressure. */
 export const seriesWithCode = (series: readonly Series[], code: string): Series[] =>
@@ -22,9 +23,12 @@ export function previousValue(series: readonly Series[], newest: LatestValue): L
   return latestValues(earlier, newest.timeMs)[0];
 }
 
-/** The last result of a test that is known to be older than `result`. */
+/** The last result of a test that is known to be older than `result`. A laboratory's is compared only with a laboratory's. */
 export const previousResult = ({ results }: LabResultSeries, result: LabResult): LabResult | undefined =>
-  results.findLast(({ toMs }) => toMs < result.fromMs);
+  results.findLast(
+    ({ toMs, resource }) =>
+      toMs < result.fromMs && (isSelfReported(result.resource) || !isSelfReported(resource)),
+  );
 
 /** The panels, report, specimens and isolates without which a result could be taken for another test. */
 export function identifyingResources(resource: JsonObject, context: RecordContext): JsonObject[] {

@@ -24,7 +24,7 @@ import { displayTimeAt, phrasesAt } from '../../meaning/element.ts';
 import { genericRule } from './generic.ts';
 import { observationRule } from './observation.ts';
 import { lensRule, nutritionRule, orderRule, procedureRule } from './order.ts';
-import { currentNameOf, demographicPhrases } from '../../datatypes/person.ts';
+import { addressOf, contactPointsOf, currentNameOf, demographicPhrases } from '../../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import { decimalText } from '../../datatypes/decimal.ts';
 import { notSaidIn } from '../../datatypes/repetition.ts';
@@ -32,6 +32,7 @@ import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
+import { isStated } from '../../identity/stated-details.ts';
 
 /** The type that a reference names. */
 const typeOf = (reference: unknown): string =>
@@ -186,7 +187,12 @@ const patientRule: DisplayRule = (patient, context) => {
     standing: 'current',
     labels: [isOther ? keyedPhrase('another-person') : keyedPhrase('patient')],
     statement: name === '' ? keyedPhrase('without-name') : name,
-    value: joinPhrases(demographicPhrases(patient, context)),
+    value: joinPhrases([
+      ...demographicPhrases(patient, context),
+      ...(isStated(patient)
+        ? [...contactPointsOf(patient).map(({ value }) => textOf(value)), addressOf(patient)]
+        : []),
+    ]),
   };
 };
 

@@ -61,7 +61,7 @@ const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): 
   shownQuotes(group, kind).map(bannerQuote);
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
-  const { patient, language } = context;
+  const { details: patient = context.patient, language } = context;
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');

@@ -1,0 +1,60 @@
+import { contactPointsOf, currentName } from '../datatypes/person.ts';
+import { objectsOf, type JsonObject, type Resource } from '../resource.ts';
+import { isSameSurname, isStated, STATED_DETAIL_URL } from './stated-details.ts';
+import { writtenMs } from './versions.ts';
+
+/** The argument of `chart.setDetails`. A missing field stays as it is. */
+export interface DetailsChange {
+  /** Replaces her numbers, apart from a further one at work. An empty text removes them all. */
+  readonly phone?: string;
+  /** Replaces her addresses. An empty text removes them. */
+  readonly address?: string;
+  /** The new surname. The former name is kept, with the use `old`. */
+  readonly family?: string;
+}
+
+/** The next version of a Patient. */
+export function withDetails(
+  stored: Resource,
+  { phone, address, family }: DetailsChange,
+  nowMs: number,
+): Resource {
+  const next: Record<string, unknown> = { ...stored, text: undefined };
+  const extension = [...objectsOf(stored['extension'])];
+  const set = (element: 'name' | 'telecom' | 'address', values: JsonObject[]): void => {
+    next[element] = values.length === 0 ? undefined : values;
+    if (!isStated(stored, element)) extension.push({ url: STATED_DETAIL_URL, valueCode: element });
+  };
+  if (phone !== undefined) set('telecom', withPhone(stored, phone.trim()));
+  if (address !== undefined)
+    set('address', address.trim() === '' ? [] : [{ use: 'home', text: address.trim() }]);
+  if (family !== undefined) set('name', withSurname(stored, family.trim(), nowMs));
+  // Release 0.6.0 shows the Patient with the latest date.
+  const lastUpdated = new Date(Math.max(nowMs, writtenMs(stored) + 1)).toISOString();
+  return {
+    ...next,
+    resourceType: 'Patient',
+    extension,
+    meta: { ...objectsOf(stored['meta'])[0], lastUpdated },
+  };
+}
+
+/** Rank 1 marks the typed number, which a feed keeps before its own. */
+function withPhone(stored: Resource, value: string): JsonObject[] {
+  const [shown] = contactPointsOf(stored);
+  const kept = objectsOf(stored['telecom']).filter((one) =>
+    one === shown
+      ? one['system'] === 'email'
+      : one['system'] !== 'phone' || (one['use'] === 'work' && value !== ''),
+  );
+  return value === '' ? kept : [{ system: 'phone', value, rank: 1 }, ...kept];
+}
+
+function withSurname(stored: Resource, family: string, nowMs: number): JsonObject[] {
+  const current = currentName(stored, { nowMs });
+  const { given, prefix, suffix } = current ?? {};
+  const others = objectsOf(stored['name'])
+    .map((one) => (one === current ? { ...one, use: 'old' } : one))
+    .filter((one: JsonObject) => one['use'] !== 'old' || !isSameSurname(one['family'], family));
+  return [{ use: 'official', family, given, prefix, suffix }, ...others];
+}

@@ -1,0 +1,58 @@
+/** The name, phone and address that a person gave for the chart. Imports only fill their gaps. */
+import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { authorshipOf } from './authorship.ts';
+import { isAccountReference, resourceKeyOf } from './reference.ts';
+
+/** The extension that names an element which somebody typed. A removed value is therefore not a gap. */
+export const STATED_DETAIL_URL = 'urn:phr-mesh:stated-detail';
+const DETAILS = ['name', 'telecom', 'address'] as const;
+
+export const isStated = (person: JsonObject, element?: (typeof DETAILS)[number]): boolean =>
+  objectsOf(person['extension']).some(
+    ({ url, valueCode }) => url === STATED_DETAIL_URL && (element ?? valueCode) === valueCode,
+  );
+
+/** The chart's own Patient that was saved last, by the ledger's time. */
+export const lastSavedPatient = (people: readonly Resource[]): Resource | undefined =>
+  people
+    .filter(
+      (one) => !authorshipOf(one)?.isImported && (isStated(one) || isAccountReference(resourceKeyOf(one))),
+    )
+    .toSorted((a, b) => (authorshipOf(b)?.timeMs ?? 0) - (authorshipOf(a)?.timeMs ?? 0))[0];
+
+/**
+ * Completes the chart's own Patient, so that saving a phone number hides no hospital's number or death.
+ * @param newestFirst all Patients of the same person
+ */
+export function withGapsFilled(own: Resource, newestFirst: readonly Resource[]): Resource {
+  const source = newestFirst.find((one) => one !== own);
+  if (source === undefined) return own;
+  const numbers = [source, own].flatMap(({ identifier }) => objectsOf(identifier));
+  const identifier = [
+    ...new Map(numbers.map((one) => [JSON.stringify([one['system'], one['value']]), one])).values(),
+  ];
+  const death = newestFirst.find((one) => (one['deceasedDateTime'] ?? one['deceasedBoolean']) !== undefined);
+  const gaps = ['gender', 'birthDate', ...DETAILS.filter((element) => !isStated(own, element))].filter(
+    (element) => own[element] === undefined || own[element] === 'unknown',
+  );
+  const { deceasedBoolean: _flag, deceasedDateTime: _date, ...rest } = own;
+  return {
+    ...rest,
+    ...pick(source, gaps),
+    ...pick(death ?? {}, ['deceasedBoolean', 'deceasedDateTime']),
+    ...(identifier.length > 0 && { identifier }),
+  };
+}
+
+const pick = (from: JsonObject, elements: readonly string[]): JsonObject =>
+  Object.fromEntries(Object.entries(from).filter(([element]) => elements.includes(element)));
+
+export const isSameSurname = (a: unknown, b: unknown): boolean =>
+  textOf(a)?.toUpperCase() === textOf(b)?.toUpperCase();
+
+/** The names that a typed surname has replaced. No feed or profile may bring one back. */
+export const retiredNames = (person: JsonObject): JsonObject[] =>
+  isStated(person, 'name') ? objectsOf(person['name']).filter(({ use }) => use === 'old') : [];
+
+export const isRetiredName = (person: JsonObject, name: JsonObject | undefined): boolean =>
+  retiredNames(person).some(({ family }) => isSameSurname(family, name?.['family']));
