@@ -6,11 +6,12 @@ import { t } from '../i18n/translate.ts';
 import { IncompleteMark, isOnlyHistory } from './incomplete.tsx';
 import { Literal } from './literal.tsx';
 import { OutdatedMark } from './outdated.tsx';
+import { PhoneNumber } from './phone-number.tsx';
 
 /** Shown on every page of a record: the patient, directives, allergies and blood group. `base` is the path of those pages. */
 export function PatientBanner({ banner, base }: { banner: BannerView; base?: string }) {
   const { name, hasDied, identity, directives, allergies } = banner;
-  const { omittedDirectives, allergyNotes, bloodGroup = [], contact } = banner;
+  const { omittedDirectives, allergyNotes, bloodGroup = [], contact, otherContact } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -54,9 +55,9 @@ export function PatientBanner({ banner, base }: { banner: BannerView; base?: str
           <div class="patient-detail">
             <dt>{t('clinical.banner.contact')}</dt>
             <dd>
-              <bdi dir="ltr" translate={false}>
-                {contact}
-              </bdi>
+              <PhoneNumber phone={contact} />
+              {otherContact && t('design.comma')}
+              {otherContact && <PhoneNumber phone={otherContact} />}
             </dd>
           </div>
         )}

@@ -8,7 +8,9 @@ const ONCE = new Set<CallName>([
   'doctor.listRequestRecipients',
   'doctor.listShareRecipients',
   'entry.readAppointment',
+  'entry.readDetails',
   'entry.readEntry',
+  'entry.readHistoryEntry',
   'patient.listShareRecipients',
   // What the user is about to confirm, which must not change unseen.
   'doctor.openResultsToReview',

@@ -276,6 +276,8 @@ describe('updating a patient', () => {
     await next.put(person('Ove', { id: 'ove', ...added }));
     expect(await updateOwner(ove)).toBe(true);
     expect((await next.get('Patient/ove')).body).toMatchObject(added);
+    await ove.chart().setDetails({ phone: '0101' });
+    expect((await next.get('Patient/ove')).body).toMatchObject({ ...added, telecom: [{ value: '0101' }] });
     await next.router.close();
   });
 });

@@ -70,7 +70,7 @@ export function FieldWrapper(props: FieldProps & { children: ComponentChildren }
 interface TextProps extends FieldProps {
   value: string;
   onInput: (value: string) => void;
-  type?: 'text' | 'password' | 'email' | 'search' | 'number';
+  type?: 'text' | 'password' | 'email' | 'tel' | 'search' | 'number';
   autocomplete?: string;
   inputMode?: 'text' | 'decimal' | 'numeric';
   /** Sizes the box to the expected length of the answer. */

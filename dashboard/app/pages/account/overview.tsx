@@ -60,6 +60,12 @@ export function Page() {
                 { label: t('shell.language'), value: <LanguageSwitcher /> },
               ]}
             />
+            {person.role === 'patient' && person.state === 'active' ? (
+              <div class="actions">
+                <Link to="/patient/records?form=details">{t('entry.details.title')}</Link>
+                <Link to="/patient/sharing">{t('access.guardians.add')}</Link>
+              </div>
+            ) : null}
           </Panel>
           {person.role === 'patient' ? (
             <Panel title={t('account.card')}>

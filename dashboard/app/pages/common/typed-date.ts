@@ -18,6 +18,12 @@ export function parseTypedDate(typed: string, nowMs = Date.now()): Parsed<string
   return { error: t('entry.typed.ambiguous', { first: spelled(first), second: spelled(second) }) };
 }
 
+/** Like `parseTypedDate`, for something that has happened. */
+export function parsePastDate(typed: string): Parsed<string> {
+  const date = parseTypedDate(typed);
+  return (date.value ?? '') > calendarDay(Date.now()) ? { error: t('entry.date.wrong') } : date;
+}
+
 /** Every FHIR date that a text can mean. A year of two digits is next year at the latest. */
 export function possibleDates(typed: string, nowMs = Date.now()): string[] {
   const text = plainText(typed).replaceAll(/\p{L}+/gu, (word) => englishMonthName(word) ?? word);

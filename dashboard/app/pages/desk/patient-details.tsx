@@ -44,6 +44,7 @@ export function PatientDetails({ patient }: { patient: string }) {
                 text ? { label, value: <Literal>{text}</Literal> } : [],
               )}
             />
+            <p class="soft">{t('desk.details.change')}</p>
             <Panel title={t('team.care.title')}>
               <div class="stack">
                 {periods.length === 0 ? (

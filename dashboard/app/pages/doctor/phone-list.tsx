@@ -4,7 +4,7 @@ import { t } from '../../i18n/translate.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
 import type { PhoneRow } from '../../worker/phones.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { PhoneNumber } from '../common/phone-number.tsx';
+import { PhoneNumber } from '../../design/phone-number.tsx';
 
 export function PatientDoctors({ patient }: { patient: string }) {
   return <PhoneList state={useCall('phone.listDoctorPhones', { patient })} none={t('phone.doctors.none')} />;

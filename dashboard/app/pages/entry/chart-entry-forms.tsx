@@ -1,4 +1,4 @@
-/** The forms for laboratory results, vaccinations, blood groups and next of kin. */
+/** The forms for laboratory results, vaccinations and blood groups. */
 import type { ComponentChildren } from 'preact';
 import { ANALYTES, unitText, type BloodGroup, type ChartEntry } from '#client/clinical';
 import { fieldErrorIf, RadiosField, SelectField, TextField, type FieldError } from '../../design/index.ts';
@@ -6,10 +6,12 @@ import { t } from '../../i18n/translate.ts';
 import { useDraft, type FormState } from '../../state/use-draft.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { dateOrToday, isNowOrPast, NowField, timeOrNow } from '../common/now-field.tsx';
-import { parseErrors } from '../common/typed-text.ts';
+import { parseErrors, type Parsed } from '../common/typed-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
 import { parseLimit, parseResultValue } from './parse-result.ts';
 import { SavedNotice } from './saved-notice.tsx';
+import { parsePastDate } from '../common/typed-date.ts';
+import { writesAsClinician } from './writer.ts';
 
 const draftName = ({ chart }: ChartFormProps, kind: ChartEntry['kind']): string =>
   `entry:${chart.chartRef.patient}:${kind}`;
@@ -57,7 +59,11 @@ const EMPTY_RESULT = {
   high: '',
   flag: '',
   when: null as string | null,
+  day: '',
 };
+
+const dayErrors = ({ value, error = t('entry.result.day.missing') }: Parsed<string>): FieldError[] =>
+  fieldErrorIf(value?.length !== 'YYYY-MM-DD'.length, 'day', error);
 
 export function ResultForm(props: ChartFormProps) {
   const form = useDraft(draftName(props, 'result'), EMPTY_RESULT);
@@ -70,6 +76,8 @@ export function ResultForm(props: ChartFormProps) {
   const unit = result?.unit ?? values.unit;
   const limits = { low: parseLimit(values.low, unit), high: parseLimit(values.high, unit) };
   const [low, high] = [limits.low.value, limits.high.value];
+  // A patient's paper is rarely of today, so its date has no default.
+  const day = writesAsClinician(props.chart) ? undefined : parsePastDate(values.day);
   const check = (): FieldError[] => [
     ...fieldErrorIf(test === '', 'test', t('entry.result.test.missing')),
     ...fieldErrorIf(isOther && isBlank(name), 'name', t('entry.name.missing')),
@@ -83,6 +91,7 @@ export function ResultForm(props: ChartFormProps) {
     ...parseErrors('high', limits.high),
     ...fieldErrorIf(!((low ?? -Infinity) <= (high ?? Infinity)), 'low', t('entry.result.range.wrong')),
     ...fieldErrorIf(!isNowOrPast(when), 'when', t('entry.date.wrong')),
+    ...(day ? dayErrors(day) : []),
   ];
   const entry = (nowMs: number): ChartEntry => ({
     kind: 'result',
@@ -93,7 +102,7 @@ export function ResultForm(props: ChartFormProps) {
     low,
     high,
     flag,
-    effective: timeOrNow(when, nowMs),
+    effective: day?.value ?? timeOrNow(when, nowMs),
   });
   // Where a test has several units, none is preselected: the wrong one changes the meaning of the number.
   const choose = (next: string): void =>
@@ -101,6 +110,7 @@ export function ResultForm(props: ChartFormProps) {
   const none = { value: '', label: t('entry.choose') };
   return (
     <EntryForm {...props} {...{ form, check, entry }}>
+      {day && <p class="hint">{t('entry.result.stated')}</p>}
       <SelectField
         name="test"
         label={t('record.results.test')}
@@ -133,6 +143,24 @@ export function ResultForm(props: ChartFormProps) {
           ]}
         />
       )}
+      <ReportFields {...{ form, flag }} isFromPaper={day !== undefined} />
+    </EntryForm>
+  );
+}
+
+/** A result's range, flag and date. */
+function ReportFields({
+  form,
+  flag,
+  isFromPaper,
+}: {
+  form: FormState<typeof EMPTY_RESULT>;
+  flag: (typeof FLAGS)[number];
+  isFromPaper: boolean;
+}) {
+  const { values, set, bind } = form;
+  return (
+    <>
       {(['low', 'high'] as const).map((limit) => (
         <TextField
           key={limit}
@@ -150,14 +178,24 @@ export function ResultForm(props: ChartFormProps) {
         onChange={(next) => set({ flag: next })}
         options={FLAGS.map((value) => ({ value, label: t(`entry.result.flag.${value || 'none'}`) }))}
       />
-      <NowField
-        name="when"
-        label={t('entry.result.when')}
-        value={when}
-        onChange={(next) => set({ when: next })}
-        withTime
-      />
-    </EntryForm>
+      {isFromPaper ? (
+        <TextField
+          {...bind('day')}
+          label={t('entry.result.when')}
+          hint={t('entry.result.day.hint')}
+          width="medium"
+          lengthMax={40}
+        />
+      ) : (
+        <NowField
+          name="when"
+          label={t('entry.result.when')}
+          value={values.when}
+          onChange={(next) => set({ when: next })}
+          withTime
+        />
+      )}
+    </>
   );
 }
 
@@ -229,29 +267,6 @@ export function BloodGroupForm(props: ChartFormProps) {
           }),
         }))}
       />
-    </EntryForm>
-  );
-}
-
-export function ContactForm(props: ChartFormProps) {
-  const form = useDraft(draftName(props, 'contact'), { name: '', relationship: '', phone: '' });
-  const { values, bind } = form;
-  const check = (): FieldError[] => [
-    ...fieldErrorIf(isBlank(values.name), 'name', t('entry.name.missing')),
-    ...fieldErrorIf(isBlank(values.relationship), 'relationship', t('entry.contact.relationship.missing')),
-    ...fieldErrorIf(!/(\p{Nd}\P{Nd}*){3}/u.test(values.phone), 'phone', t('entry.contact.phone.missing')),
-  ];
-  return (
-    <EntryForm {...props} isInSummary {...{ form, check }} entry={() => ({ kind: 'contact', ...values })}>
-      <TextField {...bind('name')} label={t('entry.contact.name')} lengthMax={200} />
-      <TextField
-        {...bind('relationship')}
-        label={t('entry.contact.relationship')}
-        hint={t('entry.contact.relationship.hint')}
-        width="medium"
-        lengthMax={60}
-      />
-      <TextField {...bind('phone')} label={t('entry.contact.phone')} width="medium" lengthMax={40} />
     </EntryForm>
   );
 }

@@ -40,6 +40,7 @@ const withStaffTexts = async <T>(module: Promise<T>): Promise<T> =>
 
 const keyInformation = () => import('./key-information-forms.tsx');
 const changes = () => import('./change-forms.tsx');
+const history = () => import('./history-form.tsx');
 const chartEntries = () => import('./chart-entry-forms.tsx');
 
 export const CHART_FORMS = {
@@ -63,7 +64,6 @@ export const CHART_FORMS = {
     shared: 'laboratory',
     load: async () => (await chartEntries()).ResultForm,
     menu: { label: 'entry.menu.result', icon: 'laboratory' },
-    isFor: writesAsClinician,
     isRepeatable: true,
   },
   drug: {
@@ -128,9 +128,45 @@ export const CHART_FORMS = {
     load: async () => (await chartEntries()).BloodGroupForm,
     menu: { label: 'entry.menu.blood-group', icon: 'blood-group' },
   },
+  operation: {
+    title: 'entry.operation.title',
+    shared: 'procedure',
+    load: async () => (await history()).HISTORY_FORMS.operation,
+    menu: { label: 'entry.menu.operation', icon: 'procedure' },
+    editTitle: 'entry.correct.title',
+    isRepeatable: true,
+  },
+  implant: {
+    title: 'entry.implant.title',
+    shared: 'device',
+    load: async () => (await history()).HISTORY_FORMS.implant,
+    menu: { label: 'entry.menu.implant', icon: 'device' },
+    editTitle: 'entry.correct.title',
+    isRepeatable: true,
+  },
+  family: {
+    title: 'entry.family.title',
+    shared: 'condition',
+    load: async () => (await history()).HISTORY_FORMS.family,
+    menu: { label: 'entry.menu.family', icon: 'people' },
+    editTitle: 'entry.correct.title',
+    isRepeatable: true,
+  },
+  smoking: {
+    title: 'entry.smoking.title',
+    shared: 'social-history',
+    load: async () => (await history()).HISTORY_FORMS.smoking,
+    menu: { label: 'entry.menu.smoking', icon: 'info' },
+  },
+  details: {
+    title: 'entry.details.title',
+    load: async () => (await import('./details-form.tsx')).DetailsForm,
+    menu: { label: 'entry.menu.details', icon: 'account' },
+  },
   contact: {
     title: 'entry.contact.title',
-    load: async () => (await chartEntries()).ContactForm,
+    editTitle: 'entry.correct.title',
+    load: async () => (await history()).HISTORY_FORMS.contact,
     menu: { label: 'entry.menu.contact', icon: 'people' },
     isRepeatable: true,
   },

@@ -136,7 +136,7 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
 }
 
 /** Says whether the new version will replace the entry or stand beside it. */
-function CorrectionLead({ chart, record }: ChartFormProps) {
+export function CorrectionLead({ chart, record }: ChartFormProps) {
   const state = useCall('record.recordView', { ...chart.chartRef, record });
   if (state.kind !== 'ready') return null;
   return standsBeside(chart, state.value) ? (

@@ -9,9 +9,9 @@ import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { PhoneNumber } from '../common/phone-number.tsx';
+import { PhoneNumber } from '../../design/phone-number.tsx';
 import { RecordBanner } from '../record/record-banner.tsx';
-import type { ChartLocation } from '../record/chart-location.ts';
+import { formPath, type ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';
 import { MessageThread } from './message-thread.tsx';
@@ -55,6 +55,12 @@ export function ConversationPage({ chart, person }: { chart: ChartLocation; pers
           )}
         </CallResult>
       )}
+      {!isDoctor && conversation?.isOpen ? (
+        <p>
+          <Link to={formPath(chart.base, 'document')}>{t('contact.upload')}</Link>{' '}
+          <span class="soft">{t('contact.upload.hint')}</span>
+        </p>
+      ) : null}
       {conversation === undefined ? null : conversation.isOpen ? (
         <MessageForm
           person={person}

@@ -39,6 +39,7 @@ import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
 import { useLatest, type Latest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
+import { PersonalDetails } from './personal-details.tsx';
 
 interface PatientChartProps {
   chart: ChartLocation;
@@ -125,7 +126,10 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
                         <ChartKeyInformation chart={chart} view={keyInformation} />
                       ) : (
                         <>
-                          <Overview {...{ chart, keyInformation, ...calls }} onCheck={() => setWhole(true)} />
+                          <Overview
+                            {...{ chart, categories, keyInformation, ...calls }}
+                            onCheck={() => setWhole(true)}
+                          />
                           <UnopenedNote count={keyInformation.unopened} onOpen={() => setWhole(true)} />
                           {isWhole && mayCheck(chart, keyInformation) && !keyInformation.checkpoint ? (
                             <p class="soft small" role="status">
@@ -235,11 +239,12 @@ function useOverviewCalls(
 type OverviewProps = ReturnType<typeof useOverviewCalls> & {
   chart: ChartLocation;
   keyInformation: KeyInformationView;
+  categories: PatientChartProps['categories'];
   onCheck: () => void;
 };
 
 /** The lists and vital signs, followed by the results, the last note and appointments. */
-function Overview({ chart, keyInformation, latest, appointments, onCheck }: OverviewProps) {
+function Overview({ chart, categories, keyInformation, latest, appointments, onCheck }: OverviewProps) {
   const { reader, chartRef, base } = chart;
   const { sections, lastNote, checkpoint } = keyInformation;
   // The header already shows the blood group, so its card appears only if it has more information.
@@ -275,6 +280,7 @@ function Overview({ chart, keyInformation, latest, appointments, onCheck }: Over
               <AppointmentsPanel state={appointments} base={base} isComplete={view.proof.gap === undefined} />
             </OutdatedResult.Provider>
           )}
+          <PersonalDetails {...{ chart, categories }} view={keyInformation} />
         </div>
       </div>
     </OutdatedResult.Provider>

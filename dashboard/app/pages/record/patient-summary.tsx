@@ -1,4 +1,4 @@
-import { Panel, PatientBanner, Time } from '../../design/index.ts';
+import { Literal, Panel, PatientBanner, Time } from '../../design/index.ts';
 import type { SummaryView } from '../../worker/record/patient-summary.ts';
 import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
@@ -29,6 +29,11 @@ export function PatientSummarySheet({
         {isLive ? null : <span class="soft">{t('record.summary.later')}</span>}
       </p>
       <KeyInformationSections sections={sections} />
+      {banner.address && (
+        <p>
+          {t('entry.details.address')}: <Literal>{banner.address}</Literal>
+        </p>
+      )}
       {sections.some(({ section }) => section === 'contacts') ? null : (
         <p class="soft">{t('record.summary.no-contacts')}</p>
       )}

@@ -23,6 +23,14 @@ const FORMS: Readonly<Record<string, ChartFormKind>> = {
   Condition: 'condition',
   MedicationStatement: 'drug',
   Appointment: 'appointment',
+  RelatedPerson: 'contact',
+};
+/** Adds the types whose form has too few fields to correct what a hospital sent. */
+const TYPED_FORMS: typeof FORMS = {
+  ...FORMS,
+  Device: 'implant',
+  FamilyMemberHistory: 'family',
+  Procedure: 'operation',
 };
 /** Types that have an "entered in error" status in FHIR. */
 const STRUCK = new Set(
@@ -39,8 +47,9 @@ export function RecordActions(props: { chart: ChartLocation; view: RecordView; r
   const { reader, chartRef, base } = props.chart;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
-  const kind = Object.hasOwn(FORMS, type)
-    ? FORMS[type]
+  const forms = read.author?.isImported || writerRole === 'device' ? FORMS : TYPED_FORMS;
+  const kind = Object.hasOwn(forms, type)
+    ? forms[type]
     : isEditableReading(props.chart, view)
       ? 'reading'
       : undefined;

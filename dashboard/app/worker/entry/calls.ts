@@ -12,6 +12,9 @@ import {
 import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 import { correctReading } from '../record/measurements/add-observations.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
+
+const history = () => import('./history.ts');
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
 export const entryCalls = {
@@ -21,6 +24,11 @@ export const entryCalls = {
   'entry.isSummaryOutdated': isSummaryOutdated,
   'entry.saveEntry': saveEntry,
   'entry.addChartEntry': addChartEntry,
+  'entry.readDetails': lazyCall(history, (module) => module.readDetails),
+  'entry.setDetails': lazyCall(history, (module) => module.setDetails),
+  'entry.readHistoryEntry': lazyCall(history, (module) => module.readHistoryEntry),
+  'entry.saveHistoryEntry': lazyCall(history, (module) => module.saveHistoryEntry),
+  'entry.getSmoking': lazyCall(history, (module) => module.getSmoking),
   'entry.listAllergens': listAllergens,
   'entry.markEnteredInError': markEnteredInError,
   'entry.getReadingCopies': getReadingCopies,

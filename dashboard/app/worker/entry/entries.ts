@@ -156,7 +156,7 @@ const hasSafetyLists = (
       omitted.every(({ reason, resource }) => reason !== 'not-shared' || isPictureNotice(resource)),
   );
 
-const authorship = (context: WorkerContext, chart: ChartAccess) => ({
+export const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   id: crypto.randomUUID(),
   subject: patientReference(chart),
   author: toHex(chart.client.keys.id),
@@ -164,16 +164,20 @@ const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   now: new Date().toISOString(),
 });
 
-/** Saves a laboratory result, a vaccination, a blood group or a next of kin. */
+/** Saves a laboratory result, a vaccination, a blood group, a part of the history or a next of kin. */
 export async function addChartEntry(
   context: WorkerContext,
-  input: FormInput & { patient: string; entry: ChartEntry },
+  input: FormInput & { patient: string; entry: ChartEntry; isAlsoCondition?: boolean },
 ): Promise<FormResult> {
   const { patient, entry } = input;
   const chart = newEntryAccess(context, patient);
-  return await saveOrQueue(chart, input, {
-    resources: [chartEntryResource(entry, authorship(context, chart))],
-  });
+  const resources = [chartEntryResource(entry, authorship(context, chart))];
+  if (entry.kind === 'operation' && input.isAlsoCondition) {
+    const blank = { detail: '', severity: '', note: '', isOver: false, isNone: false } as const;
+    const condition = { ...blank, kind: 'condition', name: entry.name, since: entry.date } as const;
+    resources.push(keyInformationResource(condition, authorship(context, chart)));
+  }
+  return await saveOrQueue(chart, input, { resources });
 }
 
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<FormResult> {

@@ -15,13 +15,14 @@ import {
   type OpenedRecord,
 } from '#client/sdk';
 import {
+  addressOf,
   buildKeyInformation,
   buildPatientBanner,
+  contactPointsOf,
   correctedMedicineLine,
   lettersWithResults,
   linkPhrase,
   LIST_OF_SECTION,
-  objectsOf,
   sectionLines,
   sourcesToOpen,
   textOf,
@@ -66,6 +67,9 @@ export interface BannerView extends PatientBannerData {
   bloodGroup?: Phrase[];
   /** How to reach the patient: a current telephone number if there is one. */
   contact?: string;
+  /** A second number, such as a hospital's beside the typed one. */
+  otherContact?: string;
+  address?: string;
 }
 
 export interface KeyInformationSectionView {
@@ -298,11 +302,11 @@ export const asStaleView = ({ banner, sections }: KeyInformationView): KeyInform
   proof: null,
 });
 
-function contactOf(patient: RecordContext['patient']): string | undefined {
-  const current = objectsOf(patient?.['telecom']).filter(
-    ({ use, period }) => use !== 'old' && objectsOf(period)[0]?.['end'] === undefined,
-  );
-  return textOf((current.find(({ system }) => system === 'phone') ?? current[0])?.['value'])?.slice(0, 120);
+function contactOf({ details }: RecordContext): Pick<BannerView, 'contact' | 'otherContact' | 'address'> {
+  const points = contactPointsOf(details ?? {}).map(({ value }) => textOf(value)?.slice(0, 120));
+  const [contact, otherContact] = new Set(points);
+  const address = addressOf(details ?? {}).slice(0, 400);
+  return { ...(contact && { contact }), ...(otherContact && { otherContact }), ...(address && { address }) };
 }
 
 /**
@@ -315,8 +319,7 @@ export function buildKeyInformationView(
   gap: MissingReason | null,
 ): Omit<KeyInformationView, 'proof'> & { held: ReadonlySet<Resource> } {
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
-  const contact = contactOf(displayContext.patient);
-  const banner = { ...buildPatientBanner(displayContext), ...(contact && { contact }) };
+  const banner = { ...buildPatientBanner(displayContext), ...contactOf(displayContext) };
   const keyInformation = buildKeyInformation(displayContext);
   const bloodGroup = keyInformation
     .filter(({ section }) => section === 'blood-group')

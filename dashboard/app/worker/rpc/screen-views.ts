@@ -35,6 +35,8 @@ const SAVES: ReadonlySet<string> = new Set<CallName>([
   'entry.keepCopy',
   'entry.markEnteredInError',
   'entry.saveEntry',
+  'entry.saveHistoryEntry',
+  'entry.setDetails',
   'patient.addObservations',
 ]);
 

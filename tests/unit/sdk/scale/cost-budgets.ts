@@ -48,6 +48,8 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.recordView', { ...OWN, record: '$record' }, 20, 160],
   ['then', 'record.encryptedView', { ...OWN, record: '$record' }, 20, 110],
   ['then', 'record.listRecordsById', { ...OWN, ids: [] }, 20, 110],
+  ['then', 'entry.readDetails', OWN, 10, 80],
+  ['then', 'entry.getSmoking', OWN, 10, 80],
   ['then', 'record.getTrend', { ...OWN, record: '$record' }, 10, 80],
   ['then', 'record.listRemovedEntries', OWN, 20, 110],
   ['then', 'entry.listAllergens', OWN, 10, 70],
@@ -285,7 +287,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'runs until it is aborted; live/start.slow.test.ts limits an idle chart': 'live.*',
   'follows what changed; job-budgets.ts and live/news.slow.test.ts limit it': 'news.*',
   'reads one entry or file by its id': `
-    patient.getPatientRequest entry.readEntry record.listAuthorNames entry.readAppointment
+    patient.getPatientRequest entry.readEntry record.listAuthorNames entry.readAppointment entry.readHistoryEntry
     record.saveStoredFile administrator.readRecoveryFile administrator.disputedRecovery
     administrator.findIdentityMatches doctor.findPatient doctor.openEmergencyAsDoctor
     patient.previewImport desk.findDuplicates desk.compareRecords administrator.finishCheck`,
@@ -297,6 +299,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'writes as one of WRITES does, or one entry by its id': `
     alerts.acknowledge alerts.setEmails alerts.setLimits outbox phone.set login.linkLogin login.unlink
     entry.addChartEntry entry.changeEntry entry.answerCorrection entry.confirmMedication entry.keepCopy entry.correctReading
+    entry.saveHistoryEntry entry.setDetails
     entry.cancelAppointment contact.markRead contact.dismissMessages contact.sendConsultNote patient.uploadDocument
     patient.setUploadPaused patient.eraseUnfinishedUpload patient.undoBrowserImport patient.importFile
     patient.refuseRequest patient.acceptDoctor

@@ -73,8 +73,12 @@ export function labResultViews(
       const course: LabResultView['course'] = { code: `${test} ${unit}`, name };
       if (range) course.range = [range[0] ?? -Infinity, range[1] ?? Infinity];
       return series.current.map((result): LabResultView => {
-        // The range is shown without a unit, so the value beside it must not be converted.
-        const view = { ...valueView(result), ...(range && { reading: undefined }), course };
+        // The range is shown without a unit, so it must not stand beside a value in another one.
+        const view = {
+          ...valueView(result),
+          ...(range && { reading: undefined }),
+          course: result.isConverted ? { code: course.code, name } : course,
+        };
         const previous = previousResult(series, result);
         if (previous === undefined || !isGapless(previous.fromMs, series.results)) return view;
         const isPlain = isSettledResult(previous, displayContext);

@@ -1,0 +1,89 @@
+/** Reads and corrects the personal details and the history. New entries go through `addChartEntry`. */
+import { toHex } from '#crypto';
+import { buildDisplayContext, ClientError } from '#client/sdk';
+import {
+  addressOf,
+  contactPointsOf,
+  correctHistoryEntry,
+  createRecordContext,
+  currentName,
+  newestResults,
+  SMOKING_CODE,
+  textOf,
+  toHistoryEntry,
+  type DetailsChange,
+  type HistoryEntry,
+} from '#client/clinical';
+import { chartOf } from '../record/chart-access.ts';
+import { recordById } from '../record/find-and-open.ts';
+import { keyInformationRecords, patientIdentity } from '../record/key-information.ts';
+import {
+  requireFormAccess,
+  requireReadAccess,
+  requireWriteAccess,
+  type ChartRef,
+  type RecordLocator,
+} from '../record/resolve-access.ts';
+import { resourceDisplayView } from '../record/resource-view.ts';
+import { toWriteResult, type FormInput, type WriteResult } from '../record/write-records.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { authorship, openedResource, replaceRecord } from './entries.ts';
+
+export async function readDetails(
+  context: WorkerContext,
+  { patient }: ChartRef,
+): Promise<Required<DetailsChange>> {
+  const chart = await requireWriteAccess(context, patient);
+  const { records } = await keyInformationRecords(chart, { defersDocuments: true });
+  const shown = buildDisplayContext(records, await patientIdentity(chart, records));
+  const person = shown.details ?? {};
+  return {
+    phone: textOf(contactPointsOf(person).find(({ system }) => system !== 'email')?.['value']) ?? '',
+    address: addressOf(person),
+    family: textOf(currentName(person, shown)?.['family']) ?? '',
+  };
+}
+
+export async function setDetails(
+  context: WorkerContext,
+  { patient, change, submission }: ChartRef & FormInput & { change: DetailsChange },
+): Promise<WriteResult> {
+  const chart = await requireWriteAccess(context, patient);
+  return toWriteResult(await chartOf(chart).setDetails(change, { ...chart.options, key: submission }));
+}
+
+export async function readHistoryEntry(context: WorkerContext, input: RecordLocator): Promise<HistoryEntry> {
+  const entry = toHistoryEntry(
+    openedResource(await recordById(await requireFormAccess(context, input), input.record)),
+  );
+  if (entry === undefined) throw new ClientError('not-found', { what: 'entry' });
+  return entry;
+}
+
+export async function saveHistoryEntry(
+  context: WorkerContext,
+  { entry, ...input }: RecordLocator & FormInput & { entry: HistoryEntry },
+): Promise<WriteResult> {
+  const chart = await requireFormAccess(context, input);
+  const before = await recordById(chart, input.record);
+  const stored = openedResource(before);
+  if (toHistoryEntry(stored)?.kind !== entry.kind) throw new ClientError('not-found', { what: 'entry' });
+  const resource = correctHistoryEntry(stored, entry, authorship(context, chart));
+  return await replaceRecord(chart, before, resource, { key: input.submission, input: entry });
+}
+
+/** The newest smoking status. It needs a search of its own, because checkpoints do not list it. */
+export async function getSmoking(context: WorkerContext, input: ChartRef) {
+  const chart = await requireReadAccess(context, input);
+  const { entries, complete } = await chartOf(chart).search(
+    { type: 'Observation', text: `loinc:${SMOKING_CODE}` },
+    chart.options,
+  );
+  const ids = new Map<unknown, string>(entries.map(({ resource, id }) => [resource, toHex(id)]));
+  const shown = createRecordContext([...ids.keys()], { nowMs: Date.now(), calendar: 'reader' });
+  const newest = newestResults(shown, () => true).map(({ resource }) => ({
+    record: ids.get(resource) ?? '',
+    read: resourceDisplayView(resource, shown),
+  }));
+  return { newest, isComplete: complete };
+}
