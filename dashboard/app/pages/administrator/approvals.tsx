@@ -31,7 +31,7 @@ export function Page() {
   );
 }
 
-function Queue({ people }: { people: readonly Applicant[] }) {
+export function Queue({ people }: { people: readonly Applicant[] }) {
   return (
     <Table
       caption={t('administrator.approvals.title')}

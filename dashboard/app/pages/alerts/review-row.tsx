@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, LevelTag, List, ListRow, Literal, Tag } from '../../design/index.ts';
+import { Button, LevelTag, Link, List, ListRow, Literal, Tag } from '../../design/index.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
@@ -13,8 +13,17 @@ import { ResourceTags, ResourceTitle, ResourceValue } from '../record/resource-r
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 import { EpisodeLines } from './episode-lines.tsx';
+import { isStaff, session } from '../../state/session.ts';
 
 type Review = NonNullable<ChartWork['review']>;
+
+/** The open rows by chart, so that Back from a result finds them as they were. */
+const openRows = new Map<string, Review | undefined>();
+
+// Somebody else may sign in next.
+session.subscribe(({ kind }) => {
+  if (kind !== 'signed-in') openRows.clear();
+});
 
 /**
  * One patient's results to review. They are opened only on request, because each read appears in the
@@ -23,7 +32,14 @@ type Review = NonNullable<ChartWork['review']>;
 export function ReviewRow({ chart, review }: { chart: ChartWork; review: Review }) {
   // Captured when the row is opened, so that a result arriving later is not marked as reviewed without being
   // seen.
-  const [opened, setOpened] = useState<Review>();
+  const [opened, show] = useState(() => {
+    const left = openRows.get(chartPath(chart));
+    return left?.records.some((id) => review.records.includes(id)) ? left : undefined;
+  });
+  const setOpened = (next: Review | undefined): void => {
+    openRows.set(chartPath(chart), next);
+    show(next);
+  };
   const name = patientNameText(chart.person, chart.patient);
   const toggle = t(opened ? 'urgent.review.hide' : 'urgent.review.show');
   return (
@@ -86,14 +102,21 @@ function Results(props: { chart: ChartWork; name: string; review: Review; onDone
             <p class="soft">{t('urgent.review.gone')}</p>
           ) : null}
           {results.length + settled.length === 0 ? null : (
-            <AcknowledgeButton
-              kind="primary"
-              chart={chart}
-              records={[...results.map(({ id }) => id), ...settled.flatMap((alert) => alert.records)]}
-              text={t('urgent.review.done')}
-              about={name}
-              onDone={onDone}
-            />
+            <div class="actions">
+              <AcknowledgeButton
+                kind="primary"
+                chart={chart}
+                records={[...results.map(({ id }) => id), ...settled.flatMap((alert) => alert.records)]}
+                text={t('urgent.review.done')}
+                about={name}
+                onDone={onDone}
+              />
+              {chart.grant !== null || isStaff() ? null : (
+                <Link kind="secondary" icon="message" to={`/doctor/messages/${patient}`}>
+                  {t('record.message')}
+                </Link>
+              )}
+            </div>
           )}
         </>
       )}
@@ -113,11 +136,13 @@ function ReportRow({ patient, results }: { patient: string; results: ResultsToRe
       time={formatPhrase(first.read.time)}
     >
       <div>
-        {results.map(({ id, read, report, isCorrected }) => (
+        {results.map(({ id, grant, read, report, isCorrected }) => (
           <div key={id}>
             {report === undefined ? null : (
               <>
-                <ResourceTitle read={read} />
+                <a href={`${chartPath({ patient, grant })}/records/${id}`}>
+                  <ResourceTitle read={read} />
+                </a>
                 {': '}
               </>
             )}

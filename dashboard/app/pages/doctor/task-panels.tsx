@@ -42,7 +42,7 @@ export function TaskPanels({ home, jobs }: TaskProps) {
         <CallResult state={home}>{(view) => <Tasks view={view} jobs={jobs} />}</CallResult>
       </Panel>
       {hasRequests ? <OpenRequests /> : null}
-      <PendingActs isOnWorklist />
+      <PendingActs />
       {hasNotices ? <HomeNotices /> : null}
     </>
   );

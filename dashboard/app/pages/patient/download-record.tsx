@@ -5,10 +5,13 @@ import type { PageProps } from '../../router/route.ts';
 import { Download } from './prepare-download.tsx';
 import { PrintableSummary } from './printable-summary.tsx';
 import { textFor } from './ward-text.ts';
+import { PeriodForm, PeriodPage } from './download-period.tsx';
 
 export function Page({ parameters }: PageProps) {
   const { patient = '' } = parameters;
   const [isShown, setShown] = useState(false);
+  const [months, setMonths] = useState<readonly string[]>();
+  if (months) return <PeriodPage {...{ patient, months }} onClose={() => setMonths(undefined)} />;
   return (
     <PageLayout title={t(isShown ? 'patient.summary' : 'patient.download.title')}>
       {isShown ? (
@@ -31,6 +34,9 @@ export function Page({ parameters }: PageProps) {
               <p>{textFor(patient, 'patient.download.lead')}</p>
               <Download patient={patient} isSummary={false} />
             </div>
+          </Panel>
+          <Panel title={t('patient.period')}>
+            <PeriodForm onChoose={setMonths} />
           </Panel>
         </>
       )}

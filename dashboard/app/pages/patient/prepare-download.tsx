@@ -6,10 +6,18 @@ import type { RecordDownload } from '../../worker/patient/download.ts';
 import { textFor } from './ward-text.ts';
 
 /** Prepares a chart's download, and then offers the file. */
-export function Download({ patient, isSummary }: { patient: string; isSummary: boolean }) {
+export function Download({
+  patient,
+  isSummary,
+  months,
+}: {
+  patient: string;
+  isSummary: boolean;
+  months?: readonly string[];
+}) {
   const download = useAction('patient.downloadAll');
   const [made, setMade] = useState<RecordDownload>();
-  const start = async (): Promise<void> => setMade(await download.run({ patient, isSummary }));
+  const start = async (): Promise<void> => setMade(await download.run({ patient, isSummary, months }));
   const { step } = download;
   const label =
     step?.what === 'years'

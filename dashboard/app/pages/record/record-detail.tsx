@@ -54,6 +54,7 @@ import { TextLines } from './text-lines.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
 import { PatientSummarySheet } from './patient-summary.tsx';
 import { inOwnUnit } from './measurements/other-units.ts';
+import { isStaff } from '../../state/session.ts';
 
 /** The full view of one record, for any user who may read it. */
 export function Page({ parameters }: PageProps) {
@@ -87,6 +88,8 @@ export function Page({ parameters }: PageProps) {
 /** The record's title with its status and qualifiers; empty if it has none. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : resourceTitleText(read));
 
+const RESULT_TYPES: ReadonlySet<string | undefined> = new Set(['Observation', 'DiagnosticReport']);
+
 function Opened({
   record,
   chart,
@@ -106,24 +109,25 @@ function Opened({
       {read?.struck == null ? null : (
         <Notice tone="halt" title={formatPhrase(read.struck)}>
           <p>{t('record.struck')}</p>
-          {record.newerVersion === '' ? null : (
+          {record.newerVersion === '' || read.isFolded ? null : (
             <Link to={`${base}/records/${record.newerVersion}`}>{t('record.newer.open')}</Link>
           )}
         </Notice>
       )}
       {read === null ? null : <CorrectionNotice read={read} base={base} />}
-      <Letterhead record={record} />
-      {record.letter && (
-        <Panel>
-          <LetterText rows={record.letter.rows} />
-        </Panel>
+      {read?.isFolded ? (
+        <details class="panel" key={record.id}>
+          <summary>{t('record.struck.show')}</summary>
+          <div class="stack retracted">
+            <Contents {...{ record, chart }} />
+            <Finding read={read} />
+          </div>
+        </details>
+      ) : (
+        <Contents {...{ record, chart }} />
       )}
-      {record.attachments.map((attachment, i) => (
-        <Attachment key={`${record.id} ${i}`} attachment={attachment} pageTitle={titleOf(record)} />
-      ))}
-      {record.file === null ? null : <StoredFileDownload file={record.file} chartRef={chart.chartRef} />}
       <Panel>
-        {read === null ? null : <Finding read={read} />}
+        {read === null || read.isFolded ? null : <Finding read={read} />}
         <SummaryList rows={rowsOf(record)} />
         <div class="proof-row">
           <ProofStatus {...record.proof} />
@@ -141,6 +145,11 @@ function Opened({
       <ReportParts rows={record.behind} base={base} />
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       <div class="actions">
+        {chart.reader === 'doctor' && !isStaff() && RESULT_TYPES.has(read?.type) ? (
+          <Link kind="secondary" icon="message" to={`/doctor/messages/${chart.chartRef.patient}`}>
+            {t('record.message')}
+          </Link>
+        ) : null}
         {read === null || read.struck !== null ? null : (
           <RecordActions chart={chart} view={record} read={read} />
         )}
@@ -148,6 +157,24 @@ function Opened({
         <EraseRecord key={record.id} chart={chart} view={record} onDone={onErased} />
       </div>
       <Technical record={record} />
+    </>
+  );
+}
+
+/** A document's text and files. */
+function Contents({ record, chart }: { record: RecordView; chart: ChartLocation }) {
+  return (
+    <>
+      <Letterhead record={record} />
+      {record.letter && (
+        <Panel>
+          <LetterText rows={record.letter.rows} />
+        </Panel>
+      )}
+      {record.attachments.map((attachment, i) => (
+        <Attachment key={`${record.id} ${i}`} attachment={attachment} pageTitle={titleOf(record)} />
+      ))}
+      {record.file === null ? null : <StoredFileDownload file={record.file} chartRef={chart.chartRef} />}
     </>
   );
 }

@@ -140,7 +140,7 @@ function RecordRow({ row, base }: { row: Row; base: string }) {
         ].filter(Boolean),
       )}
       detail={
-        sentences.length > 0 ? (
+        sentences.length > 0 && !read?.isFolded ? (
           <MatchedSentences sentences={sentences} isStruck={read?.struck != null} />
         ) : row.excerpt === '' || read?.struck != null ? undefined : (
           <Literal>{row.excerpt}</Literal>

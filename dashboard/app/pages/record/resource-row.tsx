@@ -29,6 +29,7 @@ export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: 
 
 /** The resource's value, struck through if it is void. `isExcerpt` shortens a letter, and gives a medicine its line. */
 export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
+  if (read.isFolded && isExcerpt) return null;
   if (read.medicine && isExcerpt)
     return <MedicineDose line={read.medicine} isTaken={read.medicine.isTaken} />;
   const whole = resourceValueText(read);

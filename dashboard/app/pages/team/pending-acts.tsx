@@ -22,32 +22,45 @@ import { CallResult } from '../common/call-result.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { shortId } from '../common/person-name.tsx';
 import { teamText } from './team-fields.tsx';
+import { Queue } from '../administrator/approvals.tsx';
+import { useLimit } from '../common/show-more.tsx';
 
 type Act = OutputOf<'team.listPendingActs'>[number];
 type TeamChange = Extract<Act, { proposed: object }>;
 
 /** The administrator's page of pending approvals. Doctors see the same list on their worklist. */
 export function Page() {
+  const [limit, more] = useLimit();
+  const queue = useCall('administrator.listApplications', { limit });
+  const begun = queue.kind === 'ready' ? queue.value.people.filter(({ approvals }) => approvals > 0) : [];
+  const hasNone = queue.kind === 'ready' && begun.length + queue.value.more === 0;
   return (
-    <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
-      <PendingActs />
-      <p>
-        <a href="/administrator/approvals">{t('team.pending.applications')}</a>
-      </p>
+    <PageLayout title={t('team.pending.title')} isWide>
+      <CallResult state={queue}>
+        {({ more: unread }) =>
+          hasNone ? null : (
+            <Panel title={t('team.pending.applications')}>
+              {begun.length === 0 ? null : <Queue people={begun} />}
+              {more(unread)}
+            </Panel>
+          )
+        }
+      </CallResult>
+      <PendingActs isAlone={hasNone} />
     </PageLayout>
   );
 }
 
 /**
- * Lists the joint actions that the user can approve or is waiting on. On the worklist, an empty list is
- * hidden.
+ * Lists the joint actions that the user can approve or is waiting on. An empty list is hidden unless it
+ * is alone on its page.
  */
-export function PendingActs({ isOnWorklist = false }) {
+export function PendingActs({ isAlone = false }) {
   const state = useCall('team.listPendingActs', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
   const [outcome, setOutcome] = useState<OutputOf<'team.approveAct'>>();
   const isEmpty = state.kind === 'loading' || (state.kind === 'ready' && state.value.length === 0);
-  if (isOnWorklist && isEmpty && height === undefined) return null;
+  if (!isAlone && isEmpty && height === undefined) return null;
   return (
     <>
       <CommitNotice height={height} what={outcomeText(outcome)} />
@@ -58,7 +71,7 @@ export function PendingActs({ isOnWorklist = false }) {
           ) : (
             acts.map((act, i) => (
               <Panel key={act.id} title={`${i + 1}. ${t(`team.pending.${act.kind}`)}`}>
-                {isOnWorklist && act.canApprove ? <p class="soft">{t('team.pending.lead')}</p> : null}
+                {act.canApprove ? <p class="soft">{t('team.pending.lead')}</p> : null}
                 <SummaryList
                   rows={[
                     ...detailsOf(act),

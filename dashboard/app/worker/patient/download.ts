@@ -1,6 +1,6 @@
 import { calendarDay } from '#base';
 import { shareConsents, type AttachedFiles } from '#client/sdk';
-import { INLINE_BYTES_MAX } from '#client/clinical';
+import { CATEGORIES, INLINE_BYTES_MAX, PERIOD_ALL } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -23,10 +23,16 @@ export interface RecordDownload {
 /** The patient's chart as one FHIR Bundle, with the shares and as many files as fit, or else as a patient summary. */
 export async function downloadAll(
   context: WorkerContext,
-  whose?: WriteTarget & { isSummary?: boolean },
+  whose?: WriteTarget & { isSummary?: boolean; months?: readonly string[] | undefined },
 ): Promise<RecordDownload> {
   const access = await requireWriteAccess(context, whose?.patient);
-  const exported = await chartOf(access).export({}, access.options);
+  const months = whose?.isSummary ? undefined : whose?.months;
+  // A period's entries refer to undated ones, such as the Patient. The emergency summary is undated too, but quotes all years.
+  const categories = CATEGORIES.filter((name) => name !== 'emergency');
+  const exported = await chartOf(access).export(
+    months ? { categories, months: [...months, PERIOD_ALL] } : {},
+    access.options,
+  );
   const mediaType = 'application/fhir+json';
   const day = calendarDay(Date.now());
   if (whose?.isSummary) {
@@ -44,11 +50,11 @@ export async function downloadAll(
   }
   const attached = await exported.openFiles();
   const files = inlineOf(attached.found);
-  const entries = shareConsents(access, Date.now());
+  const shares = months ? {} : { entries: shareConsents(access, Date.now()) };
   const parts: BlobPart[] = [];
-  for await (const piece of exported.stream({ entries, files })) parts.push(piece as BlobPart);
+  for await (const piece of exported.stream({ ...shares, files })) parts.push(piece as BlobPart);
   return {
-    name: `health-record-${day}.json`,
+    name: `health-record-${months ? `${months[0]}-to-${months.at(-1)}` : day}.json`,
     mediaType,
     file: new Blob(parts, { type: mediaType }),
     records: exported.count,

@@ -77,6 +77,8 @@ export interface RecordListView extends SearchNotes, TextCoverageView {
 export interface RecordListInput {
   categories?: readonly string[];
   keywords?: readonly string[];
+  /** Limits a list without keywords to what people wrote about these months. */
+  months?: readonly string[];
   /** The minimum number of records to open. Older ones are opened on request. */
   count: number;
   /** Searches the text of all records, however many must be opened. Later searches then need not ask again. */
@@ -108,7 +110,7 @@ export async function buildRecordList(
   input: RecordListInput,
   onPart?: (list: RecordListView) => void,
 ): Promise<RecordListView> {
-  const { categories = [], keywords = [], isWhole } = input;
+  const { categories = [], keywords = [], months, isWhole } = input;
   const chart = allowingGaps(access);
   const addsNotes = categories.includes('document') && !categories.includes(NOTES_CATEGORY);
   const init =
@@ -121,7 +123,7 @@ export async function buildRecordList(
     listMatches(chart, { ...found, hits: found.hits.filter(isAsked) }, input, { readKey, onPart: show });
   if (keywords.length === 0)
     return await list({
-      ...(await findHits(chart, init)),
+      ...(await findHits(chart, { ...init, ...(months && { months, isByPeople: true }) })),
       similar: null,
       alsoSearched: [],
       unmatched: {},

@@ -123,7 +123,7 @@ export async function recordView(
       loadKeyInformation(chart, { shown: [opened] }),
       attachmentsOf(tolerant, opened),
       openReportParts(chart, opened),
-      openCounterpart(tolerant, hit),
+      openCounterpart(tolerant, opened),
       openVersions(tolerant, opened.origin ? [opened] : []),
       openUnreadColumns(allowingGaps(chart), [opened]),
     ]);
@@ -172,11 +172,14 @@ export async function recordView(
 }
 
 /**
- * Opens the correction of a clinician's entry, or the entry that a correction refers to. A delegate's share
- * may not include it.
+ * Opens the correction of a clinician's entry, the entry that a correction refers to, or the version that may
+ * have retracted a note. A delegate's share may not include it.
  */
-async function openCounterpart(chart: ChartAccess, { upheld, corrects }: Hit): Promise<OpenedRecord[]> {
-  const id = upheld?.isErased === false ? upheld.recordId : corrects;
+async function openCounterpart(chart: ChartAccess, opened: OpenedRecord): Promise<OpenedRecord[]> {
+  const { upheld, corrects } = opened.hit;
+  const next =
+    parseRecordResource(opened)?.resourceType === 'DocumentReference' ? successorOf(opened.hit) : undefined;
+  const id = upheld?.isErased === false ? upheld.recordId : (corrects ?? next ?? undefined);
   if (id === undefined) return [];
   const { hits } = await findHits(chart, { isByPeople: true });
   return await openHits(

@@ -19,6 +19,7 @@ import {
   type LineAuthor,
   type ResourceDisplay,
   headPhrase,
+  isEnteredInError,
   isObject,
   mayBeOtherPatient,
   performerOf,
@@ -72,6 +73,8 @@ export interface ResourceDisplayView {
   by: Phrase;
   /** Why it is void: entered in error, or replaced. Null if it is valid. */
   struck: Phrase | null;
+  /** Set for a note or file that was entered in error. It may be about somebody else, so its text is shown only on request. */
+  isFolded?: true;
   /** Whether it was cancelled or not done. */
   isOff: boolean;
   /** The author according to the ledger. */
@@ -124,6 +127,14 @@ function listedDate(resource: Resource, { time }: ResourceDisplay): string {
 export const isImportedCda = (resource: Resource): boolean =>
   xmlOriginalsOf(resource).some((url) => /^Binary\/b-[\da-f]+-xml$/.test(url));
 
+/** Whether this version, or the current one that replaced it, was entered in error. */
+function isRetracted(resource: Resource, { resources }: RecordContext): boolean {
+  const record = authorshipOf(resource)?.record;
+  const next =
+    record === undefined ? undefined : resources.find((one) => authorshipOf(one)?.previous === record);
+  return isEnteredInError(next ?? resource);
+}
+
 /** More rows than the excerpt of a letter has room for. */
 const EXCERPT_ROWS_MAX = 20;
 
@@ -146,6 +157,7 @@ export function resourceDisplayView(
   // A patient's "entered in error" correction of a clinician's entry is itself a valid statement, so it must
   // not be struck out.
   const isStruck = isVoid && corrects === undefined;
+  const isFolded = isStruck && display.type === 'DocumentReference' && isRetracted(resource, displayContext);
   const [cda] = cdasOf(resource, displayContext);
   const reading = plainReadingOf(resource);
   const isLetter = isImportedCda(resource);
@@ -172,7 +184,8 @@ export function resourceDisplayView(
     time: timePhrase(display.time),
     written: listedDate(resource, display),
     by: performerOf(resource, displayContext) || (cda?.author ?? ''),
-    struck: isStruck ? why : null,
+    struck: isFolded ? { word: 'entered-in-error' } : isStruck ? why : null,
+    ...(isFolded && { isFolded }),
     isOff: display.standing === 'not-done',
   };
 }

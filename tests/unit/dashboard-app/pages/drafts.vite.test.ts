@@ -66,7 +66,7 @@ describe('every form', () => {
     // Settings and decisions about accounts.
     /^administrator\/|^team\/settings/,
     // Searches and chosen files.
-    /^record\/record-list|^patient\/import\//,
+    /^record\/record-list|^patient\/(import\/|download-period)/,
     // The shared wrapper of the forms that keep a draft.
     /^common\/draft-form/,
   ];

@@ -34,6 +34,11 @@ export function Guardians(section: SectionProps) {
           </ul>
         </Panel>
       )}
+      {ward === '' ? (
+        <Panel title={t('access.guardians.add')} icon="people">
+          <p>{t('access.guardians.add.text')}</p>
+        </Panel>
+      ) : null}
       {ward === '' ? <OutdatedKeys key={list.guardians.length} /> : null}
     </>
   );
