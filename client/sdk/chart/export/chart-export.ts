@@ -255,9 +255,10 @@ export class ChartExport implements Completeness {
  * allergy can be filed under any month.
  */
 function narrowedLists(
-  { months, categories = KEY_INFORMATION_CATEGORIES }: ExportScope,
+  { months, categories: chosen }: ExportScope,
   share: RecordContext['share'],
 ): RecordContext['share'] {
+  const categories: readonly string[] = chosen ?? KEY_INFORMATION_CATEGORIES;
   if (months === undefined && KEY_INFORMATION_CATEGORIES.every((name) => categories.includes(name)))
     return undefined;
   const shared = (share?.shared ?? LIST_CATEGORIES).filter((name) => categories.includes(name));

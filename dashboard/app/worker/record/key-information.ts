@@ -23,6 +23,7 @@ import {
   lettersWithResults,
   linkPhrase,
   LIST_OF_SECTION,
+  objectsOf,
   sectionLines,
   sourcesToOpen,
   textOf,
