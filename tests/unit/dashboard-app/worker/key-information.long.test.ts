@@ -335,7 +335,11 @@ describe('a share that is too large for one grant', () => {
       });
       expect(await patientCalls['patient.listGrants'](maria)).toMatchObject([{ id: grant, categories }]);
       await patientCalls['patient.revokeShare'](maria, { grant });
-      expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
+      expect(await shares()).toEqual([]);
+      expect(await doctorCalls['doctor.listEndedShares'](bob, { limit: 1 })).toMatchObject({
+        rows: [{ id: grant, state: 'revoked', person, categories }],
+        hasOlder: false,
+      });
       // Even records that Bob had already opened are now inaccessible.
       await expect(recordCalls['record.recordView'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
