@@ -150,6 +150,8 @@ function Nobody(props: { patients: Patients; filter: PatientFilter; isSearching:
   if ([...patients.sources, patients.ended.state].some(({ kind }) => kind === 'failed')) return null;
   if (!patients.isWhole || patients.ended.state.kind === 'loading') return <Loading />;
   if (isSearching) return <EmptyState title={t('doctor.patients.unfound')} />;
+  if (filter === 'former' || filter === 'shared')
+    return patients.ended.hasOlder ? null : <EmptyState title={t('doctor.patients.none.filtered')} />;
   if (filter !== 'all') return <EmptyState title={t('team.list.none')} />;
   return <EmptyState {...titleAndText('doctor.patients.none')} />;
 }
