@@ -30,7 +30,7 @@ export function reportJson(report: ImportReport) {
     duplicates,
     anchoredBefore: report.alreadyPresent,
     withdrawn,
-    rejected: withoutLetters(report.rejectedByCode),
+    rejected: report.rejectedByCode,
     listed,
     unlisted: report.unlisted + skipped.length - listed.length,
     bytes: report.bytesRead,
@@ -81,7 +81,8 @@ export function formatImportReport(
   checkpoint: Checkpoint | undefined,
   columns: number | undefined,
 ): string {
-  const { uploaded, duplicates, rejected, listed, height, people } = report;
+  const { uploaded, duplicates, listed, height, people } = report;
+  const rejected = withoutLetters(report.rejected);
   const rows = [
     ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
     ...(checkpoint === undefined ? [] : [`resumed     after ${checkpoint.items} items of an earlier run`]),

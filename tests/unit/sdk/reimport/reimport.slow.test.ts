@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
-import { reportJson } from '../../../../cli/commands/import/report.ts';
+import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
 import { IS_LONG } from '../../../tier.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
@@ -91,7 +91,8 @@ it.each(CONVERSIONS)('gives an empty chart the right values of $name', async (in
 it('counts no stored letter as rejected', async () => {
   const letter = CONVERSIONS.find(({ file }) => file === 'letter.xml');
   const report = await importInto((await openClinic()).maria.chart(), letter);
-  expect([report.rejected, reportJson(report).rejected]).toEqual([0, {}]);
+  expect([report.rejected, reportJson(report).rejected]).toEqual([0, { 'document-alone': 1 }]);
+  expect(formatImportReport(reportJson(report), undefined, 80)).toContain('left out    0');
 });
 
 describe.each(RELEASES)('importing again what %s imported', (release) => {
