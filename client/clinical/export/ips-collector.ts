@@ -66,12 +66,12 @@ export class SummaryCollector<Name> {
 
   /** @param onStep receives the number of findings read so far, and the total */
   async record(
-    init: RecordInit,
+    { sharedAs, ...init }: RecordInit & { sharedAs?: Resource | undefined },
     onStep: (done: number, total: number) => Promise<void> | void = () => undefined,
   ): Promise<ReturnType<typeof linkSummaryEntries> & { findings: FindingCounts }> {
     const nowMs = this.#nowMs;
     // The record's patient is the subject of most resources, so the whole record is consulted.
-    const known = init.known ?? createRecordContext(this.#subjects, { nowMs }).patient ?? undefined;
+    const known = init.known ?? createRecordContext(this.#subjects, { nowMs, sharedAs }).patient ?? undefined;
     const people = this.#always.filter((place) => this.#at(place).some(isPatient));
     const findings = { results: 0, vitals: 0 };
     const uncounted = new Set([...this.#always, ...this.#findings]);
@@ -137,7 +137,8 @@ export class SummaryCollector<Name> {
   #stubOf(resource: Resource): Resource {
     const subject = resourceSubject(resource);
     const isInside = textOf(at(subject, 'reference'))?.startsWith('#') === true;
-    const contained = isInside ? objectsOf(resource['contained']).filter(isPatient) : [];
+    const isOther = originOf(resource).about === 'other';
+    const contained = isInside && !isOther ? objectsOf(resource['contained']).filter(isPatient) : [];
     const stub = { resourceType: 'Basic', subject, contained };
     const key = JSON.stringify(stub);
     if (!this.#stubs.has(key)) this.#stubs.set(key, stub);

@@ -26,6 +26,8 @@ export interface SubjectsInit {
    * for the record's owner.
    */
   readonly known?: Resource | undefined;
+  /** The patient as a share names her. She takes the place of a person inside a letter, who may be her child. @internal */
+  readonly sharedAs?: Resource | undefined;
 }
 
 const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
@@ -67,12 +69,14 @@ export class Subjects {
   readonly #commonSubject: { key: string; source: string | undefined } | undefined;
 
   constructor(all: readonly Resource[], resolver: ReferenceResolver, init: SubjectsInit) {
-    const { known, isOneSource = false } = init;
+    const { known, sharedAs, isOneSource = false } = init;
     this.#resolver = resolver;
-    this.#known = known;
+    this.#known = known ?? sharedAs;
     this.#isOneSource = isOneSource;
     const people = all.filter(isPatient).toSorted((a, b) => writtenMs(b) - writtenMs(a));
-    const named = known ?? mostNamed(all, people, resolver);
+    const found = known ?? mostNamed(all, people, resolver);
+    const isDoubtful = !known && found && (!people.includes(found) || originOf(found).about === 'other');
+    const named = isDoubtful ? (sharedAs ?? found) : found;
     // If several systems describe the same person, the newest Patient is used, unless somebody typed her details.
     const hers = named === undefined ? [] : people.filter((one) => isSamePerson(one, named));
     const same = hers.filter((one) => named && comparePeople(one, named) === 'same');
@@ -183,6 +187,7 @@ function mostNamed(
     const [found] = resolver.resolve(resourceSubject(resource), resource).targets;
     // A contained Patient is the record's patient only if there is no other.
     if (found === undefined || !isPatient(found) || (newestFirst.length > 0 && !counts.has(found))) continue;
+    if (!counts.has(found) && originOf(resource).about === 'other') continue;
     counts.set(found, (counts.get(found) ?? 0) + (resource === composition ? all.length : 1));
   }
   const rank = (person: Resource): number =>

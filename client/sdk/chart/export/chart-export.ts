@@ -160,7 +160,8 @@ export class ChartExport implements Completeness {
       resourceType: 'Patient',
       identifier: [{ system: PERSON_SYSTEM, value: toHex(patient) }],
     };
-    const content = await collector.record({ known, unknown, freshUrl }, async (done, total) => {
+    const sharedAs = await records.share?.sharedAs(options);
+    const content = await collector.record({ known, sharedAs, unknown, freshUrl }, async (done, total) => {
       options.onProgress?.({ what: 'read', done, total });
       await allowAbort(options);
     });

@@ -5,6 +5,7 @@ import {
   KEY_INFORMATION_CATEGORIES,
   LIST_CATEGORIES,
   type RecordContext,
+  type Resource,
 } from '#client/clinical';
 import { errorFor } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
@@ -70,6 +71,19 @@ export abstract class ShareSource implements ChartSource {
 
   async patient(options: CallOptions): Promise<Uint8Array> {
     return (await this.coverage(options)).patient;
+  }
+
+  /** The patient as the covering letter names her, since her personal details may not be shared. */
+  async sharedAs(options: CallOptions): Promise<Resource | undefined> {
+    const { patient: text, born, sex } = (await this.coverage(options)).letter;
+    if (text === '') return undefined;
+    const [, family, given] = /^(.+?), (.+)$/.exec(text) ?? [];
+    return {
+      resourceType: 'Patient',
+      name: [given ? { family, given: [given] } : { text }],
+      ...(born && { birthDate: born }),
+      ...(sex && { gender: sex }),
+    };
   }
 
   /**

@@ -20,7 +20,7 @@ import {
   type Person,
   type RecordEntry,
 } from '#consensus/ledger';
-import { markStaffEntry } from '#client/clinical';
+import { markStaffEntry, type Resource } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { memoize } from '../../network/collections.ts';
 import type { BlockReader } from '../../network/transport/block-client.ts';
@@ -87,6 +87,8 @@ export interface OpenedRecord extends RecordContent {
   readonly merges?: readonly string[];
   /** True for a copy whose merge was undone. Content that is not FHIR cannot carry the tag. @internal */
   readonly isMergeUndone?: boolean;
+  /** The patient as the share through which the record was opened names her. @internal */
+  readonly sharedAs?: Resource;
 }
 
 /**

@@ -202,6 +202,7 @@ export function buildDisplayContext(
 ): RecordContext {
   return createRecordContext(unreplacedResources(records), {
     nowMs: Date.now(),
+    sharedAs: records.find(({ sharedAs }) => sharedAs)?.sharedAs,
     ...init,
     ...(known && { known }),
   });

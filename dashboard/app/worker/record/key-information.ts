@@ -23,7 +23,6 @@ import {
   lettersWithResults,
   linkPhrase,
   LIST_OF_SECTION,
-  objectsOf,
   sectionLines,
   sourcesToOpen,
   textOf,
@@ -168,16 +167,7 @@ export async function patientIdentity(
   chart: ChartAccess,
   records: readonly OpenedRecord[],
 ): Promise<Resource | undefined> {
-  const owner = ownerIn(records, chart.patient);
-  if (owner !== undefined || !chart.share) return owner ?? (await identityFromAccount(chart));
-  // Without her personal details, the patient inside a letter would be taken for her, although it may be her child.
-  const { patient: text, born, sex } = chart.share.coverage.letter;
-  const hasInnerPatient = records.some((record) =>
-    objectsOf(parseRecordResource(record)?.['contained']).some((one) => one['resourceType'] === 'Patient'),
-  );
-  return hasInnerPatient && text !== '' && born !== ''
-    ? { resourceType: 'Patient', name: [{ text }], birthDate: born, gender: sex }
-    : undefined;
+  return ownerIn(records, chart.patient) ?? (chart.share ? undefined : await identityFromAccount(chart));
 }
 
 /** Loads the key information, as far as the user may open it. */

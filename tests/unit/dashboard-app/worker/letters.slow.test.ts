@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { releasedClient } from '../../../support/released-programs.ts';
 import { letter, RESTRICTED_CODE } from '../../sdk/withholding/letters.ts';
 import { openScene } from '../../sdk/withholding/scene.ts';
 import { fakeWorkerContext } from './helpers.ts';
@@ -45,17 +46,43 @@ it('shows an imported letter as its author’s, and offers its rows unless it is
   });
 });
 
-it('gives a colleague neither the name nor the allergy in a child’s letter as the patient’s', async () => {
-  using scene = await openScene();
-  const header =
-    '<recordTarget><patientRole><patient><name>Tim Lund</name><birthTime value="20150101"/></patient></patientRole></recordTarget>';
-  const file = letter(2019, allergyTo('Latex'), { header });
-  const { people } = await scene.own.previewImport(file);
-  await scene.own.import(file, { people: people.map(({ id }) => id) });
-  const { grant } = await scene.share('document', 'allergy');
-  const { banner } = await recordCalls['record.getKeyInformation'](fakeWorkerContext(scene.bob, 'doctor'), {
-    patient: toHex(scene.patient),
-    grant: toHex(grant),
+const letterAbout = (name: string, born: string, allergen: string) =>
+  letter(2019, allergyTo(allergen), {
+    header: `<recordTarget><patientRole><patient><name>${name}</name><birthTime value="${born}"/></patient></patientRole></recordTarget>`,
   });
-  expect(banner).toMatchObject({ name: 'EXAMPLE, pat', allergies: [] });
-});
+
+it.each(['this release', '0.6.0'])(
+  'tells the patient from her child, whose letter %s imported',
+  async (release) => {
+    using scene = await openScene();
+    const { world, patient } = scene;
+    const importer = release === '0.6.0' ? (await releasedClient(release, world, 'pat')).chart() : scene.own;
+    for (const file of [
+      letterAbout('Tim Lund', '20150101', 'Latex'),
+      letterAbout('pat Example', '19610412', 'Codeine'),
+      letterAbout('Tim Lund', '20150101', 'Peanut'),
+    ]) {
+      const { people } = await importer.previewImport(file);
+      await importer.import(file, { people: people.map(({ id }) => id) });
+    }
+    const { grant, shared } = await scene.share('document', 'allergy');
+    const { banner } = await recordCalls['record.getKeyInformation'](fakeWorkerContext(scene.bob, 'doctor'), {
+      patient: toHex(patient),
+      grant: toHex(grant),
+    });
+    expect(banner).toMatchObject({ name: 'EXAMPLE, pat', allergies: ['Codeine (Inactive)'] });
+
+    await scene.pat.emergencies.optIn({ patient });
+    const emergency = await world.emergency('erik');
+    for (const chart of [
+      shared,
+      await scene.own.viewShare(grant),
+      (await world.as('erik')).chart({ emergency }),
+    ]) {
+      const lines = (await chart.keyInformation()).sections.flatMap((section) => section.lines);
+      const { bytes } = await (await chart.export()).summary();
+      for (const text of [lines.join(), new TextDecoder().decode(bytes)])
+        expect([...new Set(text.match(/Latex|Codeine|Peanut|Tim Lund/g))]).toEqual(['Codeine']);
+    }
+  },
+);
