@@ -1,4 +1,4 @@
-import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
+import { isObject, isSelfReported, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
@@ -145,7 +145,7 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
     await records.searchable([...selected.keys()]),
     (charts) => {
       const { all, untilMs } = searchCharts({ charts, access }, { ...query, count: 0 });
-      const matches = groupByCode(all).flatMap((group) => group.slice(0, Number(max)));
+      const matches = groupByCode(all).flatMap((group) => newestOf(group, Number(max)));
       const included = includedBy(charts, matches, query);
       const whole = { ...query, count: matches.length, offset: 0 };
       const found = { all: matches, matches, included, untilMs };
@@ -155,6 +155,12 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
     },
   );
   return { status: 200, resource };
+}
+
+/** The first results of a sorted group. Self-reported ones come in addition, so that they displace no laboratory's. */
+function newestOf(group: readonly ResourceView[], max: number): ResourceView[] {
+  const reported = new Set(group.filter(({ resource }) => !isSelfReported(resource)).slice(0, max));
+  return group.filter((view, i) => i < max || reported.has(view));
 }
 
 /**
