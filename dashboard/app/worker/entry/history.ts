@@ -1,6 +1,6 @@
 /** Reads and corrects the personal details and the history. New entries go through `addChartEntry`. */
 import { toHex } from '#crypto';
-import { buildDisplayContext, ClientError } from '#client/sdk';
+import { buildDisplayContext, ClientError, findCurrent, isReplaced, parseRecordResource } from '#client/sdk';
 import {
   addressOf,
   contactPointsOf,
@@ -75,15 +75,28 @@ export async function saveHistoryEntry(
 /** The newest smoking status. It needs a search of its own, because checkpoints do not list it. */
 export async function getSmoking(context: WorkerContext, input: ChartRef) {
   const chart = await requireReadAccess(context, input);
-  const { entries, complete } = await chartOf(chart).search(
-    { type: 'Observation', text: `loinc:${SMOKING_CODE}` },
+  const { records: source } = chartOf(chart);
+  // Without `isByPeople`, the search would fetch years of a sensor's log.
+  const query = { keywords: ['type:Observation', `loinc:${SMOKING_CODE}`], isByPeople: true };
+  const found = await source.find(query, chart.options);
+  const opened = await source.openAvailable(
+    found.hits.filter((hit) => !isReplaced(hit)),
     chart.options,
   );
-  const ids = new Map<unknown, string>(entries.map(({ resource, id }) => [resource, toHex(id)]));
+  const [{ current, unavailable }, ...gaps] = await Promise.all([
+    findCurrent(source, opened.records, chart.options),
+    source.share?.gapsFor({ type: 'Observation' }, chart.options) ?? [],
+    source.replacedOutOfReach(found.hits, chart.options),
+  ]);
+  const isComplete =
+    found.complete && [opened.unavailable, unavailable, ...gaps].every(({ length }) => length === 0);
+  const ids = new Map<unknown, string>(
+    current.map((one) => [parseRecordResource(one), toHex(one.hit.recordId)]),
+  );
   const shown = createRecordContext([...ids.keys()], { nowMs: Date.now(), calendar: 'reader' });
   const newest = newestResults(shown, () => true).map(({ resource }) => ({
     record: ids.get(resource) ?? '',
     read: resourceDisplayView(resource, shown),
   }));
-  return { newest, isComplete: complete };
+  return { newest, isComplete };
 }
