@@ -1,4 +1,4 @@
-import { contactPointsOf, currentName } from '../datatypes/person.ts';
+import { contactPointsOf, currentName, deathOf } from '../datatypes/person.ts';
 import { objectsOf, type JsonObject, type Resource } from '../resource.ts';
 import { isSameSurname, isStated, STATED_DETAIL_URL } from './stated-details.ts';
 import { writtenMs } from './versions.ts';
@@ -13,11 +13,15 @@ export interface DetailsChange {
   readonly family?: string;
 }
 
-/** The next version of a Patient. */
+/**
+ * The next version of a Patient.
+ * @param shown the patient as the chart shows her, completed from imports
+ */
 export function withDetails(
   stored: Resource,
   { phone, address, family }: DetailsChange,
   nowMs: number,
+  shown: Resource = stored,
 ): Resource {
   const next: Record<string, unknown> = { ...stored, text: undefined };
   const extension = [...objectsOf(stored['extension'])];
@@ -29,13 +33,15 @@ export function withDetails(
   if (address !== undefined)
     set('address', address.trim() === '' ? [] : [{ use: 'home', text: address.trim() }]);
   if (family !== undefined) set('name', withSurname(stored, family.trim(), nowMs));
-  // Release 0.6.0 shows the Patient with the latest date.
+  // Release 0.6.0 shows the Patient with the latest date, and no other. A new date must not hide an imported
+  // death or age from it. Copying them is no remedy, because the copy would outlast an undone import.
+  const wouldHide = (deathOf(shown) && !deathOf(stored)) || (shown['birthDate'] && !stored['birthDate']);
   const lastUpdated = new Date(Math.max(nowMs, writtenMs(stored) + 1)).toISOString();
   return {
     ...next,
     resourceType: 'Patient',
     extension,
-    meta: { ...objectsOf(stored['meta'])[0], lastUpdated },
+    ...(wouldHide ? {} : { meta: { ...objectsOf(stored['meta'])[0], lastUpdated } }),
   };
 }
 

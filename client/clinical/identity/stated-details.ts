@@ -5,9 +5,8 @@ import { isAccountReference, resourceKeyOf } from './reference.ts';
 
 /** The extension that names an element which somebody typed. A removed value is therefore not a gap. */
 export const STATED_DETAIL_URL = 'urn:phr-mesh:stated-detail';
-const DETAILS = ['name', 'telecom', 'address'] as const;
 
-export const isStated = (person: JsonObject, element?: (typeof DETAILS)[number]): boolean =>
+export const isStated = (person: JsonObject, element?: string): boolean =>
   objectsOf(person['extension']).some(
     ({ url, valueCode }) => url === STATED_DETAIL_URL && (element ?? valueCode) === valueCode,
   );
@@ -27,25 +26,29 @@ export const lastSavedPatient = (people: readonly Resource[]): Resource | undefi
 export function withGapsFilled(own: Resource, newestFirst: readonly Resource[]): Resource {
   const source = newestFirst.find((one) => one !== own);
   if (source === undefined) return own;
-  const numbers = [source, own].flatMap(({ identifier }) => objectsOf(identifier));
-  const identifier = [
-    ...new Map(numbers.map((one) => [JSON.stringify([one['system'], one['value']]), one])).values(),
-  ];
   const death = newestFirst.find((one) => (one['deceasedDateTime'] ?? one['deceasedBoolean']) !== undefined);
-  const gaps = ['gender', 'birthDate', ...DETAILS.filter((element) => !isStated(own, element))].filter(
-    (element) => own[element] === undefined || own[element] === 'unknown',
-  );
-  const { deceasedBoolean: _flag, deceasedDateTime: _date, ...rest } = own;
-  return {
-    ...rest,
-    ...pick(source, gaps),
-    ...pick(death ?? {}, ['deceasedBoolean', 'deceasedDateTime']),
-    ...(identifier.length > 0 && { identifier }),
+  const filled: Record<string, unknown> = { ...own };
+  const fill = (element: string, value: unknown): void => {
+    if (value !== undefined && !isStated(own, element)) filled[element] = value;
   };
+  for (const element of ['gender', 'birthDate', 'name', 'address'])
+    if ((own[element] ?? 'unknown') === 'unknown') fill(element, source[element]);
+  for (const element of ['deceasedBoolean', 'deceasedDateTime']) {
+    delete filled[element];
+    fill(element, death?.[element]);
+  }
+  fill('identifier', union(source['identifier'], own['identifier']));
+  // The desk may have taken only an email address, or an older number.
+  fill('telecom', union(own['telecom'], source['telecom']));
+  return filled as Resource;
 }
 
-const pick = (from: JsonObject, elements: readonly string[]): JsonObject =>
-  Object.fromEntries(Object.entries(from).filter(([element]) => elements.includes(element)));
+function union(...lists: unknown[]): JsonObject[] | undefined {
+  const all = new Map(
+    objectsOf(lists.flat()).map((one) => [JSON.stringify([one['system'], one['value']]), one]),
+  );
+  return all.size > 0 ? [...all.values()] : undefined;
+}
 
 export const isSameSurname = (a: unknown, b: unknown): boolean =>
   textOf(a)?.toUpperCase() === textOf(b)?.toUpperCase();

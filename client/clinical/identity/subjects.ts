@@ -118,7 +118,8 @@ export class Subjects {
 
   #ofPerson(person: Resource): Subject {
     if (this.patient === null) return 'patient';
-    const match = comparePeople(person, this.patient);
+    // A typed Patient lacks the hospital's number, which identifies her under another given name.
+    const match = comparePeople(person, (isStated(this.patient) && this.details) || this.patient);
     if (match === 'same') return 'patient';
     const { about } = originOf(person);
     if (match === 'different') return about === 'patient' ? 'unsure' : 'other';

@@ -322,7 +322,7 @@ function createLinker(
     const isOtherNumber =
       isObject(identifier) &&
       originOf(from).file !== undefined &&
-      objectsOf(context.patient?.['identifier']).some(({ system }) => system === identifier['system']);
+      objectsOf(context.details?.['identifier']).some(({ system }) => system === identifier['system']);
     return !hasSeveralSubjects(from.resourceType) && !isOtherNumber && !context.isSomebodyElse(subject, from);
   };
 

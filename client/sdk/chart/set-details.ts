@@ -29,8 +29,8 @@ export async function setDetails(
   const patient = await patientToTreat(context, options);
   if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
-    const { hit, resource } = await openPatient(context, patient, options);
-    const changed = withDetails(resource, change, context.now());
+    const { hit, resource, shown } = await openPatient(context, patient, options);
+    const changed = withDetails(resource, change, context.now(), shown);
     const { records } = await prepareResource(client, changed, { ...options, patient });
     const written = await upload(records.map((record) => ({ ...record, amends: hit })));
     await noteNewVersion(context, hit, onlyRecord(written), options);
@@ -66,7 +66,8 @@ async function openPatient({ records: chart }: ChartContext, patient: Uint8Array
   const owners = people.filter((one) => isOwner(one, patient));
   const resource = lastSavedPatient(owners) ?? owners[0] ?? buildDisplayContext(records, undefined).patient;
   const record = records.find((one) => parseRecordResource(one) === resource);
-  if (resource && record) return { hit: record.hit, resource };
+  if (resource && record)
+    return { hit: record.hit, resource, shown: buildDisplayContext(records, resource).details ?? resource };
   // The search throws `no-access` for a caller who may not read personal details.
   await chart.source.search({ categories: ['demographics'] }, options);
   throw new ClientError('not-found', { what: 'The chart has no personal details to change.' });

@@ -78,8 +78,8 @@ export const ownerIn = (records: readonly OpenedRecord[], patient: Uint8Array): 
 
 export function patientNameIn(records: readonly OpenedRecord[], owner: Resource | undefined): PatientName {
   const displayContext = buildDisplayContext(records, owner);
-  const born = displayContext.patient?.['birthDate'];
-  const number = displayContext.patient && detailsOf(displayContext.patient).number;
+  const { details, birthDate: born = '' } = displayContext;
+  const number = details && detailsOf(details).number;
   const { name } = buildPatientBanner(displayContext);
-  return { name, born: typeof born === 'string' ? born : '', ...(number && { number }) };
+  return { name, born, ...(number && { number }) };
 }

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
-import { emptyProfile, updateOwner, type PhrClient } from '#client/sdk';
+import { emptyProfile, patientNameIn, updateOwner, type PhrClient } from '#client/sdk';
 import {
   chartEntryResource,
   correctHistoryEntry,
+  createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   renderPhraseInline,
   withDetails,
@@ -114,6 +115,52 @@ it('typed details outlast imports and the profile, which only fill their gaps', 
     );
 });
 
+it('release 0.6.0 shows a change unless that would hide a death, and lists keep the imported number', async () => {
+  const { her, banner } = await newPatient('beside');
+  const shownByRelease = async () => {
+    const old = await releasedClientOf('0.6.0', network, her.keys);
+    const { bytes } = await (await old.chart().export()).summary();
+    const { entry } = JSON.parse(new TextDecoder().decode(bytes)) as { entry: { resource: Resource }[] };
+    return entry.find(({ resource }) => resource.resourceType === 'Patient')?.resource;
+  };
+  const now = () => ({ lastUpdated: new Date(network.timeMs).toISOString() });
+  await importPatient(her, '0100', { meta: now() });
+  await her.chart().setDetails({ phone: '0101' });
+  expect(await shownByRelease()).toMatchObject({ telecom: [{ value: '0101' }] });
+  const { records } = her.chart();
+  const { hits } = await records.find({ keywords: ['type:Patient'] });
+  expect(patientNameIn(await records.open(hits), PERSON).number).toBe('H-7');
+
+  await importPatient(her, '0102', { meta: now(), deceasedBoolean: true });
+  await her.chart().setDetails({ phone: '0103' });
+  expect(await shownByRelease()).toMatchObject({ deceasedBoolean: true });
+  expect(await banner()).toMatchObject({ contact: '0103', hasDied: true });
+});
+
+it('a new address hides no imported phone or death, and raises no doubt about her nickname', () => {
+  const [email, phone] = [
+    { system: 'email', value: 's@example.org' },
+    { system: 'phone', value: '0100' },
+  ];
+  const known = { ...PERSON, id: 'own', telecom: [email], deceasedBoolean: false };
+  const numbered = { ...PERSON, identifier: [{ system: 'urn:hospital', value: 'H-7' }] };
+  const imported = {
+    ...numbered,
+    id: 'a',
+    meta: { lastUpdated: '2020-01-01T00:00:00Z' },
+    telecom: [phone],
+    deceasedBoolean: true,
+  };
+  const nicknamed = { ...numbered, id: 'b', name: [{ family: 'Lund', given: ['Sigga'] }] };
+  const condition = { resourceType: 'Condition', subject: { reference: 'Patient/b' } };
+  const nowMs = Date.parse(BY.now);
+  const own = withDetails(known, { address: '4 Mill Lane' }, nowMs, imported);
+  const before = createRecordContext([known, imported, nicknamed, condition], { nowMs, known });
+  const after = createRecordContext([own, imported, nicknamed, condition], { nowMs, known: own });
+  expect(after.details).toMatchObject({ telecom: [email, phone], deceasedBoolean: true });
+  expect(after.doubtsAbout(condition)).toEqual(before.doubtsAbout(condition));
+});
+
 it.each([
   ['LUND', '0100', ['Holm', 'Lund'], ['01 01', '0100']],
   ['Holm', '0101', ['Holm', 'Lund'], ['01 01']],
@@ -152,7 +199,8 @@ it('shares, emergencies and release 0.6.0 open the history as its forms say', as
     await add(entry, entry === HISTORY.Splenectomy);
   }
   await her.chart().setDetails({ address: '4 Mill Lane', phone: '0101' });
-  const { newest } = await entryCalls['entry.getSmoking'](doctor, { patient });
+  const { newest, isComplete } = await entryCalls['entry.getSmoking'](doctor, { patient });
+  expect(isComplete).toBe(true);
   expect(newest.map(({ read }) => text(read.value))).toEqual(['Smokes daily']);
   expect((await alice.alerts.toReview({ patient: id })).hits).toEqual([]);
   const old = await releasedClientOf('0.6.0', network, her.keys);
@@ -230,6 +278,10 @@ it('a result from paper stands beside the laboratory’s, also in release 0.6.0,
     ['4.1 mmol/L', 'stated by the patient', '4.2 mmol/L', 5.1],
   ]);
   expect((await alice.alerts.list({ patient: id })).alerts).toHaveLength(1);
+  const lastN = `Observation/$lastn?patient=${patient}&category=laboratory`;
+  expect((await createRouterCaller(createTestRouter(alice))('GET', lastN)).body).toMatchObject({
+    entry: [4.1, 7.2].map((value) => ({ resource: { valueQuantity: { value } } })),
+  });
   const old = await releasedClientOf('0.6.0', network, her.keys);
   const summary = new TextDecoder().decode((await (await old.chart().export()).summary()).bytes);
   expect(summary).toMatch(/self-reported[^<]*4\.1 mmol.*7\.2 mmol/s);
