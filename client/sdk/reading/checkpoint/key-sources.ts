@@ -33,7 +33,7 @@ export const idOf = ({ recordId }: Hit): string => toHex(recordId);
 export async function findSources(
   chart: ChartRecords,
   part: KeyPart,
-  scope: Pick<RecordQuery, 'sinceMs' | 'completeFromHeight'>,
+  scope: Pick<RecordQuery, 'sinceMs' | 'isByPeople' | 'completeFromHeight'>,
   options: CallOptions,
 ): Promise<{ found: FoundRecords; written: readonly Hit[] }> {
   const find = (query: RecordQuery): Promise<FoundRecords> =>
@@ -45,7 +45,8 @@ export async function findSources(
   const byKeyword = { ...tagged, hits: tagged.hits.filter(isSource) };
   if (chart.share) return { found: byKeyword, written: [] };
   const categories = part === 'banner' ? ['allergy'] : LIST_CATEGORIES;
-  const all = await find({});
+  // Limit the search to the list categories when it includes the measurements of long lanes.
+  const all = await find(scope.isByPeople === false ? { categories } : {});
   const matched = new Set(byKeyword.hits.map(idOf));
   const others = all.hits.filter(
     (hit) => categories.includes(hit.compartment.category) && !matched.has(idOf(hit)),

@@ -178,6 +178,45 @@ it('keeps a restricted reading out of a share, and tells the colleague', async (
   expect([hits.length > 0, idsOf(hits).includes(toHex(recordId)), gap]).toEqual([true, false, 'withheld']);
 });
 
+it('does not call a first look complete that stopped within its period', async () => {
+  const { query, doctor } = await openChart();
+  const [{ records }, sinceMs] = [doctor(), Date.now() - 150 * DAY_MS];
+  const first = await records.search({ ...query, sinceMs, isFirstLook: true });
+  const { hits } = await records.search({ ...query, sinceMs });
+  expect([first.hits.length < hits.length, first.complete]).toEqual([true, false]);
+});
+
+async function openInEmergency({ network, patient }: Scene, summariser: PhrClient) {
+  await summariser.emergencies.refresh(patient);
+  const rescuer = clientOf(network, 'rescuer');
+  const { emergency } = await rescuer.emergencies.request({
+    patient,
+    reason: 'ETREAT',
+    text: 'Unconscious',
+    lifetimeMs: DAY_MS,
+  });
+  await administratorsAt(network, CLINICIANS.rescuer.node)[0].emergencies.countersign(emergency);
+  const { records } = await rescuer.emergencies.open(emergency);
+  return { rescuer, text: records.map(({ resource }) => new TextDecoder().decode(resource)).join() };
+}
+
+it('has a clinical device’s blood group in the emergency summary', async () => {
+  const scene = await openChart();
+  const { network, owner, patient, sensor, allow } = scene;
+  await allow(owner, 'vital-signs', 'allergy', 'laboratory');
+  const system = 'http://terminology.hl7.org/CodeSystem/observation-category';
+  const group = {
+    resourceType: 'Observation',
+    status: 'final',
+    category: [{ coding: [{ system, code: 'laboratory' }] }],
+    code: { coding: [{ system: 'http://loinc.org', code: '882-1' }] },
+    valueCodeableConcept: { text: 'AB negative' },
+    effectiveDateTime: new Date(Date.now()).toISOString(),
+  };
+  await network.client(sensor.client.keys).createResource(group, { patient });
+  expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
+});
+
 describe('the key information', () => {
   const read = async (chart: Chart) => {
     const { sections, missing } = await chart.keyInformation();
@@ -209,17 +248,8 @@ describe('the key information', () => {
 
       const gp = doctor();
       expect(await read(gp.chart({ patient }))).toEqual({ hasLatex: true, gaps: [] });
-      await gp.emergencies.refresh(patient);
-      const rescuer = clientOf(network, 'rescuer');
-      const { emergency } = await rescuer.emergencies.request({
-        patient,
-        reason: 'ETREAT',
-        text: 'Unconscious',
-        lifetimeMs: DAY_MS,
-      });
-      await administratorsAt(network, CLINICIANS.rescuer.node)[0].emergencies.countersign(emergency);
-      const { records } = await rescuer.emergencies.open(emergency);
-      expect(records.map(({ resource }) => new TextDecoder().decode(resource)).join()).toContain('Latex');
+      const { rescuer, text } = await openInEmergency(scene, gp);
+      expect(text).toContain('Latex');
       expect(await read(rescuer.chart({ patient }))).toMatchObject({ hasLatex: true });
       expect(await read(await share('allergy'))).toEqual({ hasLatex: true, gaps: [] });
     },
