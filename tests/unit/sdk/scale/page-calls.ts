@@ -48,6 +48,7 @@ async function showOverview(
     await Promise.all([
       call('alerts.areLimitsMissing', chart),
       view.lastNote && call('record.recordView', { ...chart, record: view.lastNote }),
+      (chart.grant ?? view.checkpoint) === undefined ? call('entry.getSmoking', chart) : undefined,
     ]);
   };
   await Promise.all([
