@@ -2,18 +2,23 @@
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import {
+  convertUnit,
   createRecordContext,
   displayResource,
+  episodeRule,
+  episodesOf,
   GLUCOSE,
   HEIGHT,
   measure,
   measureBloodPressure,
+  sideOfValue,
   TEMPERATURE,
   ucumOf,
   WEIGHT,
 } from '#client/clinical';
 import { flushCachedViews } from '../../client/sdk/reading/cache/view-cache.ts';
 import { loadDeferredTexts } from '../../dashboard/app/i18n/translate.ts';
+import { parseAlertLimit } from '../../dashboard/app/pages/alerts/typed-limit.ts';
 import {
   chosenUnits,
   deviceFields,
@@ -22,15 +27,13 @@ import {
   typedReadings,
   validateObservations,
 } from '../../dashboard/app/pages/entry/observation-fields.ts';
-import { withText, withUnit } from '../../dashboard/app/pages/entry/typed-measure.ts';
+import { parseMeasure, withText, withUnit } from '../../dashboard/app/pages/entry/typed-measure.ts';
 import { displayScale } from '../../dashboard/app/pages/record/measurements/display-scale.ts';
 import { decodeDraft, encodeDraft } from '../../dashboard/app/state/draft-encoding.ts';
 import { ownUnits } from '../../dashboard/app/state/own-units.ts';
 import { rememberUnits } from '../../dashboard/app/worker/account/own-units.ts';
-import {
-  addObservations,
-  correctReading,
-} from '../../dashboard/app/worker/record/measurements/add-observations.ts';
+import { addObservations } from '../../dashboard/app/worker/record/measurements/add-observations.ts';
+import { correctReading } from '../../dashboard/app/worker/entry/correct-reading.ts';
 import { getLatestMeasurements } from '../../dashboard/app/worker/record/measurements/latest.ts';
 import { withBodyMassIndex, type VitalView } from '../../dashboard/app/worker/record/measurements/vitals.ts';
 import { fc } from '../seeded.ts';
@@ -55,7 +58,7 @@ const UNITS = [
   ['respiration', '/min',   0, [2, 100],   [8, 25],     same],
   ['oxygen',      '%',      0, [30, 100],  [91, 101],   same],
   ['temperature', '°C',     1, [25, 45],   [35, 39.1],  same],
-  ['temperature', '°F',     1, [77, 113],  [95, 102.4], (f: number) => (f - 32) / 1.8],
+  ['temperature', '°F',     1, [77, 113],  [95, 102.3], (f: number) => (f - 32) / 1.8],
   ['glucose',     'mmol/L', 1, [1, 80],    [3, 20],     same],
   ['glucose',     'mg/dL',  0, [10, 999],  [54, 360],   (mg: number) => mg / 18.0156],
   ['weight',      'kg',     1, [5, 600],   NEVER,       same],
@@ -121,6 +124,38 @@ it.each(UNITS)(
 );
 
 it.each([
+  ['mg/dL', GLUCOSE, 40, 400, 1],
+  ['°F', TEMPERATURE, 930, 1060, 10],
+])('a limit in %s is reached by the same numbers, typed or from a device', (unit, sign, from, to, scale) => {
+  const { code } = sign;
+  for (let step = from; step <= to; step += 1) {
+    const text = `${step / scale} ${unit}`;
+    const limit = parseAlertLimit(sign, text, '').value!;
+    for (const side of ['low', 'high'] as const) {
+      const patient = { limits: { [code]: { low: null, high: null, [side]: limit } } };
+      const rule = episodeRule({ code, side }, patient, 0)!;
+      const alerts = (number: number): boolean[] =>
+        [
+          parseMeasure(sign, `${number} ${unit}`).value!,
+          convertUnit(number, ucumOf(unit), sign.ucum)!,
+        ].flatMap((value) => [
+          sideOfValue({ code, value, timeMs: 0 }, patient) === side,
+          episodesOf([{ value, timeMs: 0 }], rule, 0).length > 0,
+        ]);
+      const [at, beside, inside] = [0, 1, 2].map((by) =>
+        alerts((step + (side === 'low' ? by : -by)) / scale),
+      );
+      expect([at!.includes(false), new Set(beside).size, inside!.includes(true)], text).toEqual([
+        false,
+        1,
+        false,
+      ]);
+    }
+  }
+  expect(parseAlertLimit(sign, String(to / scale), '').error).toContain('must be between');
+});
+
+it.each([
   ['glucose', withText(GLUCOSE, '', '54'), 'Select the unit'],
   ['weight', withText(WEIGHT, '', '182'), 'Select the unit'],
   ['temperature', withText(TEMPERATURE, '', '99.5'), 'between 25 and 45 °C'],
@@ -160,7 +195,15 @@ it('0.6.0 reads the entries, their correction and their alert, and units follow 
   const page = fakeWorkerContext(maria, 'patient');
   const set = { patient: '', effective: new Date(network.timeMs).toISOString() };
   const fields = form({ temperature: '99,5 F', glucose: '54 mg/dL', weight: '128 lb', height: `5'10"` });
-  await addObservations(page, { ...set, readings: typedReadings(fields) });
+  const mistaken = await addObservations(page, {
+    ...set,
+    readings: typedReadings({ ...fields, glucose: '54 mmol/L' }),
+  });
+  await correctReading(page, {
+    ...set,
+    record: 'pending' in mistaken ? '' : mistaken.records![1]!,
+    readings: typedReadings(form({ glucose: fields.glucose })),
+  });
   const weight = async () =>
     (await getLatestMeasurements(page, { patient: '' })).vitals.find(({ code }) => code === WEIGHT.code)!;
   await correctReading(page, {
@@ -177,7 +220,10 @@ it('0.6.0 reads the entries, their correction and their alert, and units follow 
   );
   for (const doctor of [old, alice]) {
     const { items } = await doctor.worklist.list({ kinds: ['urgent-value'] });
-    expect(items.map(({ text }) => text)).toEqual([expect.stringMatching(/3 mmol\/L.*low/i)]);
+    expect(items.map(({ text }) => text).toSorted()).toEqual([
+      expect.stringMatching(/3 mmol\/L.*low/i),
+      expect.stringMatching(/54 mmol\/L.*corrected since/),
+    ]);
   }
 
   const [otherDevice, atNode] = [network.client(maria.keys), new Map<string, Uint8Array>()];

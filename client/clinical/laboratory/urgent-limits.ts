@@ -26,7 +26,7 @@
 import { decimalOf } from '../datatypes/decimal.ts';
 import { analyteByCode } from './analytes.ts';
 import { at, codingsOf, lookupOwn, objectsOf, textOf, type Resource } from '../resource.ts';
-import { measuredSignOf } from '../codes/units.ts';
+import { glucoseMgPerDl, measuredSignOf } from '../codes/units.ts';
 import {
   DIASTOLIC,
   GLUCOSE,
@@ -212,19 +212,31 @@ export function urgentRangeFor(
 }
 
 /**
+ * A value or a limit on the scale on which they are compared. Pairs such as 360 mg/dL and 20.0 mmol/L, or 100.9 °F
+ * and 38.3 °C, are equal only as devices round them. Rounding both sides can add an alert, but never removes one.
+ */
+export function onLimitScale(code: string, value: number): number {
+  const measured = urgentMeasureOf(code)?.code;
+  if (measured === GLUCOSE.code) return Math.round(glucoseMgPerDl(value));
+  return measured === TEMPERATURE.code ? Math.round(value * 10) : value;
+}
+
+/**
  * Returns the side on which a value, in the measure's unit, is urgent.
  *
  * @param comparator the comparator of a FHIR Quantity. A bound is urgent only if it is conclusive: "< 50"
  * cannot be compared with a limit of 40, nor "> 200" with a low limit.
  */
 export function urgentSide(
+  code: string,
   value: number,
   range: UrgentRange | undefined,
   comparator = '',
 ): UrgentSide | undefined {
   const { low = null, high = null } = range ?? {};
-  if (low !== null && value <= low && !comparator.startsWith('>')) return 'low';
-  if (high !== null && value >= high && !comparator.startsWith('<')) return 'high';
+  const scaled = onLimitScale(code, value);
+  if (low !== null && scaled <= onLimitScale(code, low) && !comparator.startsWith('>')) return 'low';
+  if (high !== null && scaled >= onLimitScale(code, high) && !comparator.startsWith('<')) return 'high';
   return undefined;
 }
 

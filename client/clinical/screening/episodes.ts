@@ -12,7 +12,7 @@
  */
 import { MINUTE_MS } from '#base';
 import { ageInYears } from '../datatypes/person.ts';
-import { urgentRangeFor, type UrgentSide } from '../laboratory/urgent-limits.ts';
+import { onLimitScale, urgentRangeFor, type UrgentSide } from '../laboratory/urgent-limits.ts';
 import { lookupOwn } from '../resource.ts';
 import type { WriterLimits } from './urgent-findings.ts';
 
@@ -51,6 +51,7 @@ export const EPISODE_BOUNDS: Readonly<Record<string, Readonly<Record<UrgentSide,
 
 /** One side of one patient's limits for a measure. Without bounds, no episode is brief and alerts repeat every 15 minutes. */
 export interface EpisodeRule extends Partial<EpisodeBounds> {
+  readonly code: string;
   readonly side: UrgentSide;
   readonly limit: number;
 }
@@ -98,12 +99,21 @@ export function episodeRule(
   if (limit === null) return undefined;
   const bounds = hasEpisodeBounds(birthDate, atMs) ? lookupOwn(EPISODE_BOUNDS, code)?.[side] : undefined;
   // A doctor who has set a limit of her own is watching that measure closely.
-  return { side, limit, ...bounds, ...(Object.hasOwn(limits, code) && { repeatMinutes: REPEAT_MINUTES }) };
+  return {
+    code,
+    side,
+    limit,
+    ...bounds,
+    ...(Object.hasOwn(limits, code) && { repeatMinutes: REPEAT_MINUTES }),
+  };
 }
 
 /** Whether a value is at or beyond a bound. */
-export const reaches = (side: UrgentSide, value: number, bound: number): boolean =>
+const reaches = (side: UrgentSide, value: number, bound: number): boolean =>
   side === 'high' ? value >= bound : value <= bound;
+
+export const reachesLimit = ({ code, side, limit }: EpisodeRule, value: number): boolean =>
+  reaches(side, onLimitScale(code, value), onLimitScale(code, limit));
 
 /** Sorts readings for a tracker. An app stores an interval's minimum and maximum under one time, and the worse goes last. */
 export const inEpisodeOrder = <R extends EpisodeReading>(readings: readonly R[], side: UrgentSide): R[] =>
@@ -186,11 +196,11 @@ export class EpisodeTracker<R extends EpisodeReading = EpisodeReading> {
   }
 
   add(reading: R): EpisodeEvent | undefined {
-    const { side, limit, briefMinutes = 0, repeatMinutes = REPEAT_MINUTES } = this.rule;
+    const { side, briefMinutes = 0, repeatMinutes = REPEAT_MINUTES } = this.rule;
     const { timeMs, value } = reading;
     const isContinuous = this.#cadence.add(timeMs);
     this.#passTo(timeMs);
-    if (!reaches(side, value, limit)) return this.#addWithin(reading);
+    if (!reachesLimit(this.rule, value)) return this.#addWithin(reading);
     const isNew = this.open === undefined;
     const open = (this.open ??= {
       state: 'continuing',

@@ -10,7 +10,7 @@ import {
   episodesOf,
   maySettle,
   originOf,
-  reaches,
+  reachesLimit,
   readingAt,
   seriesOf,
   SYSTOLIC,
@@ -222,7 +222,7 @@ function traceSource(values: Row, { nearby, limits, own, nowMs }: Surroundings):
         own
           .get(one)
           ?.of(finding.code)
-          .filter(({ value }) => reaches(rule.side, value, rule.limit)),
+          .filter(({ value }) => reachesLimit(rule, value)),
       ]),
     );
     return episodesOf(readings.of(finding.code), rule, nowMs).flatMap((episode): Traced[] => {

@@ -30,7 +30,9 @@ import type { LimitsView } from '../../worker/alerts/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { parseTypedNumber, typedText } from '../common/typed-number.ts';
+import { parseErrors } from '../common/typed-text.ts';
 import type { ChartFormProps } from '../entry/chart-forms.ts';
+import { parseAlertLimit } from './typed-limit.ts';
 
 const SIDES = ['low', 'high'] as const;
 const SILENCE = 'silence';
@@ -66,16 +68,15 @@ function parseLimits(
   defaults: PatientLimits,
 ): { limits: PatientLimits; problems: FieldError[] } {
   const problems: FieldError[] = [];
-  const changed = URGENT_MEASURES.flatMap(({ code, ucum }) => {
+  const changed = URGENT_MEASURES.flatMap((measure) => {
+    const { code } = measure;
     const name = nameOf(code);
     const [low = null, high = null] = SIDES.map((side) => {
       const text = typed[fieldOf(code, side)]?.trim() ?? '';
       if (text === '') return null;
-      const { value = Number.NaN, error } = parseTypedNumber(text, [ucum]);
-      const reason =
-        error === undefined ? t('urgent.limits.negative', { name }) : t('entry.typed.named', { name, error });
-      problems.push(...fieldErrorIf(!(value >= 0), fieldOf(code, side), reason));
-      return value;
+      const parsed = parseAlertLimit(measure, text, name);
+      problems.push(...parseErrors(fieldOf(code, side), parsed));
+      return parsed.value ?? Number.NaN;
     });
     const isCrossed = low !== null && high !== null && low >= high;
     problems.push(...fieldErrorIf(isCrossed, fieldOf(code, 'low'), t('urgent.limits.crossed', { name })));

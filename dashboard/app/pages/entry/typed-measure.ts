@@ -89,7 +89,7 @@ function unitOfSign(sign: VitalSign, written: string): string | undefined {
 
 /**
  * Limits are published in pairs, such as 360 mg/dL and 20.0 mmol/L, which are equal only as a device rounds them.
- * A value that is one half of such a pair is stored as the other, so that both raise the same alert.
+ * A value that is one half of such a pair is stored as the other, so that 0.6.0, which compares exactly, flags both.
  */
 function toSignUnit(sign: VitalSign, value: number, unit: string): number {
   const exact = convertUnit(value, unit, sign.ucum) ?? Number.NaN;

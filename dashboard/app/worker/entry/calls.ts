@@ -11,7 +11,6 @@ import {
 } from './entries.ts';
 import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
-import { correctReading } from '../record/measurements/add-observations.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
 const history = () => import('./history.ts');
@@ -32,7 +31,10 @@ export const entryCalls = {
   'entry.listAllergens': listAllergens,
   'entry.markEnteredInError': markEnteredInError,
   'entry.getReadingCopies': getReadingCopies,
-  'entry.correctReading': correctReading,
+  'entry.correctReading': lazyCall(
+    () => import('./correct-reading.ts'),
+    (module) => module.correctReading,
+  ),
   'entry.keepCopy': keepCopy,
   'entry.changeEntry': changeEntry,
   'entry.answerCorrection': answerCorrection,

@@ -19,9 +19,7 @@ import { loadDisplayContext } from '../display-context.ts';
 import { isClinician, newEntryAccess, requireFormAccess } from '../resolve-access.ts';
 import { saveOrQueue, type FormInput, type FormResult } from '../write-records.ts';
 import { observationSets, type ObservationValue } from './observation-sets.ts';
-import { plainReadingOf, type PlainReading } from './plain-reading.ts';
-import { openedResource, replaceRecord } from '../../entry/entries.ts';
-import { recordById } from '../find-and-open.ts';
+import type { PlainReading } from './plain-reading.ts';
 
 export interface TypedReading extends PlainReading {
   /** The time of a reading that a device had stored. Default: the time of the set. */
@@ -47,26 +45,6 @@ export async function addObservations(context: WorkerContext, input: Observation
   return await saveOrQueue(chart, input, { resources });
 }
 
-/** Replaces the number of a reading. Its time stays, so it remains part of its set. */
-export async function correctReading(
-  context: WorkerContext,
-  input: ObservationsInput & { record: string },
-): Promise<FormResult> {
-  const chart = await requireFormAccess(context, input);
-  const before = await recordById(chart, input.record);
-  const stored = openedResource(before);
-  const [typed] = observationResources(context, chart, input);
-  if (typed === undefined || plainReadingOf(stored)?.code !== input.readings[0]?.code)
-    throw new ClientError('input-invalid', { what: 'measure' });
-  const { component, valueQuantity } = typed;
-  const corrected = { ...stored, ...(component ? { component } : { valueQuantity }) };
-  const written = await replaceRecord(chart, before, corrected, {
-    key: input.submission,
-    input: input.readings,
-  });
-  return { ...written, records: [written.id] };
-}
-
 /**
  * The readings with the flags that the chart gives them. This also works for a set that is still queued in
  * the outbox.
@@ -86,7 +64,7 @@ export async function assessObservations(
   return observationSets(seriesOf(records, displayContext)).flatMap(({ values }) => values);
 }
 
-function observationResources(context: WorkerContext, chart: ChartAccess, input: ObservationsInput) {
+export function observationResources(context: WorkerContext, chart: ChartAccess, input: ObservationsInput) {
   const { readings, findings = [] } = input;
   if (readings.length + findings.length === 0) throw new ClientError('input-invalid', { what: 'readings' });
   const performer = `${isClinician(context) ? 'Practitioner' : 'Patient'}/${toHex(chart.client.keys.id)}`;
