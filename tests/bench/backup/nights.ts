@@ -49,6 +49,7 @@ const genesis = new Uint8Array(readFileSync(genesisFile(root)));
 const dataOf = (folder: string): string => join(root, folder, 'data');
 for (const folder of [...RELEASES, 'restored'])
   cpSync(join(root, name), join(root, folder), { recursive: true });
+const startMs = Date.now();
 let day = 0;
 
 function phr(release: Release, folder: string, words: string[], aheadMs = 0) {
@@ -87,7 +88,8 @@ async function backup(
   folder: string = release,
 ): Promise<number> {
   const command = ['backup', ...words, '--backup', join(root, release, target)];
-  return (await phr(release, folder, command, day * DAY_MS).usage).seconds;
+  // Each command starts at the same time of its day, so that a slow run cannot make the backup late.
+  return (await phr(release, folder, command, startMs + day * DAY_MS - Date.now()).usage).seconds;
 }
 
 const status = async (): Promise<NodeStatus> => (await fetch(`${apiUrl}/api/v1/status/details`)).json();
