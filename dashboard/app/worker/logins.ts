@@ -2,10 +2,12 @@
 import { toHex } from '#crypto';
 import { LINKABLE_ROLES, readPerson, type Person } from '#consensus/ledger';
 import { followState, mapConcurrently, reuse } from '#client/sdk';
-import { appointedAt, peopleAt } from './administrator/person-rows.ts';
 import { displayName, ownPerson, parseHexId } from './directory.ts';
 import { callerOf, transaction, type WorkerContext } from './rpc/context.ts';
 import { PAGE_ENTRIES, unconfirmed, type Older } from './people/lists.ts';
+import { fetchedScript } from './rpc/lazy-call.ts';
+
+const personRows = () => fetchedScript(import('./administrator/person-rows.ts'));
 
 /** In the order of the administrators' list. */
 const STATUSES = ['refused', 'unlinked', 'linked'] as const;
@@ -34,6 +36,7 @@ export async function findRefusedStaff(context: WorkerContext, home: Uint8Array)
   };
   const known = await reuse(client, { name: 'refused logins', mark: [...refusals].join() }, async () => {
     const { entries } = await client.people.listedIds([home], LINKABLE_ROLES, options);
+    const { appointedAt } = await personRows();
     return await refusedAmong([...entries, ...appointedAt(client, home)]);
   }).catch((error: unknown) => unconfirmed(error).entries);
   const ids = await refusedAmong(known);
@@ -48,7 +51,7 @@ async function listLogins(
   { limit } = { limit: PAGE_ENTRIES },
 ): Promise<{ rows: LoginRow[]; older: Older }> {
   const { client, options } = callerOf(context);
-  const { home } = await ownPerson(client, options);
+  const [{ home }, { peopleAt }] = await Promise.all([ownPerson(client, options), personRows()]);
   const [{ people, older }, refused] = await Promise.all([
     peopleAt(client, [home], LINKABLE_ROLES, { ...options, limit }),
     findRefusedStaff(context, home),

@@ -2,10 +2,12 @@
 import { equalBytes } from '#crypto';
 import { peopleWith, readPerson, type Person } from '#consensus/ledger';
 import { ClientError, followState, mapConcurrently } from '#client/sdk';
-import { peopleAt } from './administrator/person-rows.ts';
 import { describeProfessional, ownPerson, parseHexId, type Professional } from './directory.ts';
 import { callerOf, transaction, type WorkerContext } from './rpc/context.ts';
 import { PAGE_ENTRIES } from './people/lists.ts';
+import { fetchedScript } from './rpc/lazy-call.ts';
+
+const personRows = () => fetchedScript(import('./administrator/person-rows.ts'));
 
 export interface PhoneRow extends Professional {
   /** Empty if there is none, or it could not be loaded. */
@@ -31,7 +33,7 @@ async function listDoctorPhones(context: WorkerContext, input: { patient: string
 /** The administrators who can approve this doctor's emergency access and have published a number. */
 async function listApproverPhones(context: WorkerContext): Promise<PhoneRow[]> {
   const { client, options } = callerOf(context);
-  const { home } = await ownPerson(client, options);
+  const [{ home }, { peopleAt }] = await Promise.all([ownPerson(client, options), personRows()]);
   const { people } = await peopleAt(client, [home], ['administrator'], { ...options, limit: PAGE_ENTRIES });
   return (await phoneRows(context, people)).filter(({ phone }) => phone !== '');
 }

@@ -4,13 +4,6 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { restartCalls } from './restart-calls.ts';
 import { findUnsentDrafts } from '../browser-store/drafts.ts';
 import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
-import {
-  beginReplacement,
-  getAccessReview,
-  replaceKeysAndSignIn,
-  replacementStatus,
-  unlockWithRecoveryCode,
-} from './key-replacement.ts';
 import { getKeyChangeTasks, restoreWithCode, restoreWithDeposit } from './key-change.ts';
 import { cachedNodeStatus, nodePasskeySalt } from './node-status.ts';
 import { getApplicationStatus, submitRegistration } from './registration.ts';
@@ -21,6 +14,8 @@ import { requestRecovery } from './recovery-request.ts';
 import { loadFastCrypto } from './worker-backend.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { rememberUnits } from './own-units.ts';
+
+const replacement = () => import('./key-replacement.ts');
 
 export const accountCalls = {
   'account.rememberUnits': rememberUnits,
@@ -168,11 +163,11 @@ export const accountCalls = {
 
   ...alertCalls,
 
-  'account.unlockWithRecoveryCode': unlockWithRecoveryCode,
-  'account.replacementStatus': replacementStatus,
-  'account.beginReplacement': beginReplacement,
-  'account.replaceKeysAndSignIn': replaceKeysAndSignIn,
-  'account.getAccessReview': getAccessReview,
+  'account.unlockWithRecoveryCode': lazyCall(replacement, (module) => module.unlockWithRecoveryCode),
+  'account.replacementStatus': lazyCall(replacement, (module) => module.replacementStatus),
+  'account.beginReplacement': lazyCall(replacement, (module) => module.beginReplacement),
+  'account.replaceKeysAndSignIn': lazyCall(replacement, (module) => module.replaceKeysAndSignIn),
+  'account.getAccessReview': lazyCall(replacement, (module) => module.getAccessReview),
   'account.getKeyChangeTasks': getKeyChangeTasks,
   'account.restoreWithCode': restoreWithCode,
   'account.restoreWithDeposit': restoreWithDeposit,

@@ -2,7 +2,6 @@ import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
 import { markEnrolmentsSeen } from './enrolments.ts';
 import * as uploads from './uploads.ts';
-import * as sharing from './sharing.ts';
 import * as emergency from './emergency.ts';
 import * as guardians from './guardians.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
@@ -10,9 +9,10 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
-import { claimKeys, getClaimStep, requestClaim } from '../desk/claim.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 
+const claim = () => import('../desk/claim.ts');
+const sharing = () => import('./sharing.ts');
 const imports = () => import('./import.ts');
 const access = () => import('./access.ts');
 const download = () => import('./download.ts');
@@ -47,7 +47,7 @@ export const patientCalls = {
   'patient.getAuditLog': lazyCall(auditLog, (module) => module.getAuditLog),
   'patient.exportAuditLog': lazyCall(auditLog, (module) => module.exportAuditLog),
   'patient.getAuditEntryProof': lazyCall(auditLog, (module) => module.getAuditEntryProof),
-  'patient.listGrants': sharing.listGrants,
+  'patient.listGrants': lazyCall(sharing, (module) => module.listGrants),
   'share.previewShare': lazyCall(withholding, (module) => module.previewShare),
   'share.listLeftOut': lazyCall(
     () => import('../sharing/left-out.ts'),
@@ -71,8 +71,8 @@ export const patientCalls = {
     giveShare(await requireWriteAccess(context, patient), input),
   'patient.revokeShare': async (context: WorkerContext, { patient, ...shares }: WriteTarget & RevokeInput) =>
     revokeShares(await requireWriteAccess(context, patient), shares),
-  'patient.listPatientRequests': sharing.listPatientRequests,
-  'patient.getPatientRequest': sharing.getPatientRequest,
+  'patient.listPatientRequests': lazyCall(sharing, (module) => module.listPatientRequests),
+  'patient.getPatientRequest': lazyCall(sharing, (module) => module.getPatientRequest),
   'patient.refuseRequest': refuseRequest,
   'study.getInvitation': lazyCall(invitations, (module) => module.getInvitation),
   'study.acceptInvitation': lazyCall(invitations, (module) => module.acceptInvitation),
@@ -115,7 +115,7 @@ export const patientCalls = {
   'team.getKeyHistory': getKeyHistory,
   'team.getNewCardUses': getNewCardUses,
   'team.acknowledgeCardUses': acknowledgeCardUses,
-  'desk.requestClaim': requestClaim,
-  'desk.getClaimStep': getClaimStep,
-  'desk.claimKeys': claimKeys,
+  'desk.requestClaim': lazyCall(claim, (module) => module.requestClaim),
+  'desk.getClaimStep': lazyCall(claim, (module) => module.getClaimStep),
+  'desk.claimKeys': lazyCall(claim, (module) => module.claimKeys),
 };

@@ -3,9 +3,15 @@ import { equalBytes, toHex } from '#crypto';
 import { readAudit, readCare } from '#consensus/ledger';
 import { followState, type NumberedAuditLine } from '#client/sdk';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
-import { describeAuditEntries, type AuditEntryView } from '../patient/audit-entries.ts';
+import type { AuditEntryView } from '../patient/audit-entries.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
+
+const describeAuditEntries = lazyCall(
+  () => import('../patient/audit-entries.ts'),
+  (module) => module.describeAuditEntries,
+);
 
 /**
  * Reads the whole history, and returns each use of a card and the latest entry for each key holder in each
