@@ -28,7 +28,7 @@ const BROWSER_ENTRIES = [
 ];
 /** Packages that run in a browser unchanged. */
 const BROWSER_PACKAGES =
-  /^(@noble\/|@ipld\/dag-cbor|multiformats|fflate|@zip\.js\/|@medplum\/core|unpdf|dicom-parser|papaparse|saxes|htmlparser2|xmlchars|zod|preact|@preact\/signals|uplot|lucide-preact|lean-qr|@zxcvbn-ts\/)/;
+  /^(@noble\/|@ipld\/dag-cbor|multiformats|fflate|@zip\.js\/|@medplum\/core|unpdf|dicom-parser|papaparse|saxes|htmlparser2|xmlchars|zod|preact|@preact\/signals|uplot|lucide-preact|lean-qr|@zxcvbn-ts\/|virtual:guide\/)/;
 const IMPORT_RULES = ['eslint(no-restricted-imports)', 'import(no-nodejs-modules)'];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');

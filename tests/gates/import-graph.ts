@@ -65,7 +65,11 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   { path: 'client', mayImport: [...SDK, 'consensus/ledger'] },
   { path: 'dashboard/app', mayImport: [...SDK, 'consensus/ledger'] },
   { path: 'dashboard/build-lock.ts', mayImport: ['storage'] },
-  { path: 'dashboard/build.ts', mayImport: ['dashboard', 'dashboard/app', 'dashboard/build-lock.ts'] },
+  { path: 'dashboard/build-guides.ts', mayImport: ['dashboard/app'] },
+  {
+    path: 'dashboard/build.ts',
+    mayImport: ['dashboard', 'dashboard/app', 'dashboard/build-guides.ts', 'dashboard/build-lock.ts'],
+  },
   { path: 'dashboard', mayImport: ['crypto', 'node/api', 'node/services'] },
   {
     path: 'cli',
