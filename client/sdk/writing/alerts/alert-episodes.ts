@@ -265,7 +265,7 @@ function traceAlone(values: Row): Traced[] {
     timeMs,
     record: idOf(one),
   });
-  const episodes = episodesOf(readings, { side: 'high', limit: -Infinity }, 0);
+  const episodes = episodesOf(readings, { code: '', side: 'high', limit: -Infinity }, 0);
   return episodes.map(({ startMs, endMs, worst, latest }) => ({
     episode: { state: 'unknown', startMs, endMs, worst: shown(worst), latest: shown(latest) },
     values: readings.flatMap(({ one, timeMs }) => (timeMs >= startMs && timeMs <= endMs ? one : [])),

@@ -6,7 +6,6 @@ import { findUnsentDrafts } from '../browser-store/drafts.ts';
 import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
 import { getKeyChangeTasks, restoreWithCode, restoreWithDeposit } from './key-change.ts';
 import { cachedNodeStatus, nodePasskeySalt } from './node-status.ts';
-import { getApplicationStatus, submitRegistration } from './registration.ts';
 import { getServingNode } from './serving-node.ts';
 import { restoreSession, wrapSession } from './resume-session.ts';
 import { alertCalls } from './alert-calls.ts';
@@ -15,6 +14,7 @@ import { loadFastCrypto } from './worker-backend.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { rememberUnits } from './own-units.ts';
 
+const registration = () => import('./registration.ts');
 const replacement = () => import('./key-replacement.ts');
 
 export const accountCalls = {
@@ -68,10 +68,10 @@ export const accountCalls = {
   /** Resumes the session that another page of this browser saved. */
   'account.restoreSession': restoreSession,
 
-  'account.submitRegistration': submitRegistration,
+  'account.submitRegistration': lazyCall(registration, (module) => module.submitRegistration),
 
   /** The status of the user's application, read from the proven state. */
-  'account.getApplicationStatus': getApplicationStatus,
+  'account.getApplicationStatus': lazyCall(registration, (module) => module.getApplicationStatus),
 
   /** Reloads the account's state from the ledger, so that an approved application takes effect. */
   'account.refresh': async (context: WorkerContext) => {

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { isReplaced, SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
-import { tryOpenEmergencyReason } from '../emergencies.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
@@ -10,6 +10,11 @@ import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { readEmergencySetting, type EmergencySetting } from '../emergency-setting.ts';
+
+const tryOpenEmergencyReason = lazyCall(
+  () => import('../emergencies.ts'),
+  (module) => module.tryOpenEmergencyReason,
+);
 
 export interface EmergencyView {
   setting: EmergencySetting;
