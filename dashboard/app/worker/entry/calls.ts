@@ -9,10 +9,10 @@ import {
   readEntry,
   saveEntry,
 } from './entries.ts';
-import { answerCorrection, changeEntry, confirmMedication } from './clinical-actions.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
+const actions = () => import('./clinical-actions.ts');
 const history = () => import('./history.ts');
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
@@ -36,9 +36,9 @@ export const entryCalls = {
     (module) => module.correctReading,
   ),
   'entry.keepCopy': keepCopy,
-  'entry.changeEntry': changeEntry,
-  'entry.answerCorrection': answerCorrection,
-  'entry.confirmMedication': confirmMedication,
+  'entry.changeEntry': lazyCall(actions, (module) => module.changeEntry),
+  'entry.answerCorrection': lazyCall(actions, (module) => module.answerCorrection),
+  'entry.confirmMedication': lazyCall(actions, (module) => module.confirmMedication),
   'entry.readAppointment': readAppointment,
   'entry.saveAppointment': saveAppointment,
   'entry.cancelAppointment': cancelAppointment,

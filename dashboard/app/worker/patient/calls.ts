@@ -8,7 +8,7 @@ import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
+import type { RevokeInput, ShareInput } from '../sharing/share-calls.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
 
 const claim = () => import('../desk/claim.ts');
@@ -25,6 +25,9 @@ const lateEntries = () => import('../sharing/late-entries.ts');
 const unseal = () => import('./unseal.ts');
 const teams = () => import('../team/patient-teams.ts');
 const devices = () => import('./devices.ts');
+const shares = () => import('../sharing/share-calls.ts');
+const giveShare = lazyCall(shares, (module) => module.giveShare);
+const revokeShares = lazyCall(shares, (module) => module.revokeShares);
 
 /** The worker calls for a patient's own record, teams and card. */
 export const patientCalls = {

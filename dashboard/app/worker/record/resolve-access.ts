@@ -10,8 +10,14 @@ import {
   requireInCharge,
   type ChartAccess,
 } from './chart-access.ts';
-import { previewAccess, type PreviewRef } from '../sharing/share-preview.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
+import type { PreviewRef } from '../sharing/share-preview.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
+
+const previewAccess = lazyCall(
+  () => import('../sharing/share-preview.ts'),
+  (module) => module.previewAccess,
+);
 
 /** The patient's hex id; empty for the user's own record. */
 export interface ChartRef {
