@@ -23,7 +23,7 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 
 type GrantListName = 'grants-of' | 'grants-to';
 
-/** Of a list's first `count` grants, all but `current` are proven to have ended. */
+/** A list's first `count` grants are proven to have ended, except those in `current`. */
 interface Cursor {
   readonly count: number;
   readonly current: readonly ListedGrant[];

@@ -96,7 +96,7 @@ export interface CareRenewal {
   readonly team: Uint8Array;
   /** Whether she has a card, with which `carePeriods.admit` renews the care at once. */
   readonly hasCard: boolean;
-  /** Who has yet to approve `carePeriods.extend`. Empty once the care has ended, because it cannot be extended then. */
+  /** The approvals that `carePeriods.extend` lacks. Empty once the care has ended, because it cannot be extended then. */
   readonly missingApprovals: readonly ('doctor' | 'administrator' | 'outside-administrator')[];
 }
 

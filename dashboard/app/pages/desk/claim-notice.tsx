@@ -1,6 +1,6 @@
 import { Link, Notice } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import type { ClaimStep } from '../../worker/desk/claim.ts';
+import type { ClaimStep } from '../../worker/desk/claim-step.ts';
 
 /** Shows the next step to a patient who has claimed an account. */
 export function ClaimNotice({ step }: { step: ClaimStep }) {

@@ -2,19 +2,8 @@
  * Lets a patient who was enrolled at a desk claim the account. A claim is a recovery that needs consent by
  * card or from another institution.
  */
-import { decodeCard, equalBytes, toHex } from '#crypto';
-import {
-  isClaimedByCard,
-  isSameId,
-  readCare,
-  readerKeys,
-  readKeyringEntries,
-  STATE,
-  stateKeys,
-  wasGivenKeys,
-  type Get,
-  type Recovery,
-} from '#consensus/ledger';
+import { decodeCard, toHex } from '#crypto';
+import { isSameId, readCare, type Get, type Recovery } from '#consensus/ledger';
 import { errorFor } from '#client/sdk';
 import { requestRecovery, type PreparedRecovery } from '../account/recovery-request.ts';
 import { getServingNode } from '../account/serving-node.ts';
@@ -46,35 +35,4 @@ export async function claimKeys(context: WorkerContext, input: { card: string })
 export function needsConsent(get: Get, { person, keys }: Pick<Recovery, 'person' | 'keys'>): boolean {
   const { enrolment, consent } = readCare(get, person);
   return enrolment !== null && !isSameId(consent?.subject, keys.sign);
-}
-
-/**
- * The signed-in patient's next step: getting the keys with the card or from a doctor, then creating a new
- * card.
- */
-export type ClaimStep = 'show-card' | 'ask-doctor' | 'new-card' | 'no-card' | null;
-
-export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {
-  const { client, options } = callerOf(context);
-  const { id } = client.keys;
-  const { get } = await client.read(
-    [
-      stateKeys.person(id),
-      stateKeys.care(id),
-      STATE.dormantTeam.key(id),
-      STATE.card.key(id),
-      ...readerKeys(id, id),
-    ],
-    options,
-  );
-  const { periods, consent, card, closure } = readCare(get, id);
-  if (wasGivenKeys(get, id, id, 0)) {
-    if (consent !== null)
-      return consent.isByCard || card === null || equalBytes(card, id) ? 'new-card' : null;
-    // Blocking a card also removes its consent. An enrolled patient's first card has her id.
-    return card === null && closure === null && STATE.card.read(get, id) !== undefined ? 'no-card' : null;
-  }
-  const hasTeam = periods.length > 0 || STATE.dormantTeam.read(get, id) !== undefined;
-  if (!hasTeam || readKeyringEntries(get, id, id).length > 0) return null;
-  return isClaimedByCard(get, id) ? 'show-card' : 'ask-doctor';
 }

@@ -1,3 +1,4 @@
+import { getClaimStep } from '../desk/claim-step.ts';
 import * as home from './home.ts';
 import { addObservations } from '../record/measurements/add-observations.ts';
 import { markEnrolmentsSeen } from './enrolments.ts';
@@ -119,6 +120,6 @@ export const patientCalls = {
   'team.getNewCardUses': getNewCardUses,
   'team.acknowledgeCardUses': acknowledgeCardUses,
   'desk.requestClaim': lazyCall(claim, (module) => module.requestClaim),
-  'desk.getClaimStep': lazyCall(claim, (module) => module.getClaimStep),
+  'desk.getClaimStep': getClaimStep,
   'desk.claimKeys': lazyCall(claim, (module) => module.claimKeys),
 };

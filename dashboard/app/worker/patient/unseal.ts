@@ -1,7 +1,7 @@
 /** The options for a patient whose record is still encrypted to the keys from before a recovery. */
 
 import { usableGrants } from '#client/sdk';
-import { getClaimStep, type ClaimStep } from '../desk/claim.ts';
+import { getClaimStep, type ClaimStep } from '../desk/claim-step.ts';
 import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';

@@ -6,14 +6,21 @@ import { getKeyHelpers } from './key-helpers.ts';
 import { getKeyInformation, listRecordsById } from './read-handlers.ts';
 import { getLatestMeasurements } from './measurements/latest.ts';
 import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
-import { encryptedView, recordView } from './record-view.ts';
 import { assessObservations } from './measurements/add-observations.ts';
-import { loadSeriesPlots } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
-import { getTrend } from './measurements/lab-results.ts';
-import { saveStoredFile } from './stored-file.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
+
+const views = () => import('./record-view.ts');
+const loadSeriesPlots = lazyCall(
+  () => import('./measurements/series.ts'),
+  (module) => module.loadSeriesPlots,
+);
+const getTrend = lazyCall(
+  () => import('./measurements/lab-results.ts'),
+  (module) => module.getTrend,
+);
 
 /** Makes a handler that first checks that the signed-in person may read the chart. */
 function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Promise<Output>) {
@@ -44,12 +51,15 @@ export const recordCalls = {
   'record.listAuthorNames': listAuthorNames,
   'record.listRemovedEntries': async (context: WorkerContext, input: ChartRef) =>
     await listRemovedEntries(await requireReadAccess(context, input)),
-  'record.recordView': reading(recordView),
-  'record.encryptedView': reading(encryptedView),
+  'record.recordView': reading(lazyCall(views, (module) => module.recordView)),
+  'record.encryptedView': reading(lazyCall(views, (module) => module.encryptedView)),
   /** The earlier results of the tests in one record. */
   'record.getTrend': reading((chart, input: { record: string }) => getTrend(allowingGaps(chart), input)),
   /** Works with the patient's keys or with a grant. */
-  'record.saveStoredFile': saveStoredFile,
+  'record.saveStoredFile': lazyCall(
+    () => import('./stored-file.ts'),
+    (module) => module.saveStoredFile,
+  ),
   ...outboxCalls,
   'record.reportPrinted': reportPrinted,
   'record.countPendingAuditEntries': countPendingAuditEntries,

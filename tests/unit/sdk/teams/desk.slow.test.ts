@@ -4,7 +4,7 @@ import { knownPatients, resourceRecord } from '#client/sdk';
 import { fileUrlOf } from '../../../../client/sdk/records/files/manifest.ts';
 import { TransactionSubmitter } from '../../../../client/sdk/network/ledger/submission.ts';
 import { deskCalls } from '../../../../dashboard/app/worker/desk/calls.ts';
-import { getClaimStep } from '../../../../dashboard/app/worker/desk/claim.ts';
+import { getClaimStep } from '../../../../dashboard/app/worker/desk/claim-step.ts';
 import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { patientChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
