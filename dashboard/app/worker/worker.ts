@@ -74,7 +74,7 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
   if (LONG_WORK.has(name)) working.add(controller);
   let upkeep: Promise<unknown> = Promise.resolve();
   const context: WorkerContext = {
-    signedIn: () => account.signedIn,
+    signedIn: account.forCaller(),
     account,
     signal: controller.signal,
     progress: (step) => scope.postMessage({ kind: 'progress', id, step }),

@@ -45,6 +45,15 @@ export class AccountState {
     return this.#signedIn;
   }
 
+  /** Binds `signedIn` to the current user, so that her call never continues with the next user's keys. */
+  forCaller(): () => SignedIn {
+    const caller = this.#signedIn?.person.id;
+    return () => {
+      if (caller !== undefined && this.signedIn.person.id !== caller) throw new ClientError('no-keys');
+      return this.signedIn;
+    };
+  }
+
   get view(): SessionView {
     if (this.#signedIn !== undefined) return { kind: 'signed-in', person: this.#signedIn.person };
     if (this.#locked !== undefined) return { kind: 'locked', ...this.#locked };

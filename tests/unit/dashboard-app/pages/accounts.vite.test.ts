@@ -166,6 +166,18 @@ describe('the keys in the worker', () => {
     return { state, views, client };
   };
 
+  it("gives a call that is still running its own user's keys, but never the next user's", () => {
+    const { state, client } = enter();
+    const { person } = state.signedIn;
+    const signedIn = state.forCaller();
+    state.lock();
+    state.enter({ client, person });
+    expect(signedIn().person).toBe(person);
+    state.leave();
+    state.enter({ client, person: { ...person, id: 'cd'.repeat(32) } });
+    expect(signedIn).toThrow(expect.objectContaining({ code: 'no-keys' }));
+  });
+
   it.each(['lock', 'leave'] as const)(
     'calling %s() wipes the keys, so that they can no longer be used',
     (act) => {
