@@ -15,3 +15,7 @@ export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard
  * `PHR_WAIT_SECONDS` overrides both.
  */
 export const WAIT_MS = Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_UNATTENDED ? 180 : 30)) * 1000;
+
+/** The columns to run for one row of a matrix: all in `npm run test:long`, and otherwise one, in rotation. */
+export const diagonal = <T>(columns: readonly T[], row: number): T[] =>
+  columns.filter((_, column) => IS_LONG || column === row % columns.length);

@@ -14,6 +14,7 @@ import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { seededPassphrase, seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
+import { IS_LONG } from '../tier.ts';
 import {
   INSTALLED_RELEASES,
   releasedSdk,
@@ -163,6 +164,9 @@ describe.each(INSTALLED_RELEASES)(
       const verified = await phr('audit', 'verify', '--genesis', genesisFile(network.dataDir), file('audit'));
       expect(verified).toContain(toHex(patient.keys.id));
     });
+
+    // CI runs the remaining commands only with the oldest and the newest release.
+    if (!IS_LONG && INSTALLED_RELEASES.slice(1, -1).includes(release)) return;
 
     it('lets phr upload a file, and lets a delegate list and open it through a share', async () => {
       writeFileSync(file('letter.txt'), 'Dear colleague');

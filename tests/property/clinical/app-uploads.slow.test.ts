@@ -8,6 +8,7 @@ import { decodeIntakeEntry, encodeIntakeEntry } from '../../../client/gateway/qu
 import { streamForReading, streamUploadRecord } from '../../../client/gateway/upload/stream.ts';
 import { fc } from '../../seeded.ts';
 import { appleMetric, autoExportBody, healthConnectBody, xdripEntry } from '../../support/phone-apps.ts';
+import { byTier } from '../../tier.ts';
 
 const NOW = Date.UTC(2026, 2, 13, 19, 57);
 const ID = new Uint8Array(32);
@@ -80,7 +81,7 @@ it('a damaged entry costs no other reading at the gateway', () => {
     fc.property(uploads, (body) => {
       expect(throughGateway(body)).toContain(2.5);
     }),
-    { numRuns: 2_000 },
+    { numRuns: byTier(300, 2_000) },
   );
 });
 
@@ -89,7 +90,7 @@ it('a damaged entry costs no other reading in an import', async () => {
     fc.pre(/^(?:\[?\{)/.test(new TextDecoder().decode(body)));
     expect(await throughImporter(body)).toContainEqual(expect.objectContaining({ value: 2.5 }));
   });
-  await fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: byTier(100, 300) });
 });
 
 it('changed bytes are read, or refused with a code', async () => {
@@ -103,5 +104,5 @@ it('changed bytes are read, or refused with a code', async () => {
       );
     }
   });
-  await fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: byTier(150, 500) });
 });

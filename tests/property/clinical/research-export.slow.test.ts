@@ -69,7 +69,7 @@ it('exported rows and omissions add up to the shared entries', async () => {
       }
       expect(file.text).not.toMatch(/quillfeather|NaN|undefined|\[object/);
     }),
-    { numRuns: byTier(100, 3000) },
+    { numRuns: byTier(25, 3000) },
   );
 });
 

@@ -231,7 +231,7 @@ test(
       if (some === route)
         expect([office.controlled.length, office.written.size, untriedKinds(office)]).toEqual([7, 3, []]);
     });
-    await fc.assert(property, { examples: [[route]], numRuns: 1 + byTier(1, 25) });
+    await fc.assert(property, { examples: [[route]], numRuns: 1 + byTier(0, 25) });
   },
   30 * WAIT_MS,
 );

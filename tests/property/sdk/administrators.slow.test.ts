@@ -68,7 +68,7 @@ test(
       },
     );
     const examples = KNOWN_ROUTES.map((steps) => [steps]);
-    await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
+    await fc.assert(property, { examples, numRuns: examples.length + byTier(0, 60) });
     // Check that the attacks were not simply refused at their first step.
     const reached = [
       'appoint',

@@ -197,7 +197,7 @@ it(
           word,
         ).toEqual([]);
       }),
-      { numRuns: byTier(30, 600) },
+      { numRuns: byTier(12, 600) },
     );
   },
 );

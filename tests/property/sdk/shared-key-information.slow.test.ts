@@ -129,5 +129,5 @@ it('each line of the key information is on the colleague’s screen, or the form
       `zq${withheld}`,
     ]);
   });
-  await fc.assert(property, { numRuns: byTier(2, 40), endOnFailure: true });
+  await fc.assert(property, { numRuns: byTier(1, 40), endOnFailure: true });
 });

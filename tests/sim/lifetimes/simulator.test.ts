@@ -18,7 +18,7 @@ async function failureOf(text: string, tamper?: (world: World) => void): Promise
 }
 
 describe('random lifetimes', () => {
-  it.each(seeds(byTier(2, 60)))('the system matches the reference model for seed %i', async (seed) => {
+  it.each(seeds(byTier(1, 60)))('the system matches the reference model for seed %i', async (seed) => {
     const { script, failure } = await play(drawScript(seed));
     expect(failure, `npm run lifetimes -- shrink '${formatScript(script)}'`).toBeUndefined();
   });

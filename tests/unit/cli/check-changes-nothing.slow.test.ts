@@ -3,9 +3,12 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ReleasedNetwork } from '../../e2e/support/released-network.ts';
 import { fingerprintFiles } from '../../support/file-damage.ts';
+import { byTier } from '../../tier.ts';
 import { phr } from './run-phr.ts';
 
-it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const)(
+const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
+
+it.each(RELEASES.slice(0, byTier(2, Infinity)))(
   'phr check verifies a node of release %s and changes no file',
   async (release) => {
     const network = new ReleasedNetwork(release);

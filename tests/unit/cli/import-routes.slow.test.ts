@@ -25,7 +25,7 @@ import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { openJournalFile } from '../../../cli/commands/import/undo-journal.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import { releasedClientOf } from '../../support/released-programs.ts';
-import { byTier } from '../../tier.ts';
+import { byTier, diagonal } from '../../tier.ts';
 import { dicomFile } from '../clinical/import/document-inputs.ts';
 import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 
@@ -269,8 +269,14 @@ const CASES = [
   },
 ];
 
-describe.each(CASES)('$name', ({ files, query, chart, shared }) => {
-  it.each(Object.keys(ROUTES))('gives the right chart and share as %s', async (route) => {
+describe.each(CASES)('$name', ({ name, files, query, chart, shared }) => {
+  const row = CASES.findIndex((one) => one.name === name);
+  // Restricted files and our own archives take every route in every tier.
+  const routes = /restricted|archive/.test(name)
+    ? Object.keys(ROUTES)
+    : diagonal(Object.keys(ROUTES), row + 1);
+
+  it.each(routes)('gives the right chart and share as %s', async (route) => {
     const scene = await openScene(await files());
     const { network, maria, bob } = scene;
     await ROUTES[route](scene);

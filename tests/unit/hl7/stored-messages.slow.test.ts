@@ -6,6 +6,7 @@ import { at, parseLocalCodes } from '#client/clinical';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../bench/dashboard/worker-context.ts';
 import { INSTALLED_RELEASES, releasedClient, releasedSdk } from '../../support/released-programs.ts';
+import { IS_LONG } from '../../tier.ts';
 import { everyWord, message, openScene, wordsIn } from '../sdk/withholding/scene.ts';
 import { messagesOf } from './filed-chart.ts';
 import { obr, obx, segment } from './messages.ts';
@@ -52,7 +53,7 @@ const alsoSentOn = async (client, chart: object, id: Uint8Array) =>
   (await recordCalls['record.recordView'](benchWorkerContext(client), { ...chart, record: toHex(id) }))
     .alsoSent;
 
-it.each(INSTALLED_RELEASES)(
+it.each(INSTALLED_RELEASES.filter((release) => IS_LONG || release !== '0.5.0'))(
   'stores nothing again of what %s imported, even after a confirmation or an erasure',
   async (release) => {
     using scene = await openScene();

@@ -8,6 +8,7 @@ import { toHex } from '#crypto';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { monthOf, resourceOf } from '../../../sim/lifetimes/entries.ts';
+import { byTier } from '../../../tier.ts';
 import { startTraffic } from '../support/busy-network.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, inspect, see } from '../support/desk-steps.ts';
@@ -81,10 +82,12 @@ afterAll(async () => {
   await fixture?.close();
 });
 
-describe.each([
+const PATIENTS = [
   { has: 'an account', name: 'maria', arrive: registerMaria },
   { has: 'only a card', name: 'erna', arrive: enrolErna },
-])('a patient with $has', ({ name, arrive }) => {
+];
+
+describe.each(PATIENTS.slice(0, byTier(1, Infinity)))('a patient with $has', ({ name, arrive }) => {
   let patient: Uint8Array, diagnosis: Uint8Array;
   let watch: PhrClient;
   let his: Page;

@@ -62,7 +62,7 @@ describe.each([
     const expected = await read(name, [whole]);
     let damaged = 0;
     // An odd step reaches every bit position of a byte.
-    for (let bit = 0; bit < whole.length * 8; bit += byTier(13, 1)) {
+    for (let bit = 0; bit < whole.length * 8; bit += byTier(53, 1)) {
       const bytes = Uint8Array.from(whole);
       bytes[bit >> 3]! ^= 1 << (bit & 7);
       const { records, code } = await read(name, [bytes]);

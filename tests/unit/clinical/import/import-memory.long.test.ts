@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import process from 'node:process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { byTier } from '../../../tier.ts';
 
 const run = promisify(execFile);
 const program = fileURLToPath(new URL('import-memory.ts', import.meta.url));
@@ -11,11 +12,13 @@ const imported = async (megabytes: number) => {
   return JSON.parse(stdout) as { records: number; heldMiB: number; grownMiB: number };
 };
 
+const MEGABYTES = byTier(32, 64);
+
 it('imports a phone’s export in constant memory', async () => {
-  const [small, large] = [await imported(8), await imported(64)];
+  const [small, large] = [await imported(MEGABYTES / 8), await imported(MEGABYTES)];
   expect(large.records).toBeGreaterThan(7 * small.records);
   // An extra 56 MB of input adds only 1.7 MB of digests.
-  expect(large.heldMiB - small.heldMiB).toBeLessThan(8);
+  expect(large.heldMiB - small.heldMiB).toBeLessThan(MEGABYTES / 8);
   // Measured: 114 MiB, nearly all of it garbage and heap that V8 has reserved.
   expect(large.grownMiB).toBeLessThan(160);
 });

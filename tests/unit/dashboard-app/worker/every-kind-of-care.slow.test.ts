@@ -4,12 +4,16 @@ import { toHex } from '#crypto';
 import { readNotices } from '#consensus/ledger';
 import { HEART_RATE, measure } from '#client/clinical';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
-import { IS_LONG } from '../../../tier.ts';
+import { diagonal, IS_LONG } from '../../../tier.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const { 'alerts.getWorklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
-const CONSENTS = ['before', 'after', 'withdrawn', 'never'];
+/** The smaller tiers alternate between these pairs. */
+const CONSENTS = [
+  ['before', 'never'],
+  ['after', 'withdrawn'],
+];
 
 afterEach(() => vi.useRealTimers());
 
@@ -149,7 +153,7 @@ it.each(CASES)(
 
     // One patient for each consent, with the records that must be listed for her.
     const patients: (Patient & { consent: string; open: string[] })[] = [];
-    for (const consent of CONSENTS) {
+    for (const consent of diagonal(CONSENTS, Object.keys(CARE).indexOf(care)).flat()) {
       const one = await register(clinic, consent);
       await writePulse(one, 70);
       await begin(clinic, one);

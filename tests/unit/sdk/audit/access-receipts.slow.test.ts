@@ -34,7 +34,7 @@ import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
 
 /** `npm run test:long` flips a bit in every byte; `npm run test:slow` only in a sample of the bytes. */
-const BYTE_STEP = byTier(7, 1);
+const BYTE_STEP = byTier(23, 1);
 
 /** The parts of a proof file, for reassembling it with changes. */
 interface Parts {

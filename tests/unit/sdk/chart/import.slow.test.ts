@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { emptyProfile } from '#client/sdk';
+import { byTier } from '../../../tier.ts';
 import { failureCode, openClinic, registerAndApprove, resourceTexts } from '../support/clinic.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
 import { afterBlocks, pulseTable, storedIds, watchAnchors } from '../support/imports.ts';
@@ -222,7 +223,7 @@ describe('chart.undoImport', () => {
     return { network, maria, chart, journal: newJournal(), expectUndone };
   }
 
-  it.each(BLOCKS)('removes an import that stopped in block %i', async (count) => {
+  it.each(byTier([1, 3, 5], BLOCKS))('removes an import that stopped in block %i', async (count) => {
     const { network, chart, journal, expectUndone } = await setUp();
     expect(await failureCode(chart().import(mixed, { journal, signal: afterBlocks(network, count) }))).toBe(
       'aborted',
@@ -231,20 +232,26 @@ describe('chart.undoImport', () => {
     await expectUndone();
   });
 
-  it.each(BLOCKS)('removes a resumed import when both it and the undo stop in block %i', async (count) => {
-    const { network, chart, journal, expectUndone } = await setUp();
-    const start = network.height;
-    let resume;
-    const onProgress = ({ report }) => void (resume = report);
-    await failureCode(chart().import(mixed, { journal, onProgress, signal: afterBlocks(network, count) }));
-    expect(await chart().import(mixed, { journal, resume })).toMatchObject({ stored: 67, alreadyPresent: 2 });
-    expect(network.height - start).toBe(BLOCKS.length);
-    expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
-      'aborted',
-    );
-    await chart().undoImport({ journal });
-    await expectUndone();
-  });
+  it.each(byTier([2, 4], BLOCKS))(
+    'removes a resumed import when both it and the undo stop in block %i',
+    async (count) => {
+      const { network, chart, journal, expectUndone } = await setUp();
+      const start = network.height;
+      let resume;
+      const onProgress = ({ report }) => void (resume = report);
+      await failureCode(chart().import(mixed, { journal, onProgress, signal: afterBlocks(network, count) }));
+      expect(await chart().import(mixed, { journal, resume })).toMatchObject({
+        stored: 67,
+        alreadyPresent: 2,
+      });
+      expect(network.height - start).toBe(BLOCKS.length);
+      expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
+        'aborted',
+      );
+      await chart().undoImport({ journal });
+      await expectUndone();
+    },
+  );
 
   it('prevents an in-flight transaction from being committed after the undo', async () => {
     const { network, maria, chart, journal, expectUndone } = await setUp();

@@ -11,7 +11,7 @@ import {
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { fc } from '../../../seeded.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
-import { byTier } from '../../../tier.ts';
+import { byTier, diagonal } from '../../../tier.ts';
 import { failureCode } from '../support/clinic.ts';
 import { letter } from '../withholding/letters.ts';
 import {
@@ -94,7 +94,7 @@ describe('chart.viewShare', () => {
   it.each([5, 6])("equals the colleague's chart for every preset under rules version %i", async (rules) => {
     using scene = await openFilledScene(rules);
     const nowMs = scene.world.now;
-    for (const preset of PRESET_NAMES) {
+    for (const preset of rules === 5 ? diagonal(PRESET_NAMES, 0) : PRESET_NAMES) {
       const { message: _, ...scope } = toShareInput(
         { ...defaultShare(nowMs), ...presetScope(preset, nowMs), ...(rules === 5 && { mayTreat: false }) },
         undefined,
@@ -117,7 +117,7 @@ describe('chart.viewShare', () => {
       includeNew: fc.boolean(),
       purpose: fc.constantFrom('TREAT', 'HRESCH'),
     });
-    for (const scope of fc.sample(scopes, byTier(2, 8))) await scene.compare(scene.own, scope);
+    for (const scope of fc.sample(scopes, byTier(1, 8))) await scene.compare(scene.own, scope);
   });
 
   it("equals the colleague's chart with extracts and with refiled records of release 0.4.0", async () => {

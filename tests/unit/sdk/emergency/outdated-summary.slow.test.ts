@@ -11,6 +11,7 @@ import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/e
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { allergyFixture, fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { diagonal } from '../../../tier.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-emergency-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -76,7 +77,7 @@ function expectChart({ page, texts, files }) {
   ]);
 }
 
-it.each(['0.3.0', '0.4.0'] as const)(
+it.each(diagonal(['0.3.0', '0.4.0'] as const, 1))(
   'reads the chart until a summary of release %s has been rewritten',
   async (release) => {
     const { world, patient, alice } = await openChart();

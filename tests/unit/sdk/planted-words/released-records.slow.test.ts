@@ -20,9 +20,9 @@ it.each(RELEASES.slice(byTier(-1, 0)))(
     const running = await chart.share(chart.preset('opinion'), '0.4.0');
     await world.voteRules();
     await chart.expectAsPromised(chart.treating());
-    for (const name of PRESET_NAMES) await chart.expectAsPromised(chart.preset(name));
+    for (const name of PRESET_NAMES.slice(byTier(-1, 0))) await chart.expectAsPromised(chart.preset(name));
     await chart.expectAsPromised(chart.preset('opinion'), running);
-    for (const form of chart.randomForms(byTier(3, 30))) await chart.expectAsPromised(form);
+    for (const form of chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
     await chart.expectWholeForDoctor();
   },
 );

@@ -3,7 +3,7 @@ import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
 import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
-import { IS_LONG } from '../../../tier.ts';
+import { diagonal, IS_LONG } from '../../../tier.ts';
 import { openClinic, type Clinic } from '../support/clinic.ts';
 import { CONVERSIONS, FIXTURES, resultMessage, type ReimportCase } from './corpus.ts';
 
@@ -127,7 +127,9 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
   });
 
   describe.each(Object.keys(ACTS))('leaves an entry %s', (act) => {
-    it.each(CONVERSIONS)('of $name', (input) =>
+    const inputs = CONVERSIONS.filter((_, row) => diagonal(Object.keys(ACTS), row).includes(act));
+
+    it.each(act === 'erased' ? CONVERSIONS : inputs)('of $name', (input) =>
       expectNothingUndone(release, input, act, (resource) => input.show(resource) !== undefined),
     );
 

@@ -325,7 +325,10 @@ it.each(times(byTier(1, 8), (i) => i + 1))('follows a history of changes (seed %
   for (let i = 0; i < 8; i += 1) await add();
   const open = network.client(maria.keys);
   await read({}, open);
-  for (const [name, happen] of [...Object.entries(events), ...Object.entries(events).toReversed()]) {
+  for (const [name, happen] of [
+    ...Object.entries(events),
+    ...byTier([], Object.entries(events).toReversed()),
+  ]) {
     model.sort((a, b) => b.timeMs - a.timeMs);
     await happen();
     pass(random(20) * DAY_MS + HOUR_MS);

@@ -5,6 +5,7 @@ import type { Chart, ShareInit } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { diagonal } from '../../../tier.ts';
 import { letter, RESTRICTED_CODE } from './letters.ts';
 import {
   allergy,
@@ -87,7 +88,7 @@ it("gives a colleague the patient's lines from an old letter, and nothing else o
   expect(await linesOf(scene.own)).toEqual(own);
 });
 
-it.each(INSTALLED_RELEASES)(
+it.each(diagonal(INSTALLED_RELEASES, 2))(
   'changes nothing for key holders of %s and today, and stores nothing twice',
   async (release) => {
     using scene = await openScene();

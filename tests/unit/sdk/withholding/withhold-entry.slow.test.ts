@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import { partKeyword } from '../../../../client/sdk/records/files/manifest.ts';
 import { INSTALLED_RELEASES, releasedClient } from '../../../support/released-programs.ts';
+import { diagonal } from '../../../tier.ts';
 import { failureCode } from '../support/clinic.ts';
 import {
   ALLERGIES,
@@ -64,7 +65,7 @@ describe('a withheld entry', () => {
     expect((await found((await world.as('chief')).chart({ patient }), ALLERGIES)).words).toBe('zqabacavir');
   });
 
-  it.each(INSTALLED_RELEASES)('stays withheld when release %s corrects it', async (release) => {
+  it.each(diagonal(INSTALLED_RELEASES, 0))('stays withheld when release %s corrects it', async (release) => {
     using scene = await openScene();
     const { world, patient } = scene;
     const { shared, grant } = await scene.share('allergy', 'medication');

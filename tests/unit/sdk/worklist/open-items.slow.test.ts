@@ -5,6 +5,7 @@ import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
 import { uploadRecordFixture } from '../../dashboard-app/worker/helpers.ts';
+import { byTier } from '../../../tier.ts';
 import {
   add,
   ago,
@@ -19,7 +20,7 @@ import {
 } from './support.ts';
 
 describe('time', () => {
-  it.each([5, 6])(
+  it.each(byTier([6], [5, 6]))(
     'keeps results for months under rules version %i, until one clinician reviews them',
     async (rules) => {
       using world = await World.open(rules);
