@@ -17,7 +17,7 @@ const MEGABYTES = byTier(32, 64);
 it('imports a phone’s export in constant memory', async () => {
   const [small, large] = [await imported(MEGABYTES / 8), await imported(MEGABYTES)];
   expect(large.records).toBeGreaterThan(7 * small.records);
-  // An extra 56 MB of input adds only 1.7 MB of digests.
+  // Each megabyte of input adds only 30 kB of digests.
   expect(large.heldMiB - small.heldMiB).toBeLessThan(MEGABYTES / 8);
   // Measured: 114 MiB, nearly all of it garbage and heap that V8 has reserved.
   expect(large.grownMiB).toBeLessThan(160);
