@@ -7,20 +7,14 @@ import { getKeyInformation, listRecordsById } from './read-handlers.ts';
 import { getLatestMeasurements } from './measurements/latest.ts';
 import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
 import { assessObservations } from './measurements/add-observations.ts';
+import { loadSeriesPlots } from './measurements/series.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
+import { getTrend } from './measurements/lab-results.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 
 const views = () => import('./record-view.ts');
-const loadSeriesPlots = lazyCall(
-  () => import('./measurements/series.ts'),
-  (module) => module.loadSeriesPlots,
-);
-const getTrend = lazyCall(
-  () => import('./measurements/lab-results.ts'),
-  (module) => module.getTrend,
-);
 
 /** Makes a handler that first checks that the signed-in person may read the chart. */
 function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Promise<Output>) {
