@@ -9,7 +9,7 @@ export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
     'the ledger is gone, although the journal shows that there was one. The node fetches it from the other members when it runs. ' +
     'Leave the journal where it is.',
   journal:
-    'the journal is gone, so this node does not know what it has signed. No record is lost. The node stops signing until the others ' +
+    'the journal is gone, so this node does not know what it has signed. No record is lost. Start the node: it signs nothing until the others ' +
     'have moved past its earlier votes. If they cannot go on without it, as in a pilot of two, run "phr recover". Never restore an old journal.',
   accounts:
     'the accounts are gone, so passphrases and passkeys do not work. Records and recovery codes are safe. The ' +
