@@ -2,16 +2,20 @@ import { toHex } from '#crypto';
 import { buildDisplayContext, parseRecordResource, type ChartEntry, type MatchedSentence } from '#client/sdk';
 import {
   displayResource,
-  ENGLISH_DISPLAY_MESSAGES,
   headPhrase,
   joinPhrases,
+  readerMessages,
   renderPhraseInline,
   timePhrase,
+  valuePhrase,
+  type ResourceDisplay,
 } from '#client/clinical';
 import { JSON_OPTION, printResult, type Command, type CommandArgs, type ExitCode } from '../command.ts';
 import { connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { gapWarning, readSelection, SELECTION_OPTIONS } from '../filter-options.ts';
 import { withProgress } from '../terminal/progress.ts';
+
+const VALUE_CHARACTERS_MAX = 160;
 
 export const searchCommand: Command = {
   name: 'search',
@@ -49,12 +53,11 @@ async function searchChart(args: CommandArgs): Promise<ExitCode> {
     }),
   );
   const { opened } = chart.records;
-  const context = buildDisplayContext([...opened.values()], undefined);
+  const context = buildDisplayContext([...opened.values()], undefined, { calendar: 'reader' });
   const titleOf = ({ recordId }: ChartEntry['hit']): string => {
     const record = opened.get(toHex(recordId));
     const display = record && displayResource(parseRecordResource(record), context);
-    const title = display ? joinPhrases([headPhrase(display), timePhrase(display.time)]) : '';
-    return renderPhraseInline(title, ENGLISH_DISPLAY_MESSAGES);
+    return display ? resultLine(display) : '';
   };
   const entries = found.entries.map(({ hit, sentences = [] }) => ({
     id: toHex(hit.recordId),
@@ -83,6 +86,18 @@ async function searchChart(args: CommandArgs): Promise<ExitCode> {
   ]);
   const json = { entries, complete: found.complete, gaps, unsearched, unreadFiles };
   return printResult(args, json, lines.join('') || 'No entries found.\n');
+}
+
+/** An entry with the start of its value, which may negate its name. */
+function resultLine(display: ResourceDisplay): string {
+  const words = readerMessages();
+  const value = renderPhraseInline(valuePhrase(display), words);
+  const start =
+    value.length > VALUE_CHARACTERS_MAX
+      ? `${value.slice(0, VALUE_CHARACTERS_MAX).replace(/ \S*$/, '')} …`
+      : value;
+  const statement = joinPhrases([headPhrase(display), start], ': ');
+  return renderPhraseInline(joinPhrases([statement, timePhrase(display.time)]), words);
 }
 
 const markedText = ({ text, marks }: MatchedSentence): string =>

@@ -1,0 +1,46 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { FakeAccountNode } from '../sdk/support/account-node.ts';
+import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
+import { phr } from './run-phr.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'phr-person-'));
+const FINDING = { resourceType: 'Observation', status: 'final', effectiveDateTime: '2025-03-04' };
+let clinic: Clinic;
+let node: FakeAccountNode;
+
+const save = (name: string, content: string | Uint8Array): void => writeFileSync(join(cwd, name), content);
+const run = (words: string, who = 'maria', signal?: AbortSignal) =>
+  phr(`${words} --node ${node.served.origin} --genesis genesis --recovery-code-file ${who}`.split(' '), {
+    cwd,
+    ...(signal && { signal }),
+  });
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  vi.setSystemTime(clinic.network.timeMs);
+  node = await FakeAccountNode.open(clinic.network);
+  vi.stubGlobal('fetch', node.fetch);
+  save('genesis', clinic.network.genesisBytes);
+  for (const name of ['maria', 'alice', 'bob'] as const) save(name, clinic[name].account.recoveryCode());
+});
+afterAll(async () => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+  await node.served.dashboard.stop();
+  rmSync(cwd, { recursive: true });
+});
+
+it('phr search shows the value that negates a finding, and shortens a long note', async () => {
+  await clinic.maria
+    .chart()
+    .create({
+      ...FINDING,
+      code: { text: 'Chest pain' },
+      valueCodeableConcept: { text: 'Absent' },
+      note: [{ text: 'Walks daily. '.repeat(50) }],
+    });
+  expect((await run('search chest')).out).toMatch(/Chest pain: Absent.{0,200}…, 04-Mar-2025/);
+});
