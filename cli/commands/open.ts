@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { MINUTE_MS } from '#base';
+import { isEnteredInError } from '#client/clinical';
 import {
   listAttachedFiles,
   type AttachedFile,
@@ -24,6 +25,8 @@ import { gapWarning, readSelection, SELECTION_OPTIONS } from '../filter-options.
 import { peakMemoryBytes } from '../terminal/peak-memory.ts';
 
 const RETRY_TIMEOUT_MS = 5 * MINUTE_MS;
+
+type ListedFile = AttachedFile & { readonly isEnteredInError?: true };
 
 export const openCommand: Command = {
   name: 'open',
@@ -67,6 +70,7 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const found = current ?? (await filesOfAllVersions(chart, when, callOptions)).find(isWanted);
   if (found === undefined) throw new UsageError('no such file in these months');
   if (current === undefined) io.err('Warning: this file belongs to an entry that has a newer version.\n');
+  if (current?.isEnteredInError) io.err('Warning: this file is marked as entered in error.\n');
   const begun = performance.now();
   await withProgress(io, isJson, async ({ show }) => {
     const stored = await chart.openFile(found, callOptions);
@@ -83,19 +87,30 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   return printResult(args, { ...found, ms, rssBytes: peakMemoryBytes() }, `${found.size} bytes written\n`);
 }
 
-const formatFileRow = ({ file, title, size, month }: AttachedFile): string =>
-  `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${title}\n`;
+const formatFileRow = ({ file, title, size, month, ...marks }: ListedFile): string =>
+  `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${marks.isEnteredInError ? 'Entered in error: ' : ''}${title}\n`;
 
 async function currentFiles(
   chart: Chart,
   when: { readonly months?: readonly string[] },
   options: CallOptions,
-): Promise<{ files: AttachedFile[]; missing: readonly ChartGap[] }> {
+): Promise<{ files: ListedFile[]; missing: readonly ChartGap[] }> {
   const { entries, missing } = await chart.search({ type: 'DocumentReference', ...when }, options);
   // Retry the unavailable records to get the node's error, whose exit code tells a script to try later.
   await chart.records.open(missing.find(({ reason }) => reason === 'unavailable')?.records ?? [], options);
-  const hits = entries.map(({ hit }) => hit);
-  return { files: listAttachedFiles(await chart.records.open(hits, options)), missing };
+  const filesOf = async (some: typeof entries): Promise<AttachedFile[]> =>
+    listAttachedFiles(
+      await chart.records.open(
+        some.map(({ hit }) => hit),
+        options,
+      ),
+    );
+  const valid = await filesOf(entries.filter(({ resource }) => !isEnteredInError(resource)));
+  const wrong = await filesOf(entries.filter(({ resource }) => isEnteredInError(resource)));
+  return {
+    files: [...valid, ...wrong.map((file) => ({ ...file, isEnteredInError: true as const }))],
+    missing,
+  };
 }
 
 async function filesOfAllVersions(

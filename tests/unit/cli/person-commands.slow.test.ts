@@ -44,3 +44,15 @@ it('phr search shows the value that negates a finding, and shortens a long note'
     });
   expect((await run('search chest')).out).toMatch(/Chest pain: Absent.{0,200}…, 04-Mar-2025/);
 });
+
+it('phr open says that a file was entered in error', async () => {
+  save('letter.txt', 'About somebody else');
+  await run('upload letter.txt');
+  const { out } = await run('open');
+  expect(out).toMatch(/\d {2}letter.txt/);
+  const chart = clinic.maria.chart();
+  for (const entry of (await chart.search({ type: 'DocumentReference' })).entries)
+    await chart.update(entry, { ...entry.resource, status: 'entered-in-error' });
+  expect((await run('open')).out).toContain('Entered in error: letter.txt');
+  expect((await run(`open ${out.slice(0, 64)} --out copy`)).err).toContain('entered in error');
+});
