@@ -1,4 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
 import {
   ClientError,
@@ -21,6 +22,7 @@ import {
 } from '../command.ts';
 import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
 import { connectAs, connectPerson, PERSON_OPTIONS } from '../connect.ts';
+import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
 const USED_CODE = '--code-out holds a code that this account has used: choose another file';
@@ -80,15 +82,25 @@ If the command is interrupted, run it again with the same options to resume it.`
       { label: 'New passphrase', option: 'new-passphrase-file', isNew: true },
     );
     const recoveryCode = isResumed ? readFirstLine(codeFile) : newRecoveryCode(client.backend);
-    if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
+    if (isResumed)
+      io.err(
+        'Resuming the replacement whose recovery code is in --code-out. If that file is from another account, choose another.\n',
+      );
     else writeNewPrivateFile(codeFile, `${recoveryCode}\n`);
-    if (keystore !== undefined) await writeKeystore(keystore, recoveryCode, passphrase);
+    const root = rootFromRecoveryCode(recoveryCode);
+    if (keystore !== undefined) await checkKeystorePath(keystore, root, passphrase);
     const credential = name === undefined ? undefined : { name, passphrase };
     const replaced = await client.rotation
       .replaceKeys(
         { recoveryCode, credential },
         { signal: io.signal, onProgress: ({ done, total }) => io.err(`${done} of ${total} patients\n`) },
       )
+      .then(async (result) => {
+        // The keystore comes last, because the passphrase or the code may be refused.
+        if (keystore !== undefined && !existsSync(keystore))
+          writeNewPrivateFile(keystore, await wrapRoot({ root, passphrase }));
+        return result;
+      })
       .catch((error: unknown) => {
         const refusal = error instanceof ClientError && error.reason ? REFUSALS[error.reason] : undefined;
         if (refusal !== undefined) throw new UsageError(refusal);
@@ -122,12 +134,12 @@ async function reconnect(args: CommandContext, codeFile: string): Promise<PhrCli
   }
 }
 
-/**
- * Writes the keystore, or keeps the one from an interrupted run. Any other existing file is left unchanged.
- */
-async function writeKeystore(file: string, recoveryCode: string, passphrase: string): Promise<void> {
-  const root = rootFromRecoveryCode(recoveryCode);
-  if (!existsSync(file)) return writeNewPrivateFile(file, await wrapRoot({ root, passphrase }));
+/** Accepts a new file, or the keystore of an interrupted run. @throws UsageError */
+async function checkKeystorePath(file: string, root: Uint8Array, passphrase: string): Promise<void> {
+  if (!existsSync(file)) {
+    requireUnusedPath(file);
+    return accessSync(dirname(file), constants.W_OK);
+  }
   const found = await unwrapRoot({ wrapped: readFileSync(file), passphrase }).catch(() => undefined);
   if (found === undefined || !equalBytes(found, root))
     throw new UsageError('--out names a file that already exists: choose another name');

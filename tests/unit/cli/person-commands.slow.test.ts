@@ -56,3 +56,14 @@ it('phr open says that a file was entered in error', async () => {
   expect((await run('open')).out).toContain('Entered in error: letter.txt');
   expect((await run(`open ${out.slice(0, 64)} --out copy`)).err).toContain('entered in error');
 });
+
+it('phr replace-keys writes no keystore for the left-over code of another account', async () => {
+  await clinic.alice.account.addRecoveryCode();
+  save('passphrase', 'nine herons by the weir');
+  const { code } = await run(
+    'replace-keys --code-out alice --out keystore --new-passphrase-file passphrase',
+    'bob',
+  );
+  expect(code).not.toBe(0);
+  expect(existsSync(join(cwd, 'keystore'))).toBe(false);
+});
