@@ -1,10 +1,12 @@
 import { resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { DRAFT_BYTES_MAX, toHex } from '#crypto';
+import { decodeTextFile, parseJsonFile } from '#base';
+import { DRAFT_BYTES_MAX, toHex, utf8 } from '#crypto';
 import { isTransientError, prepareResource, type OutboxEntry, type PhrClient } from '#client/sdk';
 import {
   createRecordContext,
   displayResource,
+  isObject,
   parseResource,
   readerMessages,
   renderDisplayLine,
@@ -78,7 +80,7 @@ function withOutbox(action: (client: PhrClient, args: CommandArgs) => Promise<Ex
 async function add(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   const { options, positionals, io } = args;
   const { signal } = io;
-  const bytes = readSmallFile(resolve(io.cwd, positionals[0] ?? ''), DRAFT_BYTES_MAX, 'the resource');
+  const bytes = readResourceFile(resolve(io.cwd, positionals[0] ?? ''));
   const resource = parseResource(bytes);
   const named = options.id('patient');
   const { patient, records } = await prepareResource(client, resource, {
@@ -92,6 +94,18 @@ async function add(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
     { signal },
   );
   return result.kind === 'stored' ? report(args, 1, []) : report(args, 0, [result]);
+}
+
+/** Reads a resource as UTF-8 without a byte order mark. */
+function readResourceFile(file: string): Uint8Array {
+  try {
+    const text = decodeTextFile(readSmallFile(file, DRAFT_BYTES_MAX, 'the resource'));
+    const json = parseJsonFile(text);
+    if (isObject(json) && typeof json['resourceType'] === 'string') return utf8(text);
+  } catch (error) {
+    throw error instanceof SyntaxError ? new Error(`The file is ${error.message}.`) : error;
+  }
+  throw new Error('The file must hold one FHIR resource, with a resourceType.');
 }
 
 async function send({ outbox, records }: PhrClient, args: CommandArgs): Promise<ExitCode> {

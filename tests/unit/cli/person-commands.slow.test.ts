@@ -67,3 +67,16 @@ it('phr replace-keys writes no keystore for the left-over code of another accoun
   expect(code).not.toBe(0);
   expect(existsSync(join(cwd, 'keystore'))).toBe(false);
 });
+
+it('phr outbox add reads the encodings of Windows, and names what is wrong with a file', async () => {
+  const text = `\uFEFF${JSON.stringify({ ...FINDING, code: { text: 'Mood' }, valueString: 'Good' })}`;
+  for (const [content, answer] of [
+    [text, 'Stored 1'],
+    [Buffer.from(text, 'utf16le'), 'Stored 1'],
+    ['{}', 'resourceType'],
+  ] as const) {
+    save('entry.json', content);
+    const { out, err } = await run('outbox add entry.json --offline-dir offline');
+    expect(out + err).toContain(answer);
+  }
+});
