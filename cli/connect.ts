@@ -142,7 +142,7 @@ export async function openPersonClient(context: CommandContext, stores?: Offline
 }
 
 /** Reads the options and the credential once. The returned function contacts the node, and can be repeated. */
-async function prepareSignIn(
+export async function prepareSignIn(
   { options, io }: CommandContext,
   stores: OfflineStores = {},
 ): Promise<() => Promise<PhrClient>> {

@@ -2,7 +2,13 @@ import { resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { decodeTextFile, parseJsonFile } from '#base';
 import { DRAFT_BYTES_MAX, toHex, utf8 } from '#crypto';
-import { isTransientError, prepareResource, type OutboxEntry, type PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  isTransientError,
+  prepareResource,
+  type OutboxEntry,
+  type PhrClient,
+} from '#client/sdk';
 import {
   createRecordContext,
   displayResource,
@@ -20,7 +26,13 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { openPersonClient, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
+import {
+  openPersonClient,
+  PERSON_OPTIONS,
+  prepareSignIn,
+  RETRY_OPTION,
+  retryTimeoutOption,
+} from '../connect.ts';
 import { LOCAL_CODES_OPTION } from '../local-codes.ts';
 import { readSmallFile } from '../files/small-file.ts';
 import { PATIENT_OPTION } from '../filter-options.ts';
@@ -58,7 +70,7 @@ Exit codes: 0 stored, 3 not yet confirmed, 1 an entry cannot be stored.`,
       name: 'send',
       summary: 'wait for the network, then send all entries and queued audit entries',
       options: { ...RETRY_OPTION, ...OPTIONS },
-      run: withOutbox(send),
+      run: send,
     },
     {
       name: 'discard',
@@ -108,9 +120,25 @@ function readResourceFile(file: string): Uint8Array {
   throw new Error('The file must hold one FHIR resource, with a resourceType.');
 }
 
-async function send({ outbox, records }: PhrClient, args: CommandArgs): Promise<ExitCode> {
+async function signInWhenReachable(args: CommandArgs, untilMs: number): Promise<PhrClient> {
+  const signIn = await prepareSignIn(args);
+  for (let round = 0; ; round += 1) {
+    try {
+      return await signIn();
+    } catch (error) {
+      const isDown = error instanceof ClientError && error.code === 'unreachable';
+      if (!isDown || performance.now() >= untilMs) throw error;
+    }
+    if (round === 0) args.io.err('Waiting for the node. You can interrupt this and run it again later.\n');
+    await setTimeout(RETRY_MS, undefined, { signal: args.io.signal });
+  }
+}
+
+async function send(args: CommandArgs): Promise<ExitCode> {
+  args.options.requiredPath('offline-dir');
   const { signal } = args.io;
   const untilMs = performance.now() + retryTimeoutOption(args.options);
+  const { outbox, records } = await signInWhenReachable(args, untilMs);
   for (const { id } of await outbox.list({ signal })) await outbox.retry(id);
   for (let stored = 0, round = 0; ; round += 1) {
     stored += (await outbox.flush({ signal })).length;

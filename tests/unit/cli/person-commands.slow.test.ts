@@ -80,3 +80,14 @@ it('phr outbox add reads the encodings of Windows, and names what is wrong with 
     expect(out + err).toContain(answer);
   }
 });
+
+it('phr outbox send waits for a node that is down, unless it has no patience', async () => {
+  const stop = new AbortController();
+  using down = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new TypeError('fetch failed'));
+  expect((await run('outbox send --offline-dir offline --patience 0')).code).toBe(4);
+  down.mockImplementation(() => {
+    setImmediate(() => stop.abort());
+    return Promise.reject(new TypeError('fetch failed'));
+  });
+  expect((await run('outbox send --offline-dir offline', 'maria', stop.signal)).err).toContain('Waiting for');
+});
