@@ -52,15 +52,15 @@ export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitC
     positionals: [duplicate = ''],
   } = args;
   if (!/^[0-9a-f]{64}$/.test(duplicate)) throw new UsageError('an account number has 64 hexadecimal digits');
-  const chosen = <Name extends keyof typeof CHOICES>(
-    name: Name,
-  ): (typeof CHOICES)[Name][number] | undefined =>
-    CHOICES[name].find((choice) => choice === options.text(name));
-  const decisions = { shares: chosen('shares'), limits: chosen('limits'), devices: chosen('devices') };
+  const decisions = {
+    shares: options.choice('shares', CHOICES.shares),
+    limits: options.choice('limits', CHOICES.limits),
+    devices: options.choice('devices', CHOICES.devices),
+  };
   const { left, survivor, ...result } = await client.cards.merge(fromHex(duplicate), {
     signal: io.signal,
     dryRun: options.flag('dry-run'),
-    despite: chosen('despite'),
+    despite: options.choice('despite', CHOICES.despite),
     ...((options.flag('confirm') || Object.values(decisions).some(Boolean)) && { decisions }),
   });
   const { hasLimits, studies: refused, ...ids } = { ...left, shares: left.shares.map(({ grant }) => grant) };

@@ -91,3 +91,9 @@ it('phr outbox send waits for a node that is down, unless it has no patience', a
   });
   expect((await run('outbox send --offline-dir offline', 'maria', stop.signal)).err).toContain('Waiting for');
 });
+
+it('phr team merge refuses a misspelt choice', async () => {
+  expect((await run(`team merge ${'0'.repeat(64)} --shares stop`)).err).toContain(
+    '--shares takes one of end, keep',
+  );
+});
