@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
 import {
   derivePersonKeys,
@@ -17,7 +17,7 @@ import {
   type Command,
   type CommandContext,
 } from '../command.ts';
-import { publicKeysToText } from '../membership/institution-entry.ts';
+import { publicKeysTextSchema, publicKeysToText, readJsonFile } from '../membership/institution-entry.ts';
 import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
 import { readFirstLine } from '../files/small-file.ts';
 
@@ -43,10 +43,26 @@ take over an account with a code that someone gave you, use "phr replace-keys" i
     // Check the output path before prompting for a passphrase.
     if (existsSync(args.options.requiredPath('out')))
       throw new UsageError('--out names a file that already exists: choose another name');
+    const publicFile = args.options.requiredPath('public');
+    if (publicFile === args.options.path('out') || !isReplaceable(publicFile))
+      throw new UsageError(
+        '--public would overwrite a file that is not for public keys: choose another name',
+      );
     await createKeys(args, await obtainPassphrase(args, { label: 'New passphrase', isNew: true }));
     return EXIT.ok;
   },
 };
+
+/** Whether a file is absent or empty, or holds only public keys. */
+function isReplaceable(file: string): boolean {
+  if (!statSync(file, { throwIfNoEntry: false })?.size) return true;
+  try {
+    readJsonFile(file, publicKeysTextSchema);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /** Writes the keystore and the public keys that the options name, and prints the recovery code. */
 export async function createKeys({ options, io }: CommandContext, passphrase: string): Promise<void> {
@@ -59,7 +75,12 @@ export async function createKeys({ options, io }: CommandContext, passphrase: st
       : rootFromRecoveryCode(readFirstLine(codeFile));
   const keys = derivePersonKeys(nobleBackend, root);
   writeFileSync(keystoreFile, await wrapRoot({ root, passphrase }), { flag: 'wx', mode: 0o600 });
-  writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
+  try {
+    writeFileSync(publicFile, `${JSON.stringify(publicKeysToText(keys.publicKeys), undefined, 2)}\n`);
+  } catch (error) {
+    rmSync(keystoreFile);
+    throw error;
+  }
   const person = toHex(keys.id);
   const recoveryCode = recoveryCodeOf(root);
   if (options.flag('json')) io.out(jsonLine({ person, recoveryCode }));

@@ -210,3 +210,17 @@ describe('the service files', () => {
     expect(nginxSite({ publicOrigin: 'https://phr.example', ...files })).toContain('Host $host;');
   });
 });
+
+it.each(['anna.keystore', 'new', 'absent/new.json'])(
+  'phr keys changes nothing with --public %s',
+  async (file) => {
+    const all = () => readdirSync(cwd).map((name) => readFileSync(join(cwd, name), 'hex'));
+    const before = all();
+    const { code } = await phr(
+      ['keys', '--passphrase-file', 'passphrase', '--out', 'new', '--public', file],
+      { cwd },
+    );
+    expect(code).not.toBe(0);
+    expect(all()).toEqual(before);
+  },
+);
