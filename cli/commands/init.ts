@@ -72,7 +72,8 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
   run: initNode,
 };
 
-export async function initNode({ options, io }: CommandContext): Promise<ExitCode> {
+/** Checks a new node's options, and writes nothing. @throws UsageError, ConfigError, CertificateError */
+export function readNodeSettings({ options, io }: CommandContext) {
   const directory = options.requiredPath('dir');
   const devnet = options.flag('devnet');
   const listen = orDefault(options.list('listen'), [
@@ -99,6 +100,11 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
     ...(devnet ? { devnet } : {}),
   };
   parseConfig(input, directory);
+  return { directory, devnet, addresses, input };
+}
+
+export async function initNode({ options, io }: CommandContext): Promise<ExitCode> {
+  const { directory, devnet, addresses, input } = readNodeSettings({ options, io });
   const administrators = options
     .list('administrator')
     .map((file) => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema));

@@ -4,7 +4,13 @@ import { userInfo } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { loadConfig } from '#node/config';
 import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../../command.ts';
-import { API_PORT_DEFAULT, initNode, PEER_PORT_DEFAULT, TRUSTED_NETWORK_OPTION } from '../init.ts';
+import {
+  API_PORT_DEFAULT,
+  initNode,
+  PEER_PORT_DEFAULT,
+  readNodeSettings,
+  TRUSTED_NETWORK_OPTION,
+} from '../init.ts';
 import { createKeys } from '../keys.ts';
 import { manualDirectory } from '../../installed-paths.ts';
 import {
@@ -101,6 +107,7 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
       .map((name) => join(directory, name))
       .find(existsSync);
     if (taken !== undefined) throw new UsageError(`${taken} already exists: choose another folder`);
+    readNodeSettings({ options: new Options(initArguments(answers, plan, []), io.cwd), io });
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const created = await makeAdministrators(io, answers);
     const forInit = initArguments(answers, plan, [...answers.administrators, ...created]);

@@ -73,6 +73,7 @@ export async function promptForSetup(
     faultOf: (text) =>
       text === '' ? undefined : configProblem({ api: { port: 7401, behindProxy: true, publicOrigin: text } }),
   });
+  if (publicOrigin === '' && options.flag('tls')) throw new UsageError('--tls needs --public-origin');
   // A script that gives the address is asked nothing more about it, even if it has a terminal.
   const isGuided = publicOrigin !== '' && options.text('public-origin') === undefined;
   return {

@@ -75,7 +75,6 @@ describe('phr setup', () => {
     ];
     const wrong = await phr([...FLAGS, ...words, ...pair('expired')], { cwd });
     expect(wrong).toMatchObject({ code: 1, err: expect.stringContaining('does not match the certificate') });
-    rmSync(join(cwd, 'node'), { recursive: true });
     const { code, out } = await phr([...FLAGS, ...words, ...pair('sound')], { cwd });
     expect(code).toBe(0);
     expect(out).toContain('443');
@@ -158,6 +157,7 @@ describe('phr setup', () => {
   it.each([
     ['backups in the folder of the node', [...FLAGS, '--backup', 'node/backup'], /--backup: .*another disk/],
     ['no name', FLAGS.filter((word) => word !== '--name' && word !== 'north'), /--name is missing/],
+    ['TLS without an origin', [...FLAGS, '--tls'], /--tls needs --public-origin/],
     ['one administrator', FLAGS.slice(0, -2), /two administrators/],
     ['one administrator twice', [...FLAGS.slice(0, -2), '--administrator', 'anna.json'], /named twice/],
     ['a name as a trusted network', [...FLAGS, '--trusted-network', 'wards'], /--trusted-network: /],
