@@ -146,7 +146,8 @@ function tlsOptions(options: Options, cwd: string): Partial<ConfigInput['api']> 
   if (certificate === undefined || key === undefined)
     throw new UsageError('--certificate and --certificate-key must be given together');
   readCertificate({ certificate, key });
-  return { publicOrigin, tls: { certificate, key } };
+  const port = URL.parse(publicOrigin)?.port;
+  return { publicOrigin, tls: { certificate, key, ...(port ? { port: Number(port) } : {}) } };
 }
 
 function orDefault(given: string[], otherwise: string[]): string[] {

@@ -69,7 +69,7 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     },
     '--port <port>': `port for other nodes (default: ${PEER_PORT_DEFAULT})`,
     '--api-port <port>': `loopback port of the API and dashboard (default: ${API_PORT_DEFAULT})`,
-    '--tls': 'serve the dashboard on port 443 without a proxy (recommended)',
+    '--tls': 'serve the dashboard over HTTPS without a proxy (recommended)',
     ...TRUSTED_NETWORK_OPTION,
     '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
@@ -231,7 +231,11 @@ function foundingSteps(answers: SetupAnswers, { port, user, certificateKey }: Pl
     `Copy the node's key to an encrypted removable drive: "phr backup key --config ${join(directory, 'config.json')} --backup <drive>".`,
     ...owner,
     `Open port ${port} to the other institutions.`,
-    ...(isTls ? [`Make sure that ${user} can read ${certificateKey}, and open port 443 to users.`] : []),
+    ...(isTls
+      ? [
+          `Make sure that ${user} can read ${certificateKey}, and open port ${URL.parse(publicOrigin ?? '')?.port || 443} to users.`,
+        ]
+      : []),
     ...(publicOrigin !== undefined && trustedNetworks.length === 0
       ? [
           "List your institution's addresses in api.trustedNetworks, or its staff share one small sign-in limit.",

@@ -224,3 +224,14 @@ it.each(['anna.keystore', 'new', 'absent/new.json'])(
     expect(all()).toEqual(before);
   },
 );
+
+async function initConfig(words: string) {
+  await phr(`init --name north --dir node ${words}`.split(' '), { cwd });
+  return loadConfig(join(cwd, 'node', 'config.json'));
+}
+
+it('a new node serves TLS on the port of its public origin', async () => {
+  const pair = `--certificate ${TLS}sound.pem --certificate-key ${TLS}sound.key`;
+  const { api } = await initConfig(`--announce a.example --public-origin https://a.example:8443 ${pair}`);
+  expect(api.tls?.port).toBe(8443);
+});
