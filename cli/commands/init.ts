@@ -45,7 +45,7 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
     '--name <name>': required('short name of the institution; a DNS label'),
     '--dir <directory>': required('where to write the files; created if needed'),
     '--listen <address>': {
-      description: `where to listen for other nodes; by default /ip4/0.0.0.0/tcp/${PEER_PORT_DEFAULT}`,
+      description: `where to listen for other nodes; by default /ip4/0.0.0.0/tcp/${PEER_PORT_DEFAULT}, and IPv6 if it is announced`,
       repeatable: true,
     },
     '--announce <address>': {
@@ -76,9 +76,12 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
 export function readNodeSettings({ options, io }: CommandContext) {
   const directory = options.requiredPath('dir');
   const devnet = options.flag('devnet');
-  const listen = orDefault(options.list('listen'), [
-    `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
-  ]);
+  const listen = orDefault(
+    options.list('listen'),
+    devnet
+      ? [`/ip4/127.0.0.1/tcp/${PEER_PORT_DEFAULT}`]
+      : listenAddressesFor(options.list('announce'), PEER_PORT_DEFAULT),
+  );
   const port = parseListenAddress(listen[0] ?? '')?.port ?? PEER_PORT_DEFAULT;
   const announced = options.list('announce').map((text) => announceAddress(text, port));
   const addresses = orDefault(announced, listen);
@@ -133,6 +136,12 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
     `${configFile}       expects genesis.cbor beside it\n` +
     `${join(directory, 'institution.json')}  public, for the genesis; fingerprint ${entryFingerprint(entry)}\n`;
   return printResult({ options, io }, entry, text);
+}
+
+/** The wildcard addresses at which a node is reached under the announced ones. */
+export function listenAddressesFor(announced: readonly string[], port: number): string[] {
+  const hasIpv6 = announced.some((text) => /^\/(?:ip|dns)6/.test(announceAddress(text, port)));
+  return [`/ip4/0.0.0.0/tcp/${port}`, ...(hasIpv6 ? [`/ip6/::/tcp/${port}`] : [])];
 }
 
 /** The TLS settings for pages that have a public name: served by the node itself or by a proxy. */

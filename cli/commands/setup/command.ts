@@ -7,6 +7,7 @@ import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../..
 import {
   API_PORT_DEFAULT,
   initNode,
+  listenAddressesFor,
   PEER_PORT_DEFAULT,
   readNodeSettings,
   TRUSTED_NETWORK_OPTION,
@@ -179,7 +180,7 @@ function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[
   return {
     name,
     dir: directory,
-    listen: [`/ip4/0.0.0.0/tcp/${port}`],
+    listen: listenAddressesFor([announce], port),
     announce: [announce],
     'api-port': String(apiPort),
     administrator,

@@ -235,3 +235,7 @@ it('a new node serves TLS on the port of its public origin', async () => {
   const { api } = await initConfig(`--announce a.example --public-origin https://a.example:8443 ${pair}`);
   expect(api.tls?.port).toBe(8443);
 });
+
+it('a new node listens on IPv6 if it announces it', async () => {
+  expect((await initConfig('--announce 2001:db8::7')).listen).toContain('/ip6/::/tcp/7400');
+});
