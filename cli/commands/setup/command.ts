@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { existsSync, mkdirSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { loadConfig } from '#node/config';
 import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../../command.ts';
 import {
@@ -93,8 +93,8 @@ Founding a network takes four institutions, or two for a pilot, each with two ad
     const configFile = options.path('config');
     if (configFile !== undefined) return await completeExistingNode(io, options, { ...plan, configFile });
     const answers = await promptForSetup(io, options, {
-      certificate: resolve(io.cwd, plan.certificate),
-      key: resolve(io.cwd, plan.certificateKey),
+      certificate: plan.certificate,
+      key: plan.certificateKey,
     });
     const { directory } = answers;
     const taken = [
@@ -145,7 +145,11 @@ function setupPlan(options: Options): Plan {
   // The monitoring server uses the port after the API port.
   if ([plan.apiPort, plan.apiPort + 1].includes(plan.port))
     throw new UsageError(`--port ${plan.port} is also the API or monitoring port`);
-  return plan;
+  return {
+    ...plan,
+    certificate: options.path('certificate') ?? plan.certificate,
+    certificateKey: options.path('certificate-key') ?? plan.certificateKey,
+  };
 }
 
 /** The user's name, or her id if she has no entry in the password database, as in a container. */

@@ -30,8 +30,8 @@ export function nginxSite({
 server {
   listen ${port || '443'} ssl http2;
   server_name ${hostname};
-  ssl_certificate     ${certificate};
-  ssl_certificate_key ${certificateKey};
+  ssl_certificate     ${quoted(certificate)};
+  ssl_certificate_key ${quoted(certificateKey)};
   ssl_protocols TLSv1.2 TLSv1.3;
   ssl_ciphers ${TLS_1_2_CIPHERS};
   client_max_body_size 8m;
@@ -53,3 +53,5 @@ server {
 }
 `;
 }
+
+const quoted = (path: string): string => (/^[\w./@-]+$/.test(path) ? path : JSON.stringify(path));

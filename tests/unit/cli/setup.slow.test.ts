@@ -239,3 +239,17 @@ it('a new node serves TLS on the port of its public origin', async () => {
 it('a new node listens on IPv6 if it announces it', async () => {
   expect((await initConfig('--announce 2001:db8::7')).listen).toContain('/ip6/::/tcp/7400');
 });
+
+async function siteFor(host: string, ...words: string[]): Promise<string> {
+  const api = { host, port: 7401, behindProxy: true, publicOrigin: 'https://a.example' };
+  writeFileSync(
+    join(cwd, 'config.json'),
+    JSON.stringify({ name: 'north', listen: ['/ip4/0.0.0.0/tcp/7400'], api }),
+  );
+  await phr(['setup', '--config', 'config.json', ...words], { cwd });
+  return readFileSync(join(cwd, 'phr-nginx.conf'), 'utf8');
+}
+
+it('the nginx site finds a certificate that was named by a relative path', async () => {
+  expect(await siteFor('127.0.0.1', '--certificate', 'chain.pem')).toContain(join(cwd, 'chain.pem'));
+});
