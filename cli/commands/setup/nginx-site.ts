@@ -1,10 +1,12 @@
 import { TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
+import { targetOf } from './prometheus.ts';
 
 /** A page's event stream and its long poll each take a connection to the browser and one to the node. */
 const CONNECTIONS_PER_PAGE = 4;
 
 interface NginxSiteOptions {
   publicOrigin: string;
+  apiHost?: string;
   apiPort: number;
   streamsMax: number;
   certificate: string;
@@ -17,6 +19,7 @@ interface NginxSiteOptions {
  */
 export function nginxSite({
   publicOrigin,
+  apiHost,
   apiPort,
   streamsMax,
   certificate,
@@ -36,7 +39,7 @@ server {
   ssl_ciphers ${TLS_1_2_CIPHERS};
   client_max_body_size 8m;
   location / {
-    proxy_pass http://127.0.0.1:${apiPort};
+    proxy_pass http://${targetOf({ host: apiHost, port: apiPort })};
     proxy_http_version 1.1;
     proxy_set_header Host $host${port && `:${port}`};
     proxy_set_header X-Forwarded-For $remote_addr;

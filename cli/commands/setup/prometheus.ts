@@ -42,7 +42,8 @@ export const targetsFileName = (kind: ServerKind): string => `phr-${kind}-target
 export const prometheusTargets = (address: Address): string =>
   `${JSON.stringify([{ targets: [targetOf(address)] }])}\n`;
 
-function targetOf({ host = '127.0.0.1', port }: Address): string {
+/** The host and port at which this machine reaches a listener. */
+export function targetOf({ host = '127.0.0.1', port }: Address): string {
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host;
   return `${address.includes(':') ? `[${address}]` : address}:${port}`;
 }

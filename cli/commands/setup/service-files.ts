@@ -42,7 +42,13 @@ export function serviceFiles(config: Config, options: ServiceOptions): Record<st
     }),
     ...(publicOrigin !== undefined &&
       api.behindProxy && {
-        [NGINX_SITE]: nginxSite({ ...options, publicOrigin, apiPort: api.port, streamsMax: api.streamsMax }),
+        [NGINX_SITE]: nginxSite({
+          ...options,
+          publicOrigin,
+          apiHost: api.host,
+          apiPort: api.port,
+          streamsMax: api.streamsMax,
+        }),
       }),
     ...(monitor && { [PROMETHEUS_CONFIG]: prometheusConfig(config.name, monitor) }),
   };

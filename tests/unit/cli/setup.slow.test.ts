@@ -253,3 +253,7 @@ async function siteFor(host: string, ...words: string[]): Promise<string> {
 it('the nginx site finds a certificate that was named by a relative path', async () => {
   expect(await siteFor('127.0.0.1', '--certificate', 'chain.pem')).toContain(join(cwd, 'chain.pem'));
 });
+
+it('the nginx site forwards to the address at which the API listens', async () => {
+  expect(await siteFor('::1')).toContain('proxy_pass http://[::1]:7401;');
+});
