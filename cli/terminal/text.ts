@@ -16,6 +16,10 @@ export const stripControlCharacters = (text: string): string =>
     ? `${CLEAR_LINE}${stripControlCharacters(text.slice(CLEAR_LINE.length))}`
     : text.replaceAll(CONTROL, '');
 
+/** Quotes a word of an advised command, if a shell would split or expand it. */
+export const shellWord = (word: string): string =>
+  /^[\w./@:-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+
 /** The width to wrap at. Some pseudo-terminals report a width of 0. */
 export const wrapWidth = (columns: number | undefined): number =>
   columns === undefined || columns === 0 ? COLUMNS_DEFAULT : Math.min(COLUMNS_MAX, columns);

@@ -25,6 +25,7 @@ import { setUpServer } from './server.ts';
 import { NGINX_SITE, serviceFiles, writeServiceFiles, type ServiceOptions } from './service-files.ts';
 import { NODE_UNIT } from './systemd-units.ts';
 import { Options, type OptionValues } from '../../options.ts';
+import { shellWord } from '../../terminal/text.ts';
 
 /** Options that describe a new node, and so conflict with `--config`. */
 const NEW_NODE_OPTIONS = [
@@ -225,15 +226,15 @@ function foundingSteps(answers: SetupAnswers, { port, user, certificateKey }: Pl
     user === currentUser()
       ? []
       : [
-          `Make the service's user the owner of the folder: useradd --system ${user}; chown -R ${user}: ${directory}`,
+          `Make the service's user the owner of the folder: useradd --system ${user}; chown -R ${user}: ${shellWord(directory)}`,
         ];
   return [
     ...(passphrases.length > 0
       ? [`Give each administrator their keystore and recovery code, and delete the keystore here.`]
       : []),
     `Send ${join(directory, 'institution.json')} to the other institutions, and collect theirs.`,
-    `Create the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. Two or three institutions add --pilot. To join a running network: "phr member apply".`,
-    `Copy the node's key to an encrypted removable drive: "phr backup key --config ${join(directory, 'config.json')} --backup <drive>".`,
+    `Create the network: "phr genesis --network <name> --time <agreed> --out ${shellWord(join(directory, 'genesis.cbor'))} <entries>", then compare fingerprints and chain id by telephone. Two or three institutions add --pilot. To join a running network: "phr member apply".`,
+    `Copy the node's key to an encrypted removable drive: "phr backup key --config ${shellWord(join(directory, 'config.json'))} --backup <drive>".`,
     ...owner,
     `Open port ${port} to the other institutions.`,
     ...(isTls
@@ -261,7 +262,7 @@ function serviceSteps(
         ]
       : []),
     `Mount another machine's disk at ${backupDirectory}, list it in /etc/fstab with the option nofail, and let ${user} write to it.`,
-    `Check the setup: "phr doctor --config ${configFile}".`,
+    `Check the setup: "phr doctor --config ${shellWord(configFile)}".`,
     `As root, copy phr-*.service from ${directory} to /etc/systemd/system/, then "systemctl enable --now phr-node phr-backup".`,
     ...(FORMER_TIMERS.some((name) => existsSync(join(directory, name)))
       ? [

@@ -5,6 +5,7 @@ import { UsageError, type CommandContext } from '../../command.ts';
 import { isWithin } from '../../files/disks.ts';
 import { readJsonObject } from '../../options-file.ts';
 import { Options } from '../../options.ts';
+import { shellWord } from '../../terminal/text.ts';
 import {
   dataParts,
   pathsOf,
@@ -76,10 +77,10 @@ export async function setUpServer({ options, io }: CommandContext, kind: ServerK
           "Put the number of the gateway's account in the node's setting gatewayAccount, and restart the node.",
         ]
       : []),
-    `With the backup disk mounted, run as root: "install -d -m 700 -o ${user} ${backup}". That user must be able to enter ${dirname(backup)}.`,
+    `With the backup disk mounted, run as root: "install -d -m 700 -o ${user} ${shellWord(backup)}". That user must be able to enter ${dirname(backup)}.`,
     `As root, copy ${join(directory, unitName)} to ${UNITS_DIRECTORY}/, then "systemctl enable --now phr-${kind}".`,
     `Copy ${join(directory, targetsName)} beside your Prometheus configuration. That needs the job phr-${kind} from this release's ${PROMETHEUS_CONFIG}.`,
-    `Copy the server's settings to an encrypted removable drive: "phr backup key --options ${file} --backup <drive>". Keep its passphrase in another place.`,
+    `Copy the server's settings to an encrypted removable drive: "phr backup key --options ${shellWord(file)} --backup <drive>". Keep its passphrase in another place.`,
   ];
 }
 

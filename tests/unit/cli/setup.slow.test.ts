@@ -257,3 +257,10 @@ it('the nginx site finds a certificate that was named by a relative path', async
 it('the nginx site forwards to the address at which the API listens', async () => {
   expect(await siteFor('::1')).toContain('proxy_pass http://[::1]:7401;');
 });
+
+it('the advised commands work in a folder whose name has a space', async () => {
+  await initConfig('--announce a.example');
+  cpSync(join(cwd, 'node'), join(cwd, 'our node'), { recursive: true });
+  const { out } = await phr(['setup', '--config', 'our node/config.json'], { cwd });
+  expect(out).toContain(`--config '${cwd}/our node/config.json'`);
+});
