@@ -70,8 +70,9 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
   run: asServer('fhir', serve),
 };
 
-async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
-  const { options, io } = args;
+/** Checks the options that need no node. @throws UsageError */
+export function readFhirOptions(args: CommandArgs) {
+  const { options } = args;
   const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
   const url = options.text('url');
   if (url !== undefined && !/^https?:\/\/[^\s?#]+\/fhir$/.test(url))
@@ -89,6 +90,12 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
   const metricsAddress = readMetricsAddress(options);
   if (metricsAddress && options.text('data') !== undefined)
     throw new UsageError('--metrics-port needs an account, so it cannot be used with --data');
+  return { port, url, numberSystems, index, hl7Options, metricsAddress };
+}
+
+async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
+  const { options, io } = args;
+  const { port, url, numberSystems, index, hl7Options, metricsAddress } = readFhirOptions(args);
   using backup = await ServerBackup.open({ kind: 'fhir', options }, io);
   const { token, isNew } = tokenOf(args);
   const { FhirServer, PersonAccount, FhirRouter, MetricsServer, isReceptionistLogin } =

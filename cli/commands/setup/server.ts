@@ -18,7 +18,7 @@ import {
 } from '../../servers/layout.ts';
 import { readMetricsAddress } from '../../servers/monitoring.ts';
 import { readServer } from '../../servers/read-server.ts';
-import { readHl7Options } from '../fhir/hl7-listener.ts';
+import { readFhirOptions } from '../fhir/command.ts';
 import { listenerOptions } from '../gateway-run.ts';
 import { API_PORT_DEFAULT } from '../init.ts';
 import { PROMETHEUS_CONFIG, prometheusTargets, targetsFileName } from './prometheus.ts';
@@ -123,5 +123,5 @@ function requireUnattendedStart(server: Server, io: CommandContext['io']): void 
       throw new UsageError(`${path} is in a node's folder, which the server cannot open`);
   }
   dataParts(server);
-  (kind === 'fhir' ? readHl7Options : listenerOptions)({ options, io, positionals: [] });
+  (kind === 'fhir' ? readFhirOptions : listenerOptions)({ options, io, positionals: [] });
 }

@@ -48,6 +48,7 @@ it.each<[string, { options?: object; words?: string[]; prepare?: () => void }]>(
   ['holds the passphrase', { options: { backup: '.' } }],
   ['cannot reach it', { options: { clients: '../clients.json' } }],
   ['unknown option "hl7-prot"', { options: { 'hl7-prot': 2575 } }],
+  ['--url takes', { options: { url: 'https://records.example' } }],
   ['takes a time zone', { options: { 'hl7-zone': 'Mars' } }],
   ['cannot be used with --fhir', { words: ['--tls'] }],
 ])(
