@@ -1,5 +1,5 @@
-import { toHex } from '#crypto';
-import type { PhrClient } from '#client/sdk';
+import { equalBytes, toHex } from '#crypto';
+import { ClientError, type PhrClient, type Profile } from '#client/sdk';
 import {
   JSON_OPTION,
   printResult,
@@ -21,7 +21,8 @@ type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode
 export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const { io } = args;
   const { id: home } = await findMember(client, 'home', args);
-  const { height } = await client.people.move({ home }, { signal: io.signal });
+  const profile = await profileFor(client, home, args);
+  const { height } = await client.people.move({ home, ...(profile && { profile }) }, { signal: io.signal });
   const move = await client.people.moveOf(client.keys.id, { signal: io.signal });
   if (move === undefined)
     return printResult(
@@ -33,6 +34,22 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
   const text = `requested; the new institution can accept you from ${from}, or at once if your institution has left the network\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
+
+/** The patient's details for a new institution. Unreadable details must not keep her from moving. */
+async function profileFor(
+  client: PhrClient,
+  home: Uint8Array,
+  { io }: CommandArgs,
+): Promise<Profile | undefined> {
+  const self = await client.people.myself({ signal: io.signal });
+  if (self === undefined || equalBytes(self.home, home)) return undefined;
+  const profile = await client.profiles.of(self, { signal: io.signal }).catch((error: unknown) => {
+    if (!(error instanceof ClientError) || io.signal.aborted) throw error;
+    io.err('Warning: your details cannot be read, so the new institution must enter them again.\n');
+    return undefined;
+  });
+  return profile && { ...profile, number: '', message: '' };
+}
 
 /** Run by an administrator to list the requests to move to the administrator's institution. */
 export const runMoveList: MoveSubcommand = async (client, args) => {
@@ -88,6 +105,7 @@ it has left the network.`,
     {
       name: 'ask',
       summary: 'request a move (patients)',
+      description: 'Requests a move, and sends your details to the new institution.',
       options: {
         '--home <name>': required(
           'name or node id of the new institution; name your current one to cancel the request',

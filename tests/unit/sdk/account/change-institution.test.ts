@@ -85,3 +85,13 @@ describe('a patient who moves', () => {
     expect(await step(runMoveRequest, pia, { home: name })).toMatchObject({ home: null });
   });
 });
+
+test('phr move ask gives the new institution her details, without her old number', async () => {
+  const profile = { ...emptyProfile, family: 'Lund', given: 'Eva', birthDate: '1970-01-02', number: '7' };
+  const eva = network.client(network.person('eva'));
+  await eva.people.register({ role: 'patient', home: network.nodes[0]!.id, profile });
+  await administrators[0]!.people.approve(eva.keys.id);
+  await step(runMoveRequest, eva, { home: toHex(network.nodes[2]!.id) });
+  const [move] = await administrators[2]!.people.moving(network.nodes[2]!.id);
+  expect(await administrators[2]!.profiles.of(move!.patient)).toEqual({ ...profile, number: '' });
+});
