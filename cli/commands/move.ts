@@ -72,24 +72,27 @@ export const runMoveList: MoveSubcommand = async (client, args) => {
 export const runMoveReceive: MoveSubcommand = async (client, args) => {
   const { options, io } = args;
   const person = options.requiredId('person');
-  const family = options.text('family');
-  const checked =
-    family === undefined
-      ? undefined
-      : await client.identities.check(
-          person,
-          {
-            familyName: family,
-            givenNames: options.requiredText('given'),
-            birthDate: options.requiredText('birth-date'),
-          },
-          { signal: io.signal },
-        );
+  const isUnnamed = ['family', 'given', 'birth-date'].every((name) => options.text(name) === undefined);
+  const checked = isUnnamed
+    ? undefined
+    : await client.identities.check(
+        person,
+        {
+          familyName: options.requiredText('family'),
+          givenNames: options.requiredText('given'),
+          birthDate: options.requiredText('birth-date'),
+        },
+        { signal: io.signal },
+      );
   const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
   if (matches.length > 0 && !options.flag('yes'))
     throw new UsageError(`already registered as ${matches.join(', ')}: check this, then pass --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
+  if (isUnnamed)
+    io.err(
+      'Warning: nobody can find this patient by name, even in an emergency, until you correct their details on the pages.\n',
+    );
   const result = { height, person: toHex(person), matches };
   return printResult(args, result, `the patient is registered here from block ${height}\n`);
 };

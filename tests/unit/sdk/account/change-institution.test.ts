@@ -95,3 +95,10 @@ test('phr move ask gives the new institution her details, without her old number
   const [move] = await administrators[2]!.people.moving(network.nodes[2]!.id);
   expect(await administrators[2]!.profiles.of(move!.patient)).toEqual({ ...profile, number: '' });
 });
+
+test('phr move receive refuses half an identity', async () => {
+  await pia.people.move({ home: network.nodes[2]!.id });
+  network.timeMs += MOVE_WINDOW_MS;
+  const seen = { person: toHex(pia.keys.id), given: 'Pia', 'birth-date': '1961-03-09' };
+  await expect(step(runMoveReceive, administrators[2]!, seen)).rejects.toThrow('--family is missing');
+});
