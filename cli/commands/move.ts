@@ -85,6 +85,9 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
         { signal: io.signal },
       );
   const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
+  const unchecked = (checked?.unchecked ?? []).map((one) => toHex(one.institution));
+  for (const id of unchecked)
+    io.err(`Warning: institution ${id.slice(0, 16)} could not be searched for a second registration.\n`);
   if (matches.length > 0 && !options.flag('yes'))
     throw new UsageError(`already registered as ${matches.join(', ')}: check this, then pass --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
@@ -93,7 +96,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
     io.err(
       'Warning: nobody can find this patient by name, even in an emergency, until you correct their details on the pages.\n',
     );
-  const result = { height, person: toHex(person), matches };
+  const result = { height, person: toHex(person), matches, unchecked };
   return printResult(args, result, `the patient is registered here from block ${height}\n`);
 };
 

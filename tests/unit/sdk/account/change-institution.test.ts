@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { Options } from '#cli';
 import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
@@ -101,4 +101,17 @@ test('phr move receive refuses half an identity', async () => {
   network.timeMs += MOVE_WINDOW_MS;
   const seen = { person: toHex(pia.keys.id), given: 'Pia', 'birth-date': '1961-03-09' };
   await expect(step(runMoveReceive, administrators[2]!, seen)).rejects.toThrow('--family is missing');
+});
+
+test('phr move receive names the institutions that were not searched', async () => {
+  const [south, { id: institution }] = [administrators[2]!, network.nodes[3]!];
+  await pia.people.move({ home: network.nodes[2]!.id });
+  network.timeMs += MOVE_WINDOW_MS;
+  const checked = await south.identities.check(pia.keys.id, PIA);
+  vi.spyOn(south.identities, 'check').mockResolvedValue({
+    ...checked,
+    unchecked: [{ institution, code: 'no-key' }],
+  });
+  const seen = { person: toHex(pia.keys.id), family: 'Sørensen', given: 'Pia', 'birth-date': '1961-03-09' };
+  expect(await step(runMoveReceive, south, seen)).toMatchObject({ unchecked: [toHex(institution)] });
 });
