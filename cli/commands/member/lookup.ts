@@ -18,8 +18,11 @@ export async function findMember(
   const members = await client.consortium.members({ signal: io.signal });
   const found = members.filter(({ id, name }) => name === wanted || isIdOf(wanted, id));
   const [member] = found;
-  if (member === undefined || found.length > 1)
-    throw new UsageError(`--${option} names ${found.length} members: give the node id`);
+  if (member === undefined)
+    throw new UsageError(
+      `--${option} names no member: choose from ${members.map(({ name }) => name).join(', ')}`,
+    );
+  if (found.length > 1) throw new UsageError(`--${option} names ${found.length} members: give the node id`);
   return member;
 }
 

@@ -80,7 +80,7 @@ describe('a patient who moves', () => {
     const seen = { person, family: 'Sörensen', given: 'Pia', 'birth-date': '1961-03-09' };
     expect(await step(runMoveReceive, south, seen)).toMatchObject({ person, matches: [] });
     expect(await step(runMoveList, south)).toEqual([]);
-    await expect(step(runMoveRequest, pia, { home: 'nowhere' })).rejects.toThrow('names 0 members');
+    await expect(step(runMoveRequest, pia, { home: 'nowhere' })).rejects.toThrow(name);
     await step(runMoveRequest, pia, { home: nameOf(0) });
     expect(await step(runMoveRequest, pia, { home: name })).toMatchObject({ home: null });
   });
