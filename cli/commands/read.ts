@@ -10,8 +10,8 @@ import {
   latestValueLines,
   otherSubjects,
   patientSummaryLines,
-  REJECT_TEXTS,
   readerMessages,
+  rejectText,
   renderDisplayLine,
   renderPhrase,
   resourceListLines,
@@ -35,7 +35,7 @@ import {
 import { LOCAL_CODES_OPTION, localCodesOption } from '../local-codes.ts';
 import { stripControlCharacters } from '../terminal/text.ts';
 import { IMPORT_OPTIONS, parseImportOptions } from './import/options.ts';
-import { joinRecords, readRecords, type ReadRecords } from './import/read-records.ts';
+import { joinRecords, readRecords, type LeftOutLine, type ReadRecords } from './import/read-records.ts';
 
 type Print = (context: RecordContext, words: DisplayMessages) => string[];
 
@@ -205,25 +205,34 @@ const PROBLEMS_NAMED_MAX = 20;
  * Formats line numbers without duplicates, since several values may be skipped on one line, as in a JSON file
  * without line breaks.
  */
-function linesText(all: readonly number[]): string {
-  const lines = [...new Set(all)];
+function linesText(all: readonly LeftOutLine[]): string {
+  const lines = [...new Set(all.map(({ line }) => line))];
   const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : '';
   const times = all.length > lines.length ? ` (${all.length} times)` : '';
   return `line ${lines.slice(0, LINES_NAMED_MAX).join(', ')}${more}${times}`;
 }
 
-function leftOutText(code: RejectCode, lines: readonly number[]): string {
+function leftOutText(code: RejectCode, lines: readonly LeftOutLine[]): string | string[] {
   if (code === 'deleted')
     return `not shown, because they were deleted: ${lines.length} ${lines.length === 1 ? 'entry' : 'entries'}`;
   if (code === 'not-a-resource') return `no FHIR resource in ${linesText(lines)}`;
-  return `${linesText(lines)}: ${REJECT_TEXTS[code].replaceAll(/[:,]? ?[^:,]*\{\w+\}[^:,]*$/g, '') || code}`;
+  const reasons = Map.groupBy(
+    lines,
+    ({ about }) => `${rejectText(code, about)}${about?.column ? ` ("${about.column}")` : ''}`,
+  );
+  const texts = [...reasons]
+    .slice(0, PROBLEMS_NAMED_MAX)
+    .map(([reason, some]) => `${linesText(some)}: ${reason}`);
+  return reasons.size > texts.length
+    ? [...texts, `and ${reasons.size - texts.length} more like these`]
+    : texts;
 }
 
 /** Reports the parts of a file that are not shown. Returns false if something could not be read. */
 export function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boolean {
   const faults = file.faults.length === 0 && isEmpty(file) ? [NOTHING_FOUND] : file.faults;
   const isRefused = file.faults.length > 0 && isEmpty(file);
-  const leftOut = [...(isRefused ? [] : file.leftOut)].map(([code, lines]) => leftOutText(code, lines));
+  const leftOut = [...(isRefused ? [] : file.leftOut)].flatMap(([code, lines]) => leftOutText(code, lines));
   for (const text of [...file.problems.slice(0, PROBLEMS_NAMED_MAX), ...leftOut, ...faults])
     io.err(`${name}: ${text}\n`);
   const more = file.problems.length - PROBLEMS_NAMED_MAX;

@@ -23,13 +23,15 @@ import { fileErrorAsSkipped, openImportFile, surveySteps, type ImportFileOptions
 const NO_ACCOUNT = `Patient/${'0'.repeat(64)}`;
 const RECORDS_MAX = 500_000;
 
+export type LeftOutLine = Pick<Extract<ImportItem, { kind: 'reject' }>, 'line' | 'about'>;
+
 /** The parsed contents of one file or folder. */
 export interface ReadRecords {
   readonly resources: Resource[];
   /** Resources that the source has deleted. Another file may still contain them. */
   readonly deleted: Resource[];
   /** The lines that an import would leave out, by reason. */
-  readonly leftOut: Map<RejectCode, number[]>;
+  readonly leftOut: Map<RejectCode, LeftOutLine[]>;
   /** Why a file, or the rest of it, could not be read. */
   readonly faults: string[];
   /** Problems in HL7 messages, with their line numbers. */
@@ -114,7 +116,7 @@ function take(item: ImportItem, { resources, deleted, leftOut, problems, refusal
   } else if (item.kind === 'reject') {
     const code = item.code === 'not-json' ? 'not-a-resource' : item.code;
     const lines = leftOut.get(code) ?? [];
-    lines.push(item.line);
+    lines.push({ line: item.line, ...(item.about && { about: item.about }) });
     leftOut.set(code, lines);
     const withdrawn = retractionIn(item);
     if (withdrawn !== undefined) deleted.push(withdrawn);
