@@ -196,6 +196,7 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'column-unknown',
   'column-summary',
   'column-qualified',
+  'not-a-reading',
   'sheet-hidden',
 ] as const);
 const LINES_NAMED_MAX = 10;
