@@ -144,7 +144,9 @@ function timeOf(text: string | undefined): number {
   const timeMs = /^\d{4}-\d{2}-\d{2}(T.*)?$/.test(text)
     ? Date.parse(text.includes('T') ? text : `${text}T00:00`)
     : Number.NaN;
-  if (Number.isNaN(timeMs)) throw new UsageError('--now takes a time such as 2026-12-18T12:00:00Z');
+  const day = text.slice(0, 10);
+  if (Number.isNaN(timeMs) || !new Date(day).toISOString().startsWith(day))
+    throw new UsageError('--now takes a time such as 2026-12-18T12:00:00Z');
   return timeMs;
 }
 
