@@ -16,6 +16,7 @@ import {
 import { readApproval, saveApproval } from '../approved-restart.ts';
 import { openPersonClient, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
 import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
+import { Options } from '../options.ts';
 import { printRow } from '../terminal/text.ts';
 import { describeNetworkCondition, memberRow } from './status.ts';
 import { loadConfig } from '#node/config';
@@ -58,14 +59,15 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
     '--term <number>':
       'the lowest term number to use for the restart; needed only when the same backups are restored twice on one day, from other machines',
     '--config <file>': {
-      description:
-        "the node's configuration; use it instead of --node to show the restart point without approving it",
+      description: "the node's configuration; use it instead of --node",
       env: 'PHR_CONFIG',
     },
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
+    '--node <url>': { ...PERSON_OPTIONS['--node <url>'], replacedBy: ['config'] },
   },
-  async run(context) {
+  async run({ options, io }) {
+    const context = { options: new Options({ ...options.values, node: nodeUrlOf(options) }, io.cwd), io };
     const point = context.options.text('approve');
     const status = await fetchRestartStatus(context);
     if (point === undefined) {
@@ -82,10 +84,15 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
  */
 const restartPointOf = ({ height, hash }: NodeStatus): string => `${height}-${hash.slice(0, 16)}`;
 
-async function fetchRestartStatus({ options, io }: CommandContext): Promise<RestartStatus> {
+function nodeUrlOf(options: Options): string {
   const config = options.text('node') === undefined ? options.path('config') : undefined;
-  const node =
-    config === undefined ? parseNodeOrigin(options.requiredText('node')) : localApiUrl(loadConfig(config));
+  return config === undefined
+    ? parseNodeOrigin(options.requiredText('node'))
+    : localApiUrl(loadConfig(config));
+}
+
+async function fetchRestartStatus({ options, io }: CommandContext): Promise<RestartStatus> {
+  const node = options.requiredText('node');
   const answer = await fetchNodeStatus(node, STATUS_TIMEOUT_MS, io.signal);
   io.signal.throwIfAborted();
   if (!answer.ok) throw new ClientError('unreachable', { node, reason: answer.reason });

@@ -87,6 +87,7 @@ describe('defaults from the environment', () => {
     vi.stubEnv('PHR_KEYSTORE', '');
     expect(await parse('member list')).toEqual({ node: 'n', account: 'anna' });
     expect(await parse('member --node m list --vault v')).toEqual({ node: 'm', vault: 'v' });
+    expect(await parse('recover --config c')).toEqual({ config: 'c', account: 'anna' });
     expect(await parse('open --node m --vault v')).toEqual({ node: 'm', vault: 'v' });
   });
 
