@@ -11,7 +11,12 @@ import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
 import { openRegistrar, REGISTRAR_OPTIONS } from './registrar.ts';
 import { connectPerson, PERSON_OPTIONS, type Retry } from '../../connect.ts';
-import { LOCAL_CODES_OPTION, UNMAPPED_OPTION } from '../../local-codes.ts';
+import {
+  LOCAL_CODES_OPTION,
+  localCodesOption,
+  UNMAPPED_OPTION,
+  unmappedCodesOption,
+} from '../../local-codes.ts';
 import { lazyOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
@@ -221,6 +226,10 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
   const [{ ENROLLED_SCOPES, EnrolledAccount }, { createGatewayClient, listEnrolments, openEnrolments }] =
     await Promise.all([import('#client/fhir'), import('#client/gateway')]);
   const directory = options.requiredPath('data');
+  const codes = {
+    localCodes: localCodesOption({ options, io }),
+    onUnmappedCode: unmappedCodesOption({ options, io }),
+  };
   const passphrase = await obtainPassphrase({ options, io }, { label: 'Passphrase of the gateway' });
   const backend = await loadNativeBackend();
   const members = options.text('members');
@@ -233,7 +242,7 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
     .map((enrolment) => ({
       number: enrolment.name,
       patient: enrolment.patient,
-      client: createGatewayClient(enrolment, backend, undefined, journalStoreOf(io)),
+      client: createGatewayClient({ ...enrolment, ...codes }, backend, undefined, journalStoreOf(io)),
     }));
   void logRestarts(
     patients.map(({ client }) => client),

@@ -23,11 +23,11 @@ import {
   type Backend,
   type PersonKeys,
 } from '#crypto';
-import type { LocalCodes } from '#client/clinical';
 import {
   API_PREFIX,
   ClientError,
   createClient,
+  type ConnectionInit,
   emptyVault,
   encodeDeviceAnswer,
   tryParseAnswer,
@@ -198,7 +198,7 @@ const NO_JOURNAL: ReportStore = { list: async () => new Map(), put: async () => 
 
 /** Creates the gateway's client, which signs in as a device. */
 export function createGatewayClient(
-  enrolment: GatewayEnrolment & { readonly localCodes?: LocalCodes | undefined },
+  enrolment: GatewayEnrolment & Pick<ConnectionInit, 'localCodes' | 'onUnmappedCode'>,
   backend: Backend,
   fetchFunction?: typeof fetch,
   journalStore = NO_JOURNAL,
@@ -212,6 +212,7 @@ export function createGatewayClient(
     vault: enrolment.vault,
     members: enrolment.members,
     localCodes: enrolment.localCodes,
+    onUnmappedCode: enrolment.onUnmappedCode,
     journalStore,
     fetch: fetchFunction,
   });

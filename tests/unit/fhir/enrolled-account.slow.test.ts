@@ -1,10 +1,11 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { derivePersonKeys, toHex } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
 import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#client/fhir';
+import { SAMPLE_CODES_FILE } from '../clinical/results.ts';
 import { openClinic, selectAllRecords } from '../sdk/support/clinic.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture } from '../gateway/gateway-fixture.ts';
@@ -127,6 +128,10 @@ describe('a hospital system that patients have enrolled', () => {
       file('pass', GATEWAY_FIXTURE_PASSPHRASE),
       '--token-file',
       file('token', token),
+      '--local-codes',
+      file('codes', readFileSync(SAMPLE_CODES_FILE, 'utf8')),
+      '--unmapped-codes',
+      file('unmapped', ''),
     ];
     const ended = runCli(
       [...words, ...files],
@@ -144,6 +149,18 @@ describe('a hospital system that patients have enrolled', () => {
         body: JSON.stringify({ ...result(37, subject), category: [vital] }),
       });
       expect([answer.status, await answer.text()]).toEqual([201, '']);
+      for (const code of ['VANC', 'ZZ'])
+        await fetch(`${url}/Observation`, {
+          method: 'POST',
+          headers: { authorization: `Bearer ${token}` },
+          body: JSON.stringify({
+            ...result(0, subject),
+            category: [vital],
+            code: { coding: [{ system: 'https://lab.north.example/codes', code }] },
+            valueQuantity: { value: 40, unit: 'mg/L' },
+          }),
+        });
+      expect(readFileSync(join(fixture.directory, 'unmapped'), 'utf8')).toMatch(/^code "ZZ".*\n$/);
       const { rest } = (await (await fetch(`${url}/metadata`)).json()) as {
         rest: { resource: { interaction: object[] }[] }[];
       };
