@@ -35,6 +35,7 @@ import { journalsOf } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
   formatImportPreview,
+  hasDeletions,
   openImportFile,
   printPreviewJson,
   readabilityLines,
@@ -207,7 +208,8 @@ async function dryRun(
           `${wrapLine(`  Only the patient's own records are imported; use --about to choose another person's`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
-      if (overview.records === 0 && !overview.failure && !file.rest && !init.ownership)
+      const isEmpty = overview.records === 0 && !hasDeletions(overview.leftOut);
+      if (isEmpty && !overview.failure && !file.rest && !init.ownership)
         throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
@@ -330,6 +332,6 @@ async function importOne(
     report.skipped.some(({ code }) => code === 'other-person' || code === 'owner-unknown') &&
     givenOptions.ownership;
   const found = report.stored + report.alreadyPresent + report.duplicates + report.withdrawn;
-  if (checkpoint === undefined && found === 0 && !file.rest && !isOthers)
+  if (checkpoint === undefined && found === 0 && !file.rest && !isOthers && !hasDeletions(report.skipped))
     throw new RecordsError('nothing-found');
 }

@@ -59,6 +59,10 @@ export const surveySteps = (
     async (file) => (await openImportFile(file, { ...answers, subject: 'Patient/you', signal })).items,
   );
 
+/** Whether a file deletes records at its source, which an import then withdraws. */
+export const hasDeletions = (skipped: readonly { code: string }[]): boolean =>
+  skipped.some(({ code }) => code === 'deleted');
+
 /** Suggests the option that fixes a rejection, if there is one. */
 export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
@@ -114,7 +118,7 @@ export async function printPreviewJson(
   out: (text: string) => void,
 ): Promise<boolean> {
   const count = new ImportOverviewBuilder(init.subject);
-  const leftOut: unknown[] = [];
+  const leftOut: ({ code: string } & Record<string, unknown>)[] = [];
   let stored = 0;
   let format: ImportFormat | null = null;
   let isWhole = true;
@@ -149,7 +153,8 @@ export async function printPreviewJson(
     if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
     leftOut.push(fileErrorAsSkipped(error));
   }
-  const isEmpty = stored === 0 && file.rest === undefined && init.ownership === undefined;
+  const isEmpty =
+    stored === 0 && !hasDeletions(leftOut) && file.rest === undefined && init.ownership === undefined;
   if (isEmpty && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
   const { people } = count.view(format ?? 'csv');
   out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);

@@ -15,7 +15,13 @@ import {
 import type { CliIo, CommandArgs } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
 import { ownershipIn } from './survey.ts';
-import { formatFilePerson, formatImportPreview, openImportFile, type ImportFileOptions } from './preview.ts';
+import {
+  formatFilePerson,
+  formatImportPreview,
+  hasDeletions,
+  openImportFile,
+  type ImportFileOptions,
+} from './preview.ts';
 import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
 
 /**
@@ -48,11 +54,13 @@ export async function promptForImport(
       init = better;
       continue;
     }
-    if (overview.records === 0) return undefined;
+    const withdraws = hasDeletions(overview.leftOut);
+    if (overview.records === 0 && !withdraws) return undefined;
     const [person, ...others] = overview.people;
     const about =
       person === undefined || others.length > 0 ? '' : ` about ${person.name ?? `Patient/${person.id}`}`;
-    const reply = await ask(`Store these ${overview.records} records${about}? [Y/n] `);
+    const more = withdraws ? ', and withdraw those that the source deleted' : '';
+    const reply = await ask(`Store these ${overview.records} records${about}${more}? [Y/n] `);
     return /^n/i.test(reply) ? undefined : init;
   }
 }

@@ -1,0 +1,64 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, it } from 'vitest';
+import { Options } from '#cli';
+import type { PhrClient } from '#client/sdk';
+import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
+import { parseImportOptions } from '../../../cli/commands/import/options.ts';
+import type { OptionValues } from '../../../cli/options.ts';
+import { openClinic } from '../sdk/support/clinic.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { phr } from './run-phr.ts';
+
+let maria: PhrClient;
+beforeAll(async () => {
+  ({ maria } = await openClinic());
+});
+
+/** Writes the files. `run` imports them, on a terminal if it has a reply, and returns the output and the outcome. */
+function withFiles(files: Record<string, string | Uint8Array>) {
+  const [cwd, positionals] = [scratchDirectory(), Object.keys(files)];
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
+  const run = async (values: OptionValues = {}, reply?: string): Promise<string> => {
+    let text = '';
+    const out = (more: string): void => void (text += more);
+    const ask = reply === undefined ? undefined : async () => reply;
+    const io = { out, err: out, ask, cwd, signal: new AbortController().signal };
+    const [options, inputs] = [new Options(values, cwd), await listImportInputs(cwd, positionals)];
+    const outcome = await importFilesAs(
+      { options, positionals, io },
+      maria,
+      inputs,
+      parseImportOptions(options),
+    ).catch((error: { code: string }) => error.code);
+    return `${text}outcome ${outcome}`;
+  };
+  return { cwd, run };
+}
+
+const history = (entry: object): string =>
+  JSON.stringify({
+    resourceType: 'Bundle',
+    type: 'history',
+    entry: [{ fullUrl: 'https://north.example/fhir/Condition/c', ...entry }],
+  });
+const GOUT = history({
+  resource: {
+    resourceType: 'Condition',
+    id: 'c',
+    code: { text: 'Gout' },
+    subject: { reference: 'Patient/m' },
+  },
+});
+
+it('applies a file that only deletes, on a terminal too, and accepts it again', async () => {
+  await withFiles({ 'a.json': GOUT }).run();
+  const { cwd, run } = withFiles({
+    'b.json': history({ request: { method: 'DELETE', url: 'Condition/c' } }),
+  });
+  expect(await run({}, '')).toMatch(/withdrawn +1/);
+  expect(await run()).toContain('outcome 0');
+  for (const more of [[], ['--json']])
+    expect((await phr(['import', '--dry-run', 'b.json', ...more], { cwd })).code).toBe(0);
+});
