@@ -3,6 +3,7 @@ import {
   COLUMN_MEANINGS,
   filePersonIds,
   isColumnMeaning,
+  RecordsError,
   resolveTimeZoneInput,
   selectPeople,
   SPREADSHEET_EPOCHS,
@@ -55,7 +56,10 @@ export async function promptForImport(
       continue;
     }
     const withdraws = hasDeletions(overview.leftOut);
-    if (overview.records === 0 && !withdraws) return undefined;
+    if (overview.records === 0 && !withdraws) {
+      if (!overview.failure && (file.rest || givenOptions.ownership)) return undefined;
+      throw new RecordsError('nothing-found');
+    }
     const [person, ...others] = overview.people;
     const about =
       person === undefined || others.length > 0 ? '' : ` about ${person.name ?? `Patient/${person.id}`}`;

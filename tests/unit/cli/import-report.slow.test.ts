@@ -62,3 +62,7 @@ it('applies a file that only deletes, on a terminal too, and accepts it again', 
   for (const more of [[], ['--json']])
     expect((await phr(['import', '--dry-run', 'b.json', ...more], { cwd })).code).toBe(0);
 });
+
+it('fails on a terminal if a file has nothing usable', async () => {
+  expect(await withFiles({ 'a.csv': 'a,b\nx,y\n' }).run({}, '')).toContain('outcome nothing-found');
+});
