@@ -65,7 +65,7 @@ export async function promptForImport(
       person === undefined || others.length > 0 ? '' : ` about ${person.name ?? `Patient/${person.id}`}`;
     const more = withdraws ? ', and withdraw those that the source deleted' : '';
     const reply = await ask(`Store these ${overview.records} records${about}${more}? [Y/n] `);
-    return /^n/i.test(reply) ? undefined : init;
+    return /^(?:y|$)/i.test(reply.trim()) ? init : undefined;
   }
 }
 

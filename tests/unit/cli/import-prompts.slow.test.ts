@@ -48,7 +48,7 @@ async function importing(
   let err = '';
   const ask = (question: string) => {
     asked.push(question);
-    return Promise.resolve(reply ?? '');
+    return Promise.resolve(question.startsWith('Store') ? '' : (reply ?? ''));
   };
   const io = {
     out: (text: string) => void (out += text),

@@ -66,3 +66,7 @@ it('applies a file that only deletes, on a terminal too, and accepts it again', 
 it('fails on a terminal if a file has nothing usable', async () => {
   expect(await withFiles({ 'a.csv': 'a,b\nx,y\n' }).run({}, '')).toContain('outcome nothing-found');
 });
+
+it.each([' n', 'cancel'])('does not take "%s" for yes', async (reply) => {
+  expect(await withFiles({ 'a.json': GOUT }).run({}, reply)).toContain('nothing was stored');
+});
