@@ -82,7 +82,7 @@ export async function promptForPatient(
   if (person === undefined || taken.length === people.length) return taken;
   if (others.length === 0) {
     const reply = await ask(
-      `${name} is about ${formatFilePerson(person)}, who is not the patient of this record. Import it anyway? [y/N] `,
+      `${name} is ${formatFilePerson(person)}, who is not the patient of this record. Import it anyway? [y/N] `,
     );
     return /^y/i.test(reply) ? people : [];
   }

@@ -154,7 +154,7 @@ it('an interactive import asks about another person by name, and imports nothing
   vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
   const silent = await importing(client, NILS, { reply: '' });
   expect(silent.asked).toEqual([
-    expect.stringMatching(/Nils Keller, born 2020-01-01, who is not the patient/),
+    expect.stringMatching(/is about Nils Keller, born 2020-01-01, who is not the patient/),
   ]);
   expect(silent.out).toContain('nothing was stored');
   expect((await importing(client, NILS, { reply: 'y' })).out).toMatch(/uploaded +2/);
