@@ -28,7 +28,7 @@ import {
 } from '../../command.ts';
 import { IMPORT_OPTIONS, parseImportOptions, pickImportOptions } from './options.ts';
 import { askerOf, promptForImport, promptForPatient } from './prompts.ts';
-import { ownershipIn, surveyFiles } from './survey.ts';
+import { ownershipIn, surveyFiles, withPeople } from './survey.ts';
 import { undoFiles } from './undo.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
 import { journalsOf } from './undo-journal.ts';
@@ -137,7 +137,7 @@ export async function importFilesAs(
   for (const [i, file] of files.entries()) {
     const people = byFile[i] ?? [];
     const chosen = taken &&
-      people.length > 0 && { people: filePersonIds(selectPeople(people, filePersonIds(taken))) };
+      people.length > 0 && { people: withPeople(answers, selectPeople(people, filePersonIds(taken))) };
     // A practice's export has files without any entry of hers. A stranger's HL7 message is always an error.
     const mustBeHers = taken?.length === 0 ? people.length > 0 : people.some(isFromHl7);
     try {
@@ -189,7 +189,7 @@ async function dryRun(
     ...given,
     reportDates: survey?.reportDates,
     ...(taken?.length && {
-      people: [...(given.people ?? []), ...filePersonIds(taken)],
+      people: withPeople(given, taken),
       ownership: await ownershipIn(files, given, survey?.everybody ?? [], taken),
     }),
   };
@@ -260,7 +260,8 @@ async function resolveFileOptions(
     io.err(
       `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,
     );
-  const init = people.length === 0 ? answered : { ...answered, people: filePersonIds(taken) };
+  const init =
+    people.length === 0 ? answered : { ...answered, people: answered.people ?? filePersonIds(taken) };
   return { checkpointFile, checkpoint, taken, init };
 }
 

@@ -1,7 +1,6 @@
 import {
   buildImportOverview,
   COLUMN_MEANINGS,
-  filePersonIds,
   isColumnMeaning,
   RecordsError,
   resolveTimeZoneInput,
@@ -15,7 +14,7 @@ import {
 } from '#client/clinical';
 import type { CliIo, CommandArgs } from '../../command.ts';
 import type { ImportInputFile } from './input-files.ts';
-import { ownershipIn } from './survey.ts';
+import { ownershipIn, withPeople } from './survey.ts';
 import {
   formatFilePerson,
   formatImportPreview,
@@ -42,7 +41,8 @@ export async function promptForImport(
       ? await promptForPatient(ask, file.name, people)
       : selectPeople(people, givenOptions.people);
   if (people.length > 0 && wanted.length === 0 && !givenOptions.ownership) return undefined;
-  let init = people.length === 0 ? givenOptions : { ...givenOptions, people: filePersonIds(wanted) };
+  let init =
+    people.length === 0 ? givenOptions : { ...givenOptions, people: withPeople(givenOptions, wanted) };
   init = { ...init, ownership: init.ownership ?? (await ownershipIn([file], init, people, wanted)) };
   for (;;) {
     const display = new ProgressDisplay(io, false);

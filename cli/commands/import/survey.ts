@@ -6,6 +6,7 @@ import {
   selectPeople,
   subjectIdsOf,
   type FilePerson,
+  type ImportAnswers,
   type Ownership,
   type Resource,
 } from '#client/clinical';
@@ -58,6 +59,11 @@ function mayBeThePatient(people: readonly FilePerson[]): boolean {
   const isDoubted = (i: number): boolean => people[i]?.isOther !== false;
   return details.every((one, i) => !isDoubted(i) || details.every((other) => isSamePerson(one, other)));
 }
+
+/** Adds people's ids to `--about`. Its own values stay, because they may name somebody in a table. */
+export const withPeople = ({ people = [] }: ImportAnswers, taken: readonly FilePerson[]): string[] => [
+  ...new Set([...people, ...filePersonIds(taken)]),
+];
 
 /** Undefined if everybody's records are taken. */
 export const ownershipIn = (

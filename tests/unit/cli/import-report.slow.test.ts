@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { zipSync } from 'fflate';
 import { beforeAll, expect, it } from 'vitest';
 import { Options } from '#cli';
 import type { PhrClient } from '#client/sdk';
@@ -69,4 +70,17 @@ it('fails on a terminal if a file has nothing usable', async () => {
 
 it.each([' n', 'cancel'])('does not take "%s" for yes', async (reply) => {
   expect(await withFiles({ 'a.json': GOUT }).run({}, reply)).toContain('nothing was stored');
+});
+
+const FAMILY = zipSync({
+  'a.json': Buffer.from(GOUT),
+  'b.csv': Buffer.from('User,Date,SYS,DIA\nPapa,2026-02-03,118,74\nMama,2026-02-03,119,75\n'),
+});
+
+it.each<[Record<string, string>, string | undefined]>([
+  [{}, undefined],
+  [{ 'c.json': GOUT }, ''],
+])('applies --about to a table that an archive holds beside FHIR (%#)', async (more, reply) => {
+  const text = await withFiles({ 'a.zip': FAMILY, ...more }).run({ about: ['m', 'Mama'] }, reply);
+  expect(text).toMatch(/^about Mama: 1.*other-person +1 /ms);
 });
