@@ -144,7 +144,7 @@ export async function importFilesAs(
       await importOne(
         args,
         chart,
-        { patientId, file, people },
+        { patientId, file, people, isAlone: files.length === 1 },
         { ...init, ...chosen, reportDates, ...(!mustBeHers && { ownership }) },
       );
     } catch (error) {
@@ -223,6 +223,7 @@ async function dryRun(
 interface FileImport {
   readonly patientId: string;
   readonly file: ImportInputFile;
+  readonly isAlone: boolean;
   /** The people that the file names. */
   readonly people: readonly FilePerson[];
 }
@@ -318,7 +319,11 @@ async function importOne(
       for (const { id } of pregnancies) io.err(formatNewPregnancy(toHex(id), options.text('patient')));
       const outside = late.length > 0 && { lateEntries: late.map(lateEntriesJson) };
       const notes = late.map((share) => formatLateEntries(share, options.text('patient')));
-      const heading = file.rest ? `${file.name}: documents and other files\n` : '';
+      const heading = file.rest
+        ? `${file.name}: documents and other files\n`
+        : one.isAlone
+          ? ''
+          : `${file.name}:\n`;
       io.out(
         isJson
           ? jsonLine({ file: file.name, ...json, ...outside, ms, resumed: checkpoint !== undefined })

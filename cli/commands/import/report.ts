@@ -23,7 +23,12 @@ export function reportJson(report: ImportReport) {
     report;
   const listed = skipped
     .slice(0, LISTED_MAX)
-    .map((item) => ({ line: item.line, what: item.code, ...('about' in item && { about: item.about }) }));
+    .map((item) => ({
+      line: item.line,
+      what: item.code,
+      ...('about' in item && { about: item.about }),
+      ...('part' in item && { part: item.part }),
+    }));
   return {
     format,
     uploaded: report.stored,
@@ -71,8 +76,8 @@ export function formatImportProgress(
   );
 }
 
-const lineText = ({ line, what, about }: ImportReportJson['listed'][number]): string => {
-  const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}) };
+const lineText = ({ line, what, about, part }: ImportReportJson['listed'][number]): string => {
+  const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}), ...(part ? { part } : {}) };
   return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is a duplicate' : formatSkippedItem(skipped)}`;
 };
 

@@ -84,3 +84,9 @@ it.each<[Record<string, string>, string | undefined]>([
   const text = await withFiles({ 'a.zip': FAMILY, ...more }).run({ about: ['m', 'Mama'] }, reply);
   expect(text).toMatch(/^about Mama: 1.*other-person +1 /ms);
 });
+
+it('says in which file a line was left out', async () => {
+  expect(await withFiles({ 'a.zip': FAMILY, 'c.json': GOUT }).run()).toMatch(
+    /^a.zip:\n.*b.csv, "User" \(line 2\).*\nc.json:\n/s,
+  );
+});
