@@ -21,14 +21,12 @@ const LISTED_MAX = 200;
 export function reportJson(report: ImportReport) {
   const { format, duplicates, withdrawn, documents, skipped, height, people, urgent, unchecked, unmapped } =
     report;
-  const listed = skipped
-    .slice(0, LISTED_MAX)
-    .map((item) => ({
-      line: item.line,
-      what: item.code,
-      ...('about' in item && { about: item.about }),
-      ...('part' in item && { part: item.part }),
-    }));
+  const listed = skipped.slice(0, LISTED_MAX).map((item) => ({
+    line: item.line,
+    what: item.code,
+    ...('about' in item && { about: item.about }),
+    ...('part' in item && { part: item.part }),
+  }));
   return {
     format,
     uploaded: report.stored,
@@ -101,7 +99,7 @@ export function formatImportReport(
     `left out    ${sumOf(rejected)}`,
     ...Object.entries(rejected).map(
       ([code, count]) =>
-        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{\w+\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
+        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/[:,;][^:,;]*\{\w+\}"?$/, '')}`,
     ),
     ...listed.map((one) => wrapLine(lineText(one), columns)),
   ];

@@ -90,3 +90,7 @@ it('says in which file a line was left out', async () => {
     /^a.zip:\n.*b.csv, "User" \(line 2\).*\nc.json:\n/s,
   );
 });
+
+it('prints no placeholder in the totals', async () => {
+  expect(await withFiles({ 'a.csv': 'Date,Pulse\n44632,70\n' }).run()).toContain('a spreadsheet counts\n');
+});
