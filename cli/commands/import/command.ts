@@ -331,7 +331,9 @@ async function importOne(
       );
       for (const line of readabilityLines(report.readability)) io.err(`${file.name}: ${line}\n`);
       if ((!report.isDone || report.failure) && !isJson && taken.length === people.length)
-        io.out(`Not finished. Uploaded records are kept; run the same command to resume.\n`);
+        io.out(
+          `Not finished. Uploaded records are kept${report.failure ? '' : '; run the same command to resume'}.\n`,
+        );
     }
   }
   const isOthers =

@@ -94,3 +94,7 @@ it('says in which file a line was left out', async () => {
 it('prints no placeholder in the totals', async () => {
   expect(await withFiles({ 'a.csv': 'Date,Pulse\n44632,70\n' }).run()).toContain('a spreadsheet counts\n');
 });
+
+it('does not advise resuming a file that would fail again', async () => {
+  expect(await withFiles({ 'a.csv': 'a,b\nx,y\n' }).run()).not.toContain('resume');
+});
