@@ -53,10 +53,7 @@ export function parseImportOptions(
   const daysSince = SPREADSHEET_EPOCHS.find((year) => String(year) === days);
   if (days !== undefined && daysSince === undefined) throw new UsageError('--days-since takes 1900 or 1904');
   const format = options.choice('format', IMPORT_FORMATS);
-  const units = options
-    .list('unit')
-    .flatMap((argument) => argument.split(','))
-    .map(unitOf);
+  const units = options.list('unit').flatMap(splitUnits).map(unitOf);
   const columns = Object.fromEntries(options.list('column').map(columnOf));
   const people = options.list('about').map((one) => one.replace(/^Patient\//, ''));
   return {
@@ -74,6 +71,17 @@ export function parseImportOptions(
 export function pickImportOptions(init: ImportAnswers): ImportAnswers {
   const { zone, units, dateOrder, daysSince, columns, people } = init;
   return JSON.parse(JSON.stringify({ zone, units, dateOrder, daysSince, columns, people })) as ImportAnswers;
+}
+
+/** Splits a list at the commas that follow a unit. Other commas belong to a heading, such as "Glucose, fasting". */
+function splitUnits(argument: string): string[] {
+  const parts: string[] = [];
+  for (const piece of argument.split(',')) {
+    const last = parts.at(-1);
+    const isNew = last === undefined || last.includes('=') || knownUnit(last.trim()) !== undefined;
+    parts.push(isNew ? piece : `${parts.pop()},${piece}`);
+  }
+  return parts;
 }
 
 function unitOf(argument: string): { measure?: string; unit: string } {

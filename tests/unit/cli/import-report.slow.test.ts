@@ -98,3 +98,11 @@ it('prints no placeholder in the totals', async () => {
 it('does not advise resuming a file that would fail again', async () => {
   expect(await withFiles({ 'a.csv': 'a,b\nx,y\n' }).run()).not.toContain('resume');
 });
+
+it('takes a unit for a heading with a comma, also in a list', () => {
+  expect(parseImportOptions(new Options({ unit: ['kg,Glucose, fasting=mg/dL,cm'] }, '/')).units).toEqual([
+    { unit: 'kg' },
+    { measure: 'Glucose, fasting', unit: 'mg/dL' },
+    { unit: 'cm' },
+  ]);
+});
