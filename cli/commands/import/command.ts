@@ -305,7 +305,14 @@ async function importOne(
       patienceMs: retryTimeoutOption(options),
       ...(await journalsOf(file, patientId, io)),
       resume: checkpoint && { checkpoint },
-      onCheckpoint: (next) => writeImportCheckpoint(checkpointFile, patientId, next, pickImportOptions(init)),
+      onCheckpoint: (next) => {
+        try {
+          writeImportCheckpoint(checkpointFile, patientId, next, pickImportOptions(init));
+        } catch (error) {
+          // A read-only disc needs no checkpoint: a second run skips what is already stored.
+          if (next === null || checkpointFile === options.path('checkpoint')) throw error;
+        }
+      },
       onProgress: (progress) => {
         ({ report } = progress);
         display.show(() => formatImportProgress(progress, file.size));

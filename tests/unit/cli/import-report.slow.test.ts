@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { zipSync } from 'fflate';
 import { beforeAll, expect, it } from 'vitest';
@@ -105,4 +105,10 @@ it('takes a unit for a heading with a comma, also in a list', () => {
     { measure: 'Glucose, fasting', unit: 'mg/dL' },
     { unit: 'cm' },
   ]);
+});
+
+it('goes on if no checkpoint can be written beside the file', async () => {
+  const { cwd, run } = withFiles({ 'a.ndjson': '{"resourceType":"Basic"}\n'.repeat(4_100) });
+  mkdirSync(join(cwd, 'a.ndjson.phr-checkpoint.new'));
+  expect(await run()).toContain('outcome 0');
 });
