@@ -3,7 +3,7 @@ import { rmSync, statSync } from 'node:fs';
 import { basename, resolve, sep } from 'node:path';
 import { sortFolder, type ImportDocument } from '#client/clinical';
 import { findOtherDocuments, hasReason, readLastImport, type Chart, type LastImport } from '#client/sdk';
-import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
+import { EXIT, printResult, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { retryTimeoutOption } from '../../connect.ts';
 import { checkpointPath } from './checkpoint.ts';
 import type { ImportInputFile } from './input-files.ts';
@@ -37,10 +37,10 @@ export async function undoFiles(
         signal: io.signal,
         patienceMs: retryTimeoutOption(options),
       });
-      io.out(formatUndoneImport(file.name, undone));
+      printResult(args, { file: file.name, ...undone }, formatUndoneImport(file.name, undone));
       if (group.length > 0) await noteUndone(args, patientId, files);
     } catch (error) {
-      if (hasReason(error, 'summary-remains'))
+      if (hasReason(error, 'summary-remains') && !options.flag('json'))
         io.out(
           `${file.name}: the records are erased, but an emergency summary that quotes them cannot be erased yet.\nA guardian must repeat --undo after the waiting period.\n`,
         );

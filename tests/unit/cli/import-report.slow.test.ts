@@ -112,3 +112,9 @@ it('goes on if no checkpoint can be written beside the file', async () => {
   mkdirSync(join(cwd, 'a.ndjson.phr-checkpoint.new'));
   expect(await run()).toContain('outcome 0');
 });
+
+it('reports an undo as JSON', async () => {
+  const { run } = withFiles({ 'a.csv': 'Date,Pulse\n2026-02-04,70\n' });
+  await run();
+  expect(await run({ undo: true, json: true })).toContain('{"file":"a.csv","erased":1,');
+});
