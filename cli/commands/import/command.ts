@@ -88,6 +88,8 @@ for entries that name no patient.`,
 
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals, io } = args;
+  if (options.flag('dry-run') && options.flag('undo'))
+    throw new UsageError('--dry-run cannot preview --undo');
   const files = await listImportInputs(io.cwd, positionals);
   const answers = parseImportOptions(options);
   const patient = options.id('patient');
