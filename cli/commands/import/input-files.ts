@@ -51,6 +51,8 @@ export async function listImportInputs(cwd: string, names: readonly string[]): P
   const files = listFiles(cwd, names);
   const [first] = files;
   if (names.length === 1 && first?.argument.isFolder === false) {
+    if (!first.isSupported)
+      throw new UsageError(`${first.name} is a pipe or a device: save its contents to a file first`);
     if (first.size === 0) throw new UsageError(`${first.name} is empty`);
     return [inputOf(first)];
   }

@@ -65,6 +65,7 @@ describe('arguments', () => {
       ['keys --passphrase-file . --out new --public newer', '--passphrase-file is a folder'],
       ['genesis --network n --time nonsense --out new pass pass pass pass', '--time'],
       ['import --dry-run --undo pass', 'cannot preview --undo'],
+      ['import --dry-run /dev/null', 'is a pipe or a device'],
       ['gateway list --data pass', '--data is not a gateway directory'],
       [
         'gateway enrol --data gateway --passphrase-file pass --code pass --answer pass',
