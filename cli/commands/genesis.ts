@@ -55,6 +55,8 @@ copy of a record counts as saved. See docs/PILOT.md.`,
     if (existsSync(outFile)) throw new Error(`${outFile} already exists, and is not overwritten`);
     const timeMs = options.time('time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
+    if (/[T ][\d:.]+$/.test(options.requiredText('time')) && new Date(timeMs).getTimezoneOffset() !== 0)
+      throw new UsageError('--time needs Z or an offset, so that every institution gets the same file');
     const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));
     const network = options.requiredText('network');
     requireCompatible(network, entries);

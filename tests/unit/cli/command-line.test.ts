@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { CONSENSUS_ERROR_CODES } from '#consensus';
 import { LEDGER_ERROR_CODES, REFUSAL_CODES } from '#consensus/ledger';
 import { CRYPTO_ERROR_CODES } from '#crypto';
@@ -78,6 +78,13 @@ describe('arguments', () => {
       expect(err.split('\n')[0]).toContain(said);
     }
     expect(readdirSync(cwd)).toEqual(['pass']);
+  });
+
+  it('refuses a genesis time that another machine would read differently', async () => {
+    vi.stubEnv('TZ', 'Asia/Tokyo');
+    const words = 'genesis --network n --time 2026-11-22T12:00 --out new a b c d'.split(' ');
+    const { err } = await phr(words, { cwd: scratch() }).finally(() => vi.unstubAllEnvs());
+    expect(err).toContain('needs Z or an offset');
   });
 
   it('prints its version', async () => {
