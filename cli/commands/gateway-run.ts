@@ -35,8 +35,10 @@ export const loadGateway = () => import('#client/gateway');
 
 export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  // The parser accepts the options of "serve" here too, and a backup must never be silently left out.
-  const other = ['options', 'backup', 'metrics-port'].find((name) => name in options.values);
+  // The parser accepts the options of "serve" here too, and a backup or TLS must never be silently left out.
+  const other = ['options', 'backup', 'metrics-port', 'public-url', 'host', 'tls-cert', 'tls-key'].find(
+    (name) => name in options.values,
+  );
   if (other !== undefined) throw new UsageError(`--${other} is an option of "phr gateway serve"`);
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const common = { ...commonOptions(args), ...brokerOptions(args) };
@@ -64,6 +66,7 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
 
 export async function serveApps(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCode> {
   const { options, io } = args;
+  if ('mqtt' in options.values) throw new UsageError('--mqtt is an option of "phr gateway run"');
   const { InstitutionGateway } = await loadGateway();
   const { certificateExpiresAtMs, ...listener } = listenerOptions(args);
   const metricsAddress = readMetricsAddress(options);

@@ -6,6 +6,7 @@ import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';
 
 it.each([
+  ['--tls-cert empty --tls-key empty', 'an option of "phr gateway serve"'],
   ['--mqtt broker.example', '--mqtt takes a URL'],
   ['--mqtt-password-file empty', 'needs --mqtt'],
   ['--mqtt mqtts://broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
@@ -22,6 +23,7 @@ it.each([
 });
 
 it.each([
+  ['--public-url https://apps.example --mqtt mqtts://broker.example', 'an option of "phr gateway run"'],
   ['--public-url http://apps.example', '--public-url takes https://'],
   ['--public-url https://apps.example/gateway', 'without a path'],
   ['--public-url https://apps.example --host 0.0.0.0', '--host needs --tls-cert'],
