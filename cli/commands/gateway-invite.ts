@@ -49,7 +49,8 @@ export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const categories = categoriesOf(options);
   // Add the undated period for systems, whose records include undated resources such as a laboratory's
   // identity. Device readings never do.
-  const months = [...deviceMonths(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
+  const isDevice = categories.every((name) => READINGS.includes(name));
+  const months = [...deviceMonths(nowMs, count), ...(isDevice ? [] : [PERIOD_ALL])];
   const enrolled = await client.care.enrolDevice({ ...device, patient: code.patient, categories, months });
   rmSync(codeFile);
   io.out(jsonLine({ device: toHex(enrolled.device), height: enrolled.height, months: months.length }));
