@@ -126,7 +126,11 @@ async function withdraw(args: CommandArgs): Promise<ExitCode> {
     return await withdrawWhole(args, enrolment);
   }
   const name = sourceName(args);
-  const { epochs, address } = await openSecrets(args);
+  const { epochs, index, address } = await openSecrets(args);
+  if (!index.has(name))
+    io.err(
+      `Warning: this gateway has no record of a current secret for ${address(name)}. Check --name and --enrolment: if either is wrong, the device can still send.\n`,
+    );
   epochs.withdraw(name);
   io.out(`the secret of ${address(name)} is revoked; "phr gateway source" prints its new one\n`);
   return EXIT.ok;

@@ -32,6 +32,11 @@ export class SourceIndex {
     writeFileSync(file, this.#cipher.seal('source', source), { flush: true });
   }
 
+  /** Whether the source's current secret was added. Secrets of early releases work without that. */
+  has(source: string): boolean {
+    return existsSync(join(this.#folder, this.#keyOf(source)));
+  }
+
   /** Undefined for an unknown or revoked secret. @throws GatewayError `disk-damaged` */
   find(key: string): string | undefined {
     if (this.#only !== undefined) return key === this.#only.key ? this.#only.source : undefined;

@@ -33,4 +33,8 @@ it('enrols a gateway by hand', async () => {
     `admit ${person} --code code --answer answer --months 1 --categories vital-signs`,
   );
   expect(JSON.parse(out)).toMatchObject({ months: deviceMonths(Date.now(), 1).length });
+
+  await gateway(`source ${store} --name watch-1`);
+  expect((await gateway(`withdraw ${store} --name watch1`)).err).toContain('the device can still send');
+  expect((await gateway(`withdraw ${store} --name watch-1`)).err).toBe('');
 });
