@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CryptoError, toHex } from '#crypto';
 import { directoryStore } from '#client/node';
@@ -18,7 +18,7 @@ import {
   unmappedCodesOption,
 } from '../../local-codes.ts';
 import { lazyOfflineDirectory } from '../../files/offline-directory.ts';
-import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
+import { readFirstLine, readSmallJsonFile, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
 import { HL7_OPTIONS, openHl7Listener, readHl7Options } from './hl7-listener.ts';
@@ -210,7 +210,7 @@ function subscriptionOptions({ options, io }: CommandArgs) {
     io.err(jsonLine({ event: 'subscription-off', subscription, reason }));
   if (file === undefined) return { origins, onOff };
   const store = {
-    read: (): unknown => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : []),
+    read: (): unknown => (existsSync(file) ? readSmallJsonFile(file, Infinity, '--subscriptions') : []),
     write: (value: unknown) => {
       writeFileSync(`${file}.new`, jsonLine(value), { mode: 0o600, flush: true });
       renameSync(`${file}.new`, file);

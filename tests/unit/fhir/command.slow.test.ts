@@ -94,6 +94,10 @@ it.each(['', '--index index'])(
   },
 );
 
+it('names a subscriptions file that it cannot parse', async () => {
+  await expect(serve('--subscriptions passphrase')).rejects.toThrow('--subscriptions is');
+});
+
 it("pulls a Group's export as a registered client of our server", async () => {
   const jwks: unknown = JSON.parse((await phr(['pull', 'key', 'key.pem'], { cwd })).out);
   writeFileSync(
