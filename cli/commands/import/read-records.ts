@@ -28,8 +28,8 @@ export type LeftOutLine = Pick<Extract<ImportItem, { kind: 'reject' }>, 'line' |
 /** The parsed contents of one file or folder. */
 export interface ReadRecords {
   readonly resources: Resource[];
-  /** Resources that the source has deleted. Another file may still contain them. */
-  readonly deleted: Resource[];
+  /** Resources that the source has deleted, each with the number of `resources` that precede the deletion. */
+  readonly deleted: { readonly withdrawn: Resource; readonly position: number }[];
   /** The lines that an import would leave out, by reason. */
   readonly leftOut: Map<RejectCode, LeftOutLine[]>;
   /** Why a file, or the rest of it, could not be read. */
@@ -119,13 +119,22 @@ function take(item: ImportItem, { resources, deleted, leftOut, problems, refusal
     lines.push({ line: item.line, ...(item.about && { about: item.about }) });
     leftOut.set(code, lines);
     const withdrawn = retractionIn(item);
-    if (withdrawn !== undefined) deleted.push(withdrawn);
+    if (withdrawn !== undefined) deleted.push({ withdrawn, position: resources.length });
   }
 }
 
 /** Merges the resources of these files, as if they were imported in this order. */
 export const joinRecords = (files: readonly ReadRecords[]): Resource[] =>
   files.reduce<Resource[]>((before, { resources, deleted }) => {
-    const gone = new Set(deleted.flatMap((one) => retractedAmong(before, one)));
-    return [...before.filter((one) => !gone.has(one)), ...resources];
+    const all = [...before, ...resources];
+    if (deleted.length === 0) return all;
+    const byId = Map.groupBy(all.entries(), ([, one]) => one['id']);
+    const gone = new Set(
+      deleted.flatMap(({ withdrawn, position }) => {
+        const namesakes = byId.get(withdrawn['id']) ?? [];
+        const earlier = namesakes.filter(([i]) => i < before.length + position).map(([, one]) => one);
+        return retractedAmong(earlier, withdrawn);
+      }),
+    );
+    return all.filter((one) => !gone.has(one));
   }, []);

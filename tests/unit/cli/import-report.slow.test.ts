@@ -118,3 +118,14 @@ it('reports an undo as JSON', async () => {
   await run();
   expect(await run({ undo: true, json: true })).toContain('{"file":"a.csv","erased":1,');
 });
+
+it.each(['.', 'all.zip'])('previews %s without the entry that a later file deletes', async (name) => {
+  const deletion = history({ request: { method: 'DELETE', url: 'Condition/c' } });
+  const read = async (first: string, second: string): Promise<string> => {
+    const files = { '1.json': Buffer.from(first), '2.json': Buffer.from(second) };
+    const { cwd } = withFiles(name === '.' ? files : { [name]: zipSync(files) });
+    return (await phr(['read', '--as', 'list', name], { cwd })).out;
+  };
+  expect(await read(GOUT, deletion)).toBe('(nothing)\n');
+  expect(await read(deletion, GOUT)).toContain('Gout');
+});
