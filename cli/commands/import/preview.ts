@@ -88,7 +88,7 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
 }
 
 /** Whether a whole file was skipped, in which case there is no line number. */
-const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
+export const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
   about?.column !== undefined && (/^file-|-file$/.test(code) || about.limit !== undefined);
 
 /** Formats a skipped item: its position, the reason and the suggested fix. */

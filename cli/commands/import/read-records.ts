@@ -17,13 +17,22 @@ import {
 } from '#client/clinical';
 import { UsageError, type CliIo } from '../../command.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
-import { fileErrorAsSkipped, openImportFile, surveySteps, type ImportFileOptions } from './preview.ts';
+import {
+  fileErrorAsSkipped,
+  isAboutFiles,
+  openImportFile,
+  surveySteps,
+  type ImportFileOptions,
+} from './preview.ts';
 
 /** Placeholder subject for readings from tables and devices, which name no patient. */
 const NO_ACCOUNT = `Patient/${'0'.repeat(64)}`;
 const RECORDS_MAX = 500_000;
 
-export type LeftOutLine = Pick<Extract<ImportItem, { kind: 'reject' }>, 'line' | 'about'>;
+export interface LeftOutLine extends Pick<Extract<ImportItem, { kind: 'reject' }>, 'about'> {
+  /** "2", or "2 of a.csv" in a folder or an archive. */
+  readonly line: string;
+}
 
 /** The parsed contents of one file or folder. */
 export interface ReadRecords {
@@ -61,7 +70,7 @@ export async function readRecords(
     const stepDays = await surveySteps(files, answers, io.signal);
     const options = { ...answers, subject: NO_ACCOUNT, signal: io.signal, stepDays };
     for (const file of files) {
-      const fault = await readFile(file, options, read);
+      const fault = await readFile(file, options, read, stat.isDirectory());
       if (fault !== undefined) read.faults.push(stat.isFile() ? fault : `${file.name}: ${fault}`);
     }
   } catch (error) {
@@ -77,11 +86,12 @@ async function readFile(
   file: ImportInputFile,
   options: ImportFileOptions,
   read: ReadRecords,
+  isInFolder: boolean,
 ): Promise<string | undefined> {
   const before = read.resources.length;
   try {
     const { items, documents } = await openImportFile(file, options);
-    for await (const item of items) take(item, read);
+    for await (const item of items) take(item, read, isInFolder && !file.rest ? file.name : undefined);
     for (const document of documents) read.resources.push(await listingOf(document));
     return undefined;
   } catch (error) {
@@ -102,7 +112,16 @@ async function listingOf(document: ImportDocument): Promise<Resource> {
   return documentReference({ ...place, subject: NO_ACCOUNT, title, contentType, date, period });
 }
 
-function take(item: ImportItem, { resources, deleted, leftOut, problems, refusals }: ReadRecords): void {
+function lineOf(item: Extract<ImportItem, { kind: 'reject' }>, file: string | undefined): string {
+  const path = [file, isAboutFiles(item) ? item.about?.column : item.part].filter(Boolean).join('/');
+  return path === '' ? String(item.line) : `${item.line} of ${path}`;
+}
+
+function take(
+  item: ImportItem,
+  { resources, deleted, leftOut, problems, refusals }: ReadRecords,
+  file?: string,
+): void {
   if (resources.length >= RECORDS_MAX)
     throw new UsageError(`it has more than ${RECORDS_MAX} records, and only these are shown`);
   if (item.kind === 'record') {
@@ -110,13 +129,13 @@ function take(item: ImportItem, { resources, deleted, leftOut, problems, refusal
     if (isObject(json)) resources.push(withOrigin(json as Resource, item.origin));
     if (item.unread) resources.push(item.unread);
   } else if (item.kind === 'reject' && ['hl7-refused', 'hl7-problem'].includes(item.code)) {
-    const text = `line ${item.line}: ${rejectText(item.code, item.about)}`;
+    const text = `line ${lineOf(item, file)}: ${rejectText(item.code, item.about)}`;
     problems.push(text);
     if (item.code === 'hl7-refused') refusals.push(text);
   } else if (item.kind === 'reject') {
     const code = item.code === 'not-json' ? 'not-a-resource' : item.code;
     const lines = leftOut.get(code) ?? [];
-    lines.push({ line: item.line, ...(item.about && { about: item.about }) });
+    lines.push({ line: lineOf(item, file), ...(item.about && { about: item.about }) });
     leftOut.set(code, lines);
     const withdrawn = retractionIn(item);
     if (withdrawn !== undefined) deleted.push({ withdrawn, position: resources.length });

@@ -129,3 +129,13 @@ it.each(['.', 'all.zip'])('previews %s without the entry that a later file delet
   expect(await read(GOUT, deletion)).toBe('(nothing)\n');
   expect(await read(deletion, GOUT)).toContain('Gout');
 });
+
+it('says in which file of a folder a preview left something out', async () => {
+  const [bad, hl7] = ['{"resourceType":"Basic"}\n{}\n', 'MSH|^~\\&|A|B|C|D|20260101||ZZZ^Z01|1|P|2.5\r'];
+  const zip = zipSync({ 'c.ndjson': Buffer.from(bad) });
+  const { cwd } = withFiles({ 'a.ndjson': bad, 'b.zip': zip, 'd.hl7': hl7, 'e.pdf': '' });
+  const { err } = await phr(['read', '.'], { cwd });
+  expect(err).toMatch(/line 2 of \S+a.ndjson, 2 of \S+b.zip\/c.ndjson/);
+  expect(err).toContain('d.hl7: is an HL7 message');
+  expect(err).toContain('e.pdf: is empty');
+});
