@@ -40,7 +40,9 @@ export async function promptForImport(
     givenOptions.people === undefined
       ? await promptForPatient(ask, file.name, people)
       : selectPeople(people, givenOptions.people);
-  if (people.length > 0 && wanted.length === 0 && !givenOptions.ownership) return undefined;
+  // If --about names nobody, the import refuses the file and lists its people.
+  if (people.length > 0 && wanted.length === 0 && !givenOptions.ownership)
+    return givenOptions.people?.length ? givenOptions : undefined;
   let init =
     people.length === 0 ? givenOptions : { ...givenOptions, people: withPeople(givenOptions, wanted) };
   init = { ...init, ownership: init.ownership ?? (await ownershipIn([file], init, people, wanted)) };

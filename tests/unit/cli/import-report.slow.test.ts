@@ -139,3 +139,9 @@ it('says in which file of a folder a preview left something out', async () => {
   expect(err).toContain('d.hl7: is an HL7 message');
   expect(err).toContain('e.pdf: is empty');
 });
+
+it('fails on a terminal if --about names nobody, and lists the people', async () => {
+  expect(await withFiles({ 'a.json': GOUT }).run({ about: ['typo'] }, '')).toMatch(
+    /--about\s+"m".*uploaded +0.*outcome somebody-else/s,
+  );
+});
