@@ -134,6 +134,11 @@ export async function importFilesAs(
   );
   const isChosenOnce = files.length > 1 && (!isOnePerson || answers.people !== undefined);
   const taken = isChosenOnce ? await choosePeopleOnce(args, everybody, answers) : undefined;
+  const isDeclined = askerOf(args) && !answers.people && everybody.length > 0 && taken?.length === 0;
+  if (isDeclined) {
+    io.out('nothing was stored\n');
+    return EXIT.ok;
+  }
   const ownership = taken && (await ownershipIn(files, init, everybody, taken));
   let failed = 0;
   for (const [i, file] of files.entries()) {

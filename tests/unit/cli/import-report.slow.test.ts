@@ -145,3 +145,9 @@ it('fails on a terminal if --about names nobody, and lists the people', async ()
     /--about\s+"m".*uploaded +0.*outcome somebody-else/s,
   );
 });
+
+it('stores no other file after nobody was chosen for the import', async () => {
+  const people = ['Nils', 'Omar'].map((id) => ({ resourceType: 'Patient', id, name: [{ text: id }] }));
+  const { run } = withFiles({ 'a.json': JSON.stringify(people), 'b.csv': 'Date,Pulse\n2026-02-05,70\n' });
+  expect(await run({}, '')).toBe('nothing was stored\noutcome 0');
+});
