@@ -250,7 +250,12 @@ export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
 /** Describes one person in the file, and whether that person's records were imported. */
 export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
-  const explanation = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
+  const explanation =
+    isOther === undefined
+      ? 'may not be the patient'
+      : isOther
+        ? 'is not the patient of this record'
+        : 'was not chosen';
   if (!isTaken)
     return `${formatFilePerson(person)}, who ${explanation}: ${records} left out; if they belong here, use --about "${id}"`;
   return isOther === true

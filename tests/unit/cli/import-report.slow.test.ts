@@ -7,6 +7,7 @@ import type { PhrClient } from '#client/sdk';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
+import { formatPersonOutcome } from '../../../cli/commands/import/preview.ts';
 import type { OptionValues } from '../../../cli/options.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -150,4 +151,10 @@ it('stores no other file after nobody was chosen for the import', async () => {
   const people = ['Nils', 'Omar'].map((id) => ({ resourceType: 'Patient', id, name: [{ text: id }] }));
   const { run } = withFiles({ 'a.json': JSON.stringify(people), 'b.csv': 'Date,Pulse\n2026-02-05,70\n' });
   expect(await run({}, '')).toBe('nothing was stored\noutcome 0');
+});
+
+it('does not doubt the patient if --about chose somebody else', () => {
+  expect(formatPersonOutcome({ id: 'm', records: 1, isOther: false, isTaken: false })).toContain(
+    'who was not chosen',
+  );
 });
