@@ -1,5 +1,5 @@
 /** The file in which an import saves its position. */
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import {
   DATE_ORDERS,
@@ -77,7 +77,11 @@ export function writeImportCheckpoint(
   checkpoint: Checkpoint | null,
   answers: ImportAnswers,
 ): void {
-  if (checkpoint === null) return rmSync(file, { force: true });
+  if (checkpoint === null) {
+    // Even a forced removal fails if the name is too long for the file system.
+    if (existsSync(file)) rmSync(file, { force: true });
+    return;
+  }
   writeFileSync(`${file}.new`, JSON.stringify({ version: 2, patient, checkpoint, answers }), { mode: 0o600 });
   renameSync(`${file}.new`, file);
 }

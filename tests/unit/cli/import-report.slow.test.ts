@@ -158,3 +158,7 @@ it('does not doubt the patient if --about chose somebody else', () => {
     'who was not chosen',
   );
 });
+
+it('imports a file whose name leaves no room for a suffix', async () => {
+  expect(await withFiles({ [`${'ن'.repeat(121)}.json`]: GOUT }).run()).toContain('outcome 0');
+});
