@@ -93,6 +93,7 @@ async function importFiles(args: CommandArgs): Promise<ExitCode> {
   const files = await listImportInputs(io.cwd, positionals);
   const answers = parseImportOptions(options);
   const patient = options.id('patient');
+  labelsOption(options);
   if (files.every(({ rest }) => rest?.documents.length === 0))
     throw new UsageError(
       'there is nothing to import: the files are empty, hidden or of a kind that is skipped',

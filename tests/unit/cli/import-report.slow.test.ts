@@ -162,3 +162,8 @@ it('does not doubt the patient if --about chose somebody else', () => {
 it('imports a file whose name leaves no room for a suffix', async () => {
   expect(await withFiles({ [`${'ن'.repeat(121)}.json`]: GOUT }).run()).toContain('outcome 0');
 });
+
+it('refuses a wrong label in a dry run too', async () => {
+  const { cwd } = withFiles({ 'a.json': GOUT });
+  expect((await phr(['import', '--dry-run', '--label', 'A B', 'a.json'], { cwd })).code).toBe(2);
+});
