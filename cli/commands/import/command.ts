@@ -35,7 +35,7 @@ import { journalsOf } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
   formatImportPreview,
-  hasDeletions,
+  mayBeEmpty,
   openImportFile,
   printPreviewJson,
   readabilityLines,
@@ -216,8 +216,7 @@ async function dryRun(
           `${wrapLine(`  Only the patient's own records are imported; use --about to choose another person's`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
-      const isEmpty = overview.records === 0 && !hasDeletions(overview.leftOut);
-      if (isEmpty && !overview.failure && !file.rest && !init.ownership)
+      if (overview.records === 0 && !overview.failure && !mayBeEmpty(file, init, overview.leftOut))
         throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
@@ -351,10 +350,7 @@ async function importOne(
         );
     }
   }
-  const isOthers =
-    report.skipped.some(({ code }) => code === 'other-person' || code === 'owner-unknown') &&
-    givenOptions.ownership;
   const found = report.stored + report.alreadyPresent + report.duplicates + report.withdrawn;
-  if (checkpoint === undefined && found === 0 && !file.rest && !isOthers && !hasDeletions(report.skipped))
+  if (checkpoint === undefined && found === 0 && !mayBeEmpty(file, givenOptions, report.skipped))
     throw new RecordsError('nothing-found');
 }

@@ -63,6 +63,17 @@ export const surveySteps = (
 export const hasDeletions = (skipped: readonly { code: string }[]): boolean =>
   skipped.some(({ code }) => code === 'deleted');
 
+/** Whether it is no error that an input has no records to store. */
+export const mayBeEmpty = (
+  file: ImportInputFile,
+  { ownership }: ImportFileOptions,
+  skipped: readonly { code: string }[],
+): boolean =>
+  file.rest !== undefined ||
+  hasDeletions(skipped) ||
+  (ownership !== undefined &&
+    skipped.some(({ code }) => code === 'other-person' || code === 'owner-unknown'));
+
 /** Suggests the option that fixes a rejection, if there is one. */
 export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
@@ -153,8 +164,7 @@ export async function printPreviewJson(
     if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
     leftOut.push(fileErrorAsSkipped(error));
   }
-  const isEmpty =
-    stored === 0 && !hasDeletions(leftOut) && file.rest === undefined && init.ownership === undefined;
+  const isEmpty = stored === 0 && !mayBeEmpty(file, init, leftOut);
   if (isEmpty && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
   const { people } = count.view(format ?? 'csv');
   out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);

@@ -19,6 +19,7 @@ import {
   formatFilePerson,
   formatImportPreview,
   hasDeletions,
+  mayBeEmpty,
   openImportFile,
   type ImportFileOptions,
 } from './preview.ts';
@@ -59,7 +60,7 @@ export async function promptForImport(
     }
     const withdraws = hasDeletions(overview.leftOut);
     if (overview.records === 0 && !withdraws) {
-      if (!overview.failure && (file.rest || givenOptions.ownership)) return undefined;
+      if (!overview.failure && mayBeEmpty(file, givenOptions, overview.leftOut)) return undefined;
       throw new RecordsError('nothing-found');
     }
     const [person, ...others] = overview.people;

@@ -167,3 +167,14 @@ it('refuses a wrong label in a dry run too', async () => {
   const { cwd } = withFiles({ 'a.json': GOUT });
   expect((await phr(['import', '--dry-run', '--label', 'A B', 'a.json'], { cwd })).code).toBe(2);
 });
+
+it("fails in every mode for an unusable file beside a family's records", async () => {
+  const people = ['m', 'n'].map((id) => ({ resourceType: 'Patient', id, name: [{ text: id }] }));
+  const { cwd, run } = withFiles({
+    'a.json': JSON.stringify(people),
+    'b.csv': 'Date,Pulse\n2026-02-05,7000\n',
+  });
+  expect(await run({ about: ['m'] }, 'n')).toContain('outcome 1');
+  for (const more of [[], ['--json']])
+    expect((await phr(['import', '--dry-run', '--about', 'm', '.', ...more], { cwd })).code).toBe(1);
+});
