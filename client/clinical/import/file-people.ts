@@ -171,6 +171,8 @@ export class FilePeople {
    * with the patient.
    */
   readonly #called = new Map<string, number>();
+  /** Names from tables about several people, among which the user has yet to choose. */
+  readonly #choices = new Set<string>();
   /** Counts the records that name their patient only by a number. */
   readonly #numbered = new Map<string, number>();
   /** Maps the id in a Patient's full URL to the Patient's own id. */
@@ -212,6 +214,11 @@ export class FilePeople {
     const entry = { ...person, isOwn, records: 1 };
     const best = isOwn || before === undefined ? entry : (fullest([before, entry]) ?? entry);
     this.#people.set(key, { ...best, records: (before?.records ?? 0) + 1 });
+  }
+
+  /** Notes the people of a table that was skipped because nobody in it was chosen. */
+  addSkipped({ code, about }: Extract<ImportItem, { kind: 'reject' }>): void {
+    if (code === 'person-missing') for (const name of about?.choices ?? []) this.#choices.add(name);
   }
 
   /**
@@ -284,7 +291,7 @@ export class FilePeople {
 
   /**
    * One entry per id. If sources use the same id for different people, those people are keyed by full URL
-   * instead.
+   * instead. So is Patient/1 beside a table's user "1", because choosing one must not choose the other.
    */
   #distinct(): Entry[] {
     const byId = Map.groupBy(this.#people, ([, { id, isOwn }]) => {
@@ -300,7 +307,12 @@ export class FilePeople {
           patient['resourceType'] === undefined ||
           ['same', 'unknown'].includes(matchPatient(patient, [main.patient])),
       );
-      return isOne ? [joined(main, entries)] : group.map(([id, entry]) => ({ ...entry, id }));
+      const byUrl = group.map(([id, entry]) => ({ ...entry, id }));
+      if (!isOne) return byUrl;
+      const isInTable = entries.some(
+        ({ id, patient }) => (this.#called.has(id) || this.#choices.has(id)) && id !== nameOf(patient),
+      );
+      return [isInTable ? joined(fullest(byUrl) ?? main, byUrl) : joined(main, entries)];
     });
   }
 }

@@ -90,6 +90,7 @@ export class ImportOverviewBuilder {
     if (item.kind === 'duplicate') this.#duplicates += 1;
     else if (item.kind === 'reject') {
       if (item.code !== 'document-alone') this.#leftOutCount += item.about?.count ?? 1;
+      this.people.addSkipped(item);
       if (this.#leftOut.length < LEFT_OUT_MAX) this.#leftOut.push(leftOutOf(item));
     } else {
       this.#records += 1;

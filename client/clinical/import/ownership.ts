@@ -141,7 +141,9 @@ export class Ownership {
 
   #statedOwner(item: RecordItem): Owner | undefined {
     const number = subjectNumberOf(item.resource) ?? '';
-    if (this.#others.has(number)) return 'other';
+    // A person's full URL decides before the bare id, which may also be the name of a table's user.
+    const [url = '', id] = subjectIdsOf(item);
+    if (this.#others.has(number) || (id !== undefined && this.#others.has(url))) return 'other';
     return statedOwner(item, this.#chosen) ?? (this.#chosen.includes(number) ? 'chosen' : undefined);
   }
 

@@ -436,3 +436,26 @@ describe('undoing one of several documents', () => {
     expect(await markersIn(maria.chart())).toBe('a b c');
   });
 });
+
+it.each([
+  ['1,2026-02-03,61\n2,2026-02-03,62', []],
+  ['2,2026-02-03,62', [62]],
+])("tells a table's user from a Patient with the same id (%#)", async (rows, pulses) => {
+  const conditions = [
+    entry('Condition/1', 'hers', { subject: HER }),
+    entry('Condition/2', 'his', { subject: HIM }),
+  ];
+  const { maria, files } = await openScene({
+    'a.json': bundle([MARIA, ULF, ...conditions]),
+    'b.csv': `User,Date,Pulse\n${rows}\n`,
+  });
+  const chart = maria.chart();
+  await chart.import(folderOf(files));
+  // The pages pass the ids from the preview.
+  const { people } = await chart.previewImport(folderOf(files));
+  const chosen = people.filter(({ isTaken }) => isTaken).map(({ id }) => id);
+  expect(await chart.import(folderOf(files), { people: chosen })).toMatchObject({ stored: 0 });
+  const { entries } = await chart.search({ type: 'Observation' });
+  expect(entries.map(({ resource }) => resource.valueQuantity.value)).toEqual(pulses);
+  expect(await markersIn(chart)).toBe('hers');
+});

@@ -41,7 +41,9 @@ export async function findPeopleInFiles(
   for (const open of files) {
     const inFile = new Map<string | undefined, number>();
     counts.push(inFile);
-    for await (const item of recordsIn(() => open({}))) {
+    for await (const item of itemsIn(() => open({}))) {
+      if (item.kind === 'reject') all.addSkipped(item);
+      if (item.kind !== 'record') continue;
       all.add(item);
       for (const id of [item.person, subjectNumberOf(item.resource), ...subjectIdsOf(item)])
         inFile.set(id, (inFile.get(id) ?? 0) + 1);
@@ -75,7 +77,7 @@ export async function findOwnership(
   if (others.length === 0) return undefined;
   const ownership = new Ownership([idIn(subject), ...filePersonIds(selectPeople(people))], others);
   for (const open of files)
-    for await (const _ of recordsIn(() => open({ onRecord: (item, file) => ownership.add(item, file) })));
+    for await (const _ of itemsIn(() => open({ onRecord: (item, file) => ownership.add(item, file) })));
   ownership.settle();
   return ownership;
 }
@@ -96,15 +98,13 @@ export function choosePeople(
 
 const idIn = (reference: string): string => reference.replace(/^.*\//, '');
 
-/** The records of a file that may name people. */
-async function* recordsIn(
-  open: () => Promise<OpenedFile>,
-): AsyncGenerator<Extract<ImportItem, { kind: 'record' }>> {
+/** The items of a file that may name people. */
+async function* itemsIn(open: () => Promise<OpenedFile>): AsyncGenerator<ImportItem> {
   try {
     const { format, items } = await open();
     for await (const item of items) {
       if (OWNER_ONLY_FORMATS.has(format)) break;
-      if (item.kind === 'record') yield item;
+      yield item;
     }
   } catch (error) {
     // The import itself will report what is wrong with the file.
