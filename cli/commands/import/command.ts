@@ -135,8 +135,8 @@ export async function importFilesAs(
   );
   const isChosenOnce = files.length > 1 && (!isOnePerson || answers.people !== undefined);
   const taken = isChosenOnce ? await choosePeopleOnce(args, everybody, answers) : undefined;
-  const isDeclined = askerOf(args) && !answers.people && everybody.length > 0 && taken?.length === 0;
-  if (isDeclined) {
+  const isNobodyTaken = !answers.people && everybody.length > 0 && taken?.length === 0;
+  if (isNobodyTaken && askerOf(args)) {
     io.out('nothing was stored\n');
     return EXIT.ok;
   }
@@ -149,6 +149,8 @@ export async function importFilesAs(
     // A practice's export has files without any entry of hers. A stranger's HL7 message is always an error.
     const mustBeHers = taken?.length === 0 ? people.length > 0 : people.some(isFromHl7);
     try {
+      // Tables and documents among only other people's records are probably theirs too.
+      if (isNobodyTaken && people.length === 0) throw new RecordsError('somebody-else');
       await importOne(
         args,
         chart,

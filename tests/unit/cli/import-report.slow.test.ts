@@ -178,3 +178,9 @@ it("fails in every mode for an unusable file beside a family's records", async (
   for (const more of [[], ['--json']])
     expect((await phr(['import', '--dry-run', '--about', 'm', '.', ...more], { cwd })).code).toBe(1);
 });
+
+it('stores no other file if nobody in the import is the patient', async () => {
+  const people = ['Nils', 'Omar'].map((id) => ({ resourceType: 'Patient', id, name: [{ text: id }] }));
+  const { run } = withFiles({ 'a.json': JSON.stringify(people), 'b.csv': 'Date,Pulse\n2026-02-06,71\n' });
+  expect(await run()).toMatch(/b.csv: Nobody .*outcome 1/s);
+});
