@@ -1,11 +1,11 @@
 /** `phr import --undo`. */
-import { rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { basename, resolve, sep } from 'node:path';
 import { sortFolder, type ImportDocument } from '#client/clinical';
 import { findOtherDocuments, hasReason, readLastImport, type Chart, type LastImport } from '#client/sdk';
 import { EXIT, printResult, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { retryTimeoutOption } from '../../connect.ts';
-import { checkpointPath } from './checkpoint.ts';
+import { checkpointPath, writeImportCheckpoint } from './checkpoint.ts';
 import type { ImportInputFile } from './input-files.ts';
 import { askerOf } from './prompts.ts';
 import { formatUndoneImport } from './report.ts';
@@ -30,7 +30,7 @@ export async function undoFiles(
       io.out(`${file.name}: nothing was erased\n`);
       continue;
     }
-    rmSync(checkpointPath(options, file), { force: true });
+    writeImportCheckpoint(checkpointPath(options, file), patientId, null, {});
     try {
       const undone = await chart.undoImport({
         journal,

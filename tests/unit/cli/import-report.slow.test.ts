@@ -184,3 +184,9 @@ it('stores no other file if nobody in the import is the patient', async () => {
   const { run } = withFiles({ 'a.json': JSON.stringify(people), 'b.csv': 'Date,Pulse\n2026-02-06,71\n' });
   expect(await run()).toMatch(/b.csv: Nobody .*outcome 1/s);
 });
+
+it("undoes an import whose file's name leaves room only for the journal", async () => {
+  const { run } = withFiles({ [`${'x'.repeat(237)}.csv`]: 'Date,Pulse\n2026-02-07,72\n' });
+  await run();
+  expect(await run({ undo: true })).toContain('1 records removed');
+});
