@@ -1,5 +1,5 @@
 import { RecordsError } from '#client/clinical';
-import { ClientError, ledgerRefusalOf } from '#client/sdk';
+import { ClientError, isTransientError, ledgerRefusalOf } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { auditCommand } from './commands/audit/command.ts';
 import { backupCommand } from './commands/backup/command.ts';
@@ -121,21 +121,13 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
 const inGroup = (group: string, ...commands: Command[]): Command[] =>
   commands.map((command) => ({ ...command, group }));
 
-/** Errors that mean that the node is down, busy or without a quorum. */
-const TRANSIENT_ERROR_CODES: ReadonlySet<string> = new Set([
-  'unreachable',
-  'timed-out',
-  'unavailable',
-  'no-quorum',
-  'rate-limited',
-]);
-
 /**
  * Describes an error: its code, its meaning and what to do. Messages of unknown errors are shown, since they
  * originate on this machine.
  */
 export function describeError(error: unknown): ErrorReport {
-  const exitCode = exitCodeFor(error);
+  // Transient errors have their own exit code, so that scripts can retry.
+  const exitCode = isTransientError(error) ? EXIT.unavailable : EXIT.error;
   if (!(error instanceof Error)) return { code: 'failed', message: 'an unknown failure', exitCode };
   // The ledger's refusal code is more specific than the node's.
   const refusal = ledgerRefusalOf(error);
@@ -163,12 +155,6 @@ function headlineOf(error: Error): string {
   if (!(error instanceof ClientError)) return error.message;
   if (error.api !== undefined) return `${error.code}: ${error.api.code}`;
   return 'what' in error.facts ? error.message : error.code;
-}
-
-/** Transient errors have their own exit code, so that scripts can retry. */
-function exitCodeFor(error: unknown): ExitCode {
-  const code = error instanceof ClientError ? (error.api?.code ?? error.code) : undefined;
-  return code !== undefined && TRANSIENT_ERROR_CODES.has(code) ? EXIT.unavailable : EXIT.error;
 }
 
 /** Formats an error's facts, such as ids, counts and addresses; '' if it has none. */

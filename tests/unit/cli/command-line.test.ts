@@ -252,3 +252,13 @@ describe('status', () => {
     });
   });
 });
+
+it.each([
+  ['mempool-full', 4],
+  ['sessions-full', 4],
+  ['not-enough-holders', 4],
+  ['forbidden', 1],
+])('the refusal %s has exit code %i', (code, exitCode) => {
+  const api = { code, message: '', safe: '', action: '' };
+  expect(describeError(new ClientError('refused', {}, { api }))).toMatchObject({ exitCode });
+});
