@@ -1,5 +1,6 @@
 import { RecordsError } from '#client/clinical';
 import { ClientError, isTransientError, ledgerRefusalOf } from '#client/sdk';
+import { CLIENT_ERROR_TEXTS } from '#node/api/client-texts.ts';
 import { nodeVersion } from '#node/version.ts';
 import { auditCommand } from './commands/audit/command.ts';
 import { backupCommand } from './commands/backup/command.ts';
@@ -145,6 +146,11 @@ export function describeError(error: unknown): ErrorReport {
   if (explanation === undefined) return { code, message: error.message, exitCode };
   const message = `${headlineOf(error)}${refusal === undefined ? formatErrorFacts(error) : ` (${refusal})`}`;
   if (error instanceof RecordsError) return { code, message, advice: explainRecordsError(error), exitCode };
+  if (error instanceof ClientError && api === undefined) {
+    // With a reason, the node did answer, and the message says what went wrong.
+    if (code === 'unreachable' && error.reason !== undefined) return { code, message, exitCode };
+    return { code, message, advice: CLIENT_ERROR_TEXTS[error.code].join(' '), exitCode };
+  }
   const safe = api === undefined || refusal !== undefined ? '' : ` ${explanation.safe}`;
   return { code, message, advice: `${explanation.meaning}${safe} ${explanation.action}`, exitCode };
 }

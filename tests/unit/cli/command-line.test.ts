@@ -262,3 +262,9 @@ it.each([
   const api = { code, message: '', safe: '', action: '' };
   expect(describeError(new ClientError('refused', {}, { api }))).toMatchObject({ exitCode });
 });
+
+it('does not blame the address of the node for a wrong id or passphrase', () => {
+  expect(describeError(new ClientError('not-found', { what: 'person' })).advice).toContain('Check the id');
+  const error = new ClientError('unreachable', { what: 'known-device' }, { reason: 'known-device' });
+  expect(describedError(error)).not.toContain('Check its address');
+});
