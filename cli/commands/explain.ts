@@ -1,5 +1,5 @@
 import { JSON_OPTION, printResult, type Command } from '../command.ts';
-import { EXPLAINED_ERROR_CODES, explainErrorCode } from '../errors/guide.ts';
+import { EXPLAINED_ERROR_CODES, explainErrorCode, explainSdkReason } from '../errors/guide.ts';
 
 export const explainCommand: Command = {
   name: 'explain',
@@ -11,7 +11,7 @@ export const explainCommand: Command = {
     const [code = ''] = positionals;
     if (code === 'list')
       return printResult({ options, io }, EXPLAINED_ERROR_CODES, `${EXPLAINED_ERROR_CODES.join('\n')}\n`);
-    const explanation = explainErrorCode(code);
+    const explanation = explainErrorCode(code) ?? explainSdkReason(code);
     if (explanation === undefined)
       throw new Error(`unknown code "${code.slice(0, 64)}"; "phr explain list" prints all codes`);
     const text = `${code}\n  what   ${explanation.meaning}\n  safe   ${explanation.safe}\n  do     ${explanation.action}\n`;

@@ -1,4 +1,6 @@
 import { RECORDS_ERROR_TEXTS } from '#client/clinical';
+import { errorFor } from '#node/api/client-error.ts';
+import { CLIENT_ERROR_REASONS, type SdkReason } from '#node/api/client-error-reasons.ts';
 import { CLIENT_ERROR_TEXTS } from '#node/api/client-texts.ts';
 import { ERROR_TEXTS } from '#node/api/error-texts.ts';
 import { DASHBOARD_ERROR_TEXTS } from './dashboard-texts.ts';
@@ -144,4 +146,13 @@ export const EXPLAINED_ERROR_CODES = Object.keys(ERROR_GUIDE).toSorted();
 
 export function explainErrorCode(code: string): ErrorExplanation | undefined {
   return Object.hasOwn(ERROR_GUIDE, code) ? ERROR_GUIDE[code] : undefined;
+}
+
+/** Explains the `reason` of a `ClientError`. The advice for its code may not fit, so it is only referred to. */
+export function explainSdkReason(reason: string): ErrorExplanation | undefined {
+  if (!Object.hasOwn(CLIENT_ERROR_REASONS, reason)) return undefined;
+  const { code, message } = errorFor(reason as SdkReason);
+  const general = explainErrorCode(code);
+  const action = `See "phr explain ${code}" for general advice.`;
+  return general && { ...general, meaning: message.replace(`${code}: `, ''), action };
 }

@@ -158,6 +158,10 @@ describe('explain', () => {
     },
   );
 
+  it('explains a reason of the SDK', async () => {
+    expect((await phr(['explain', 'account-pending'])).out).toContain('is not approved yet');
+  });
+
   it('rejects unknown codes, including inherited object property names', async () => {
     for (const code of ['no-such-code', 'constructor', '__proto__'])
       expect((await phr(['explain', code])).code).toBe(1);
