@@ -268,14 +268,14 @@ async function readCredential({
 /**
  * The id that the node at this URL claims, unverified.
  *
- * @throws ClientError `unreachable`, UsageError if it is not a node, or the signal's reason
+ * @throws ClientError `unreachable` or `refused`, UsageError if it is not a node, or the signal's reason
  */
 export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promise<string> {
   const answer = await fetchNodeStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
   if (answer.ok) return answer.status.node;
   signal.throwIfAborted();
   if (answer.reason === 'not-a-node') throw new UsageError(`the server at ${baseUrl} is not a PHR Mesh node`);
-  throw new ClientError('unreachable', { node: baseUrl, reason: answer.reason });
+  throw answer.error ?? new ClientError('unreachable', { node: baseUrl, reason: answer.reason });
 }
 
 /**

@@ -1,12 +1,21 @@
-import { API_PREFIX, tryParseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
+import {
+  API_PREFIX,
+  ClientError,
+  errorSchema,
+  tryParseAnswer,
+  statusSchema,
+  type NodeStatus,
+} from '#client/sdk';
 import type { Config } from '#node/config';
 
 const STATUS_BYTES_MAX = 256 * 1024;
 
 /** Why a node gave no usable status. */
-export type StatusFailure = 'not-reachable' | 'not-a-node' | 'timeout';
+export type StatusFailure = 'not-reachable' | 'not-a-node' | 'refused' | 'timeout';
 
-export type StatusResult = { ok: true; status: NodeStatus } | { ok: false; reason: StatusFailure };
+export type StatusResult =
+  | { ok: true; status: NodeStatus }
+  | { ok: false; reason: StatusFailure; error?: ClientError };
 
 /** The local URL of a node's API. A node that listens on every address is reached through localhost. */
 export function localApiUrl({ api: { host, port } }: Config): string {
@@ -38,7 +47,12 @@ export async function fetchNodeStatus(
     const text = await response.text();
     // A proxy answers so for a node that is down.
     if (response.status >= 502 && response.status <= 504) return { ok: false, reason: 'not-reachable' };
-    if (!response.ok || text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };
+    if (text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };
+    if (!response.ok) {
+      const api = tryParseAnswer(errorSchema, JSON.parse(text))?.error;
+      if (api === undefined) return { ok: false, reason: 'not-a-node' };
+      return { ok: false, reason: 'refused', error: new ClientError('refused', { node: apiUrl }, { api }) };
+    }
     const status = tryParseAnswer(statusSchema, JSON.parse(text));
     return status ? { ok: true, status } : { ok: false, reason: 'not-a-node' };
   } catch (error) {

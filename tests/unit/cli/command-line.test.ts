@@ -17,6 +17,7 @@ import { START_REFUSED_CODES } from '../../../node/runtime/start-refused.ts';
 import { API_ERROR_CODES, CERTIFICATE_ERROR_CODES, IDENTITY_REFUSAL_CODES } from '#node/services';
 import { STORAGE_ERROR_CODES, StorageError } from '#storage';
 import { describeError } from '#cli';
+import { fetchNodeIdAt } from '../../../cli/connect.ts';
 import { explainErrorCode } from '../../../cli/errors/guide.ts';
 import { phr } from './run-phr.ts';
 
@@ -271,4 +272,16 @@ it('does not blame the address of the node for a wrong id or passphrase', () => 
   expect(describeError(new ClientError('not-found', { what: 'person' })).advice).toContain('Check the id');
   const error = new ClientError('unreachable', { what: 'known-device' }, { reason: 'known-device' });
   expect(describedError(error)).not.toContain('Check its address');
+});
+
+const firstContact = () =>
+  fetchNodeIdAt('https://node.test', new AbortController().signal).catch(describeError);
+
+it.each([
+  [429, 'rate-limited', 4],
+  [421, 'host-refused', 1],
+])('recognizes a node that answers %i', async (status, code, exitCode) => {
+  const error = { code, message: '', safe: '', action: '' };
+  using _ = vi.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json({ error }, { status }));
+  expect(await firstContact()).toMatchObject({ code, exitCode });
 });
