@@ -57,6 +57,14 @@ export async function fetchNodeStatus(
     return status ? { ok: true, status } : { ok: false, reason: 'not-a-node' };
   } catch (error) {
     if (limit.aborted) return { ok: false, reason: 'timeout' };
-    return { ok: false, reason: error instanceof SyntaxError ? 'not-a-node' : 'not-reachable' };
+    if (error instanceof SyntaxError) return { ok: false, reason: 'not-a-node' };
+    // Only the system's code tells a bad certificate or host name from a node that is down.
+    const cause = error instanceof Error ? error.cause : undefined;
+    const reason = cause instanceof Error && 'code' in cause ? String(cause.code) : 'not-reachable';
+    return {
+      ok: false,
+      reason: 'not-reachable',
+      error: new ClientError('unreachable', { node: apiUrl, reason }),
+    };
   }
 }

@@ -285,3 +285,9 @@ it.each([
   using _ = vi.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json({ error }, { status }));
   expect(await firstContact()).toMatchObject({ code, exitCode });
 });
+
+it('names the fault of a certificate', async () => {
+  const cause = Object.assign(new Error('certificate has expired'), { code: 'CERT_HAS_EXPIRED' });
+  using _ = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new TypeError('fetch failed', { cause }));
+  expect(await firstContact()).toMatchObject({ message: expect.stringContaining(cause.code), exitCode: 4 });
+});
