@@ -47,6 +47,7 @@ Exit codes: 0 records can be saved through this node, and there are at most warn
     const config = loadConfig(options.requiredPath('config'));
     const answer = await fetchNodeStatus(localApiUrl(config), timeoutMs, io.signal);
     if (!answer.ok) {
+      io.signal.throwIfAborted();
       if (options.flag('json')) io.out(jsonLine({ name: config.name, unavailable: answer.reason }));
       else
         io.err(

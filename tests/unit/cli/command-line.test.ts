@@ -226,6 +226,11 @@ describe('status', () => {
     expect((await phr([...words, '--json'], { hasColors: true })).out).not.toContain('\u001B');
   });
 
+  it('exits with 130 when it is interrupted', async () => {
+    const { config } = await serving(status);
+    expect((await phr(['status', '--config', config], { signal: AbortSignal.abort() })).code).toBe(130);
+  });
+
   it('reports a fork with exit code 3 and an alarm, even though the network works', async () => {
     const { config } = await serving({ ...status, fork: { height: 6, evidence: 'AA' } });
     expect(await phr(['status', '--config', config])).toMatchObject({
