@@ -27,18 +27,18 @@ export async function printWorklist(client: PhrClient, context: CommandContext):
     { patient: context.options.id('patient') },
     { signal: context.io.signal },
   );
-  const json = { ...list, items: list.items.map(withHexIds), unchecked: list.unchecked.map(withHexIds) };
-  printResult(context, json, `${worklistLines(list).join('\n')}\n`);
+  printResult(context, withHexIds(list), `${worklistLines(list).join('\n')}\n`);
   // The next run then searches only the charts that have changed.
   await flushCachedViews(client);
   return list.complete ? EXIT.ok : EXIT.degraded;
 }
 
-const hexOf = (value: unknown): unknown =>
-  value instanceof Uint8Array ? toHex(value) : Array.isArray(value) ? value.map(hexOf) : value;
-
-const withHexIds = (item: object): object =>
-  Object.fromEntries(Object.entries(item).map(([name, value]) => [name, hexOf(value)]));
+function withHexIds(value: unknown): unknown {
+  if (value instanceof Uint8Array) return toHex(value);
+  if (Array.isArray(value)) return value.map(withHexIds);
+  if (!(value instanceof Object) || 'toJSON' in value) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withHexIds(one)]));
+}
 
 /** Patients write names and titles, which must not forge a row or control the terminal. */
 const printable = (text: string): string => text.replaceAll(/[\p{Cc}\p{Bidi_Control}\s]+/gu, ' ');

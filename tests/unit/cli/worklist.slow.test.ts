@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
 import { printWorklist } from '../../../cli/commands/worklist.ts';
@@ -49,4 +49,16 @@ it('prints the worklist as a table and as JSON, and exits with 3 if a patient wa
   await expect(worklist(world, 'erik', { patient: toHex(patient) })).rejects.toMatchObject({
     code: 'no-access',
   });
+});
+
+async function printed(item: object, values = {}): Promise<string> {
+  const items = [{ kind: 'care-ending', person: { name: 'Berg', born: '' }, text: '', ...item }];
+  const client = { worklist: { list: async () => ({ items, unchecked: [], complete: true }) } };
+  const out = vi.fn();
+  await printWorklist(client, { options: new Options(values, '.'), io: { out } });
+  return out.mock.calls.join('');
+}
+
+it('prints a nested id as hex', async () => {
+  expect(await printed({ renewal: { team: Uint8Array.of(171) } }, { json: true })).toContain('"team":"ab"');
 });
