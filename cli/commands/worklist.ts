@@ -55,7 +55,9 @@ const REASONS = {
 
 function worklistLines({ items, unchecked, complete, appointmentsSinceMs }: Worklist): string[] {
   const rows = items.map((item) => [
-    minuteOf(item.timeMs),
+    item.kind === 'appointment' && item.start?.includes('T') === false
+      ? printable(item.start)
+      : minuteOf(item.timeMs),
     nameOf(item),
     printable(item.person.born),
     item.kind,

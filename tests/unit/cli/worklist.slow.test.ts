@@ -62,3 +62,10 @@ async function printed(item: object, values = {}): Promise<string> {
 it('prints a nested id as hex', async () => {
   expect(await printed({ renewal: { team: Uint8Array.of(171) } }, { json: true })).toContain('"team":"ab"');
 });
+
+it('invents no time for an appointment on a day', async () => {
+  const start = '2027-03-04';
+  expect(await printed({ kind: 'appointment', start, timeMs: Date.parse(start) })).toMatch(
+    /2027-03-04 +Berg/,
+  );
+});
