@@ -13,6 +13,7 @@ import {
 } from '#client/sdk';
 import {
   UsageError,
+  type CliIo,
   type CommandArgs,
   type CommandContext,
   type ExitCode,
@@ -120,12 +121,7 @@ export async function connectPerson(
  */
 async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promise<void> {
   const options = { signal: io.signal };
-  const { condition, timeMs } = await client.status(options);
-  if (condition === 'stopped') {
-    io.err(
-      `Warning: the network is not confirming changes. Records are as of ${new Date(timeMs).toISOString()}.\n`,
-    );
-  } else {
+  if (!(await warnIfStopped(client, io))) {
     await client.outbox.flush(options);
     // Entries that fail stay queued and are counted below.
     await client.records.flushReports(options).catch(() => undefined);
@@ -133,6 +129,16 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
   const left = (await client.outbox.list(options)).length + (await client.records.pendingReports());
   if (left > 0)
     io.err('Warning: this machine has unsent record entries or audit entries. Run "phr outbox send".\n');
+}
+
+/** Says how old the node's state is if the network has stopped, and returns whether it has. */
+export async function warnIfStopped(client: PhrClient, io: CliIo): Promise<boolean> {
+  const { condition, timeMs } = await client.status({ signal: io.signal });
+  if (condition !== 'stopped') return false;
+  io.err(
+    `Warning: the network is not confirming changes. Records are as of ${new Date(timeMs).toISOString()}.\n`,
+  );
+  return true;
 }
 
 /** Like `connectPerson`, but does not send queued offline work. */

@@ -9,7 +9,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { openPersonClient, PERSON_OPTIONS } from '../connect.ts';
+import { asPerson, PERSON_OPTIONS } from '../connect.ts';
 
 const CHOICES = {
   shares: ['end', 'keep'],
@@ -42,7 +42,7 @@ Exit codes: 0 the merge is finished; 3 something is left to copy or to decide.`,
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },
-  run: async (args) => await merge(await openPersonClient(args), args),
+  run: asPerson(merge),
 };
 
 export async function merge(client: PhrClient, args: CommandArgs): Promise<ExitCode> {

@@ -10,7 +10,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { openPersonClient, PERSON_OPTIONS } from '../connect.ts';
+import { asPerson, PERSON_OPTIONS } from '../connect.ts';
 import { stripControlCharacters } from '../terminal/text.ts';
 import { mergeCommand } from './merge.ts';
 
@@ -20,11 +20,6 @@ const TEAM_OPTION = {
 } as const;
 
 export const TEAM_ACTIONS = { list, add, patients };
-
-const signedIn =
-  (action: keyof typeof TEAM_ACTIONS) =>
-  async (args: CommandArgs): Promise<ExitCode> =>
-    await TEAM_ACTIONS[action](await openPersonClient(args), args);
 
 export const teamCommand: Command = {
   name: 'team',
@@ -37,7 +32,7 @@ receptionist enrols, finds and admits patients, and opens no record. Jobs and th
       name: 'list',
       summary: 'show your teams, their people and their jobs',
       options: OPTIONS,
-      run: signedIn('list'),
+      run: asPerson(TEAM_ACTIONS.list),
     },
     {
       name: 'add',
@@ -48,7 +43,7 @@ receptionist enrols, finds and admits patients, and opens no record. Jobs and th
         ...TEAM_OPTION,
         ...OPTIONS,
       },
-      run: signedIn('add'),
+      run: asPerson(TEAM_ACTIONS.add),
     },
     {
       name: 'patients',
@@ -64,7 +59,7 @@ Exit codes: 0 every patient has a name; 3 some names are missing.`,
         ...TEAM_OPTION,
         ...OPTIONS,
       },
-      run: signedIn('patients'),
+      run: asPerson(TEAM_ACTIONS.patients),
     },
     mergeCommand,
   ],

@@ -8,7 +8,7 @@ import {
   type CommandContext,
   type ExitCode,
 } from '../command.ts';
-import { openPersonClient, PERSON_OPTIONS } from '../connect.ts';
+import { asPerson, PERSON_OPTIONS, warnIfStopped } from '../connect.ts';
 
 export const worklistCommand: Command = {
   name: 'worklist',
@@ -19,7 +19,11 @@ Records that it opens appear in the patients' access histories. With --json, ids
 
 Exit codes: 0 every patient was checked, 3 some could not be.`,
   options: { '--patient <id>': 'only this patient (default: all)', ...JSON_OPTION, ...PERSON_OPTIONS },
-  run: async (args) => await printWorklist(await openPersonClient(args), args),
+  run: asPerson(async (client, args) => {
+    // With that option, signing in has already warned.
+    if (args.options.text('offline-dir') === undefined) await warnIfStopped(client, args.io);
+    return await printWorklist(client, args);
+  }),
 };
 
 export async function printWorklist(client: PhrClient, context: CommandContext): Promise<ExitCode> {

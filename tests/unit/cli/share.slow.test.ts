@@ -111,3 +111,17 @@ it('phr asks about a new pregnancy, and names the entries that still mention a w
   expect((await run(`withhold ${id}`)).out).toMatch(/stay shared:\n.*zqlatex/);
   expect((await run('late')).out).toBe('No late entries found.\n');
 });
+
+it('phr worklist warns once that a disconnected node may be behind', async () => {
+  const { alice, command } = await openTerminal();
+  const [status, send] = [{ ...(await alice.status()), condition: 'stopped' }, fetch];
+  using _ = vi
+    .spyOn(globalThis, 'fetch')
+    .mockImplementation(async (url, init) =>
+      typeof url === 'string' && url.endsWith('/status/details')
+        ? Response.json(status)
+        : await send(url, init),
+    );
+  for (const words of ['worklist', 'worklist --offline-dir offline'])
+    expect((await command(words)).err.match(/Records are as of/g)).toHaveLength(1);
+});
