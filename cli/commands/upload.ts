@@ -48,6 +48,8 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   if (title !== undefined && (title.trim() === '' || title.length > FILE_TITLE_LENGTH_MAX))
     throw new UsageError(`--title takes 1 to ${FILE_TITLE_LENGTH_MAX} characters`);
   if (title !== undefined && positionals.length > 1) throw new UsageError('--title is for one file');
+  // A day stays a day, because its midnight falls on another day in other zones.
+  const day = options.text('date')?.match(/^[\d-]+$/)?.[0];
   const labels = labelsOption(options);
   const retryTimeoutMs = retryTimeoutOption(options);
   const isJson = options.flag('json');
@@ -66,7 +68,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
         throw new UsageError(`${basename(path)} is empty, or larger than ${FILE_BYTES_MAX} bytes`);
       const { upload: uploaded, text } = await chart.addDocument(localFile(path, size), {
         title: title ?? titleFromPath(path),
-        date: new Date(dateMs ?? mtime).toISOString(),
+        date: day ?? new Date(dateMs ?? mtime).toISOString(),
         mediaType,
         labels,
         isFile: true,

@@ -125,3 +125,11 @@ it('phr worklist warns once that a disconnected node may be behind', async () =>
   for (const words of ['worklist', 'worklist --offline-dir offline'])
     expect((await command(words)).err.match(/Records are as of/g)).toHaveLength(1);
 });
+
+it('phr upload dates a document by its day', async () => {
+  const { maria, cwd, command } = await openTerminal();
+  writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
+  await command('upload letter.txt --date 2020-11-22');
+  const { entries } = await maria.chart().search({ text: 'letter' });
+  expect.soft(entries).toMatchObject([{ resource: { context: { period: { start: '2020-11-22' } } } }]);
+});
