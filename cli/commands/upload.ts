@@ -52,6 +52,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   const day = options.text('date')?.match(/^[\d-]+$/)?.[0];
   const labels = labelsOption(options);
   const retryTimeoutMs = retryTimeoutOption(options);
+  const details = ['title', 'type', 'date', 'label'].filter((name) => options.text(name) !== undefined);
   const isJson = options.flag('json');
   const named = options.id('patient');
   const client = await connectPerson(args);
@@ -81,6 +82,10 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
       });
       assert(uploaded !== undefined);
       display.end();
+      if (uploaded.holders === null && details.length > 0)
+        io.err(
+          `Warning: ${basename(path)} was uploaded before, so --${details.join(', --')} changed nothing.\n`,
+        );
       const ms = Math.round(performance.now() - begun);
       io.out(isJson ? jsonOf(name, size, uploaded, { ms, text }) : reportOf(name, size, uploaded, text));
     } catch (error) {

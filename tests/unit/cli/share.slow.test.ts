@@ -126,10 +126,12 @@ it('phr worklist warns once that a disconnected node may be behind', async () =>
     expect((await command(words)).err.match(/Records are as of/g)).toHaveLength(1);
 });
 
-it('phr upload dates a document by its day', async () => {
+it('phr upload dates a document by its day, and says that a repeat changes nothing', async () => {
   const { maria, cwd, command } = await openTerminal();
   writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
   await command('upload letter.txt --date 2020-11-22');
   const { entries } = await maria.chart().search({ text: 'letter' });
   expect.soft(entries).toMatchObject([{ resource: { context: { period: { start: '2020-11-22' } } } }]);
+  const again = await command('upload letter.txt --date 2020-11-23 --label study-heart');
+  expect(again.err).toContain('--date, --label changed nothing');
 });
