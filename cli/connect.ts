@@ -252,7 +252,10 @@ async function readCredential({
     const code = readFirstLine(options.requiredPath(option));
     return () => Promise.resolve({ unlock: { kind: 'recovery-code', code } });
   }
-  const passphrase = await obtainPassphrase({ options, io }, { label: `Passphrase for ${name}` });
+  const passphrase = await obtainPassphrase(
+    { options, io },
+    { label: `Passphrase for ${name}`, mayBeShort: true },
+  );
   if (option === 'account')
     return () => Promise.resolve({ unlock: { kind: 'passphrase', name, passphrase } });
   const bytes = readSmallFile(options.requiredPath(option), KEY_FILE_BYTES_MAX, '--keystore or --vault');

@@ -15,12 +15,14 @@ interface PassphraseRequest {
   readonly option?: string;
   /** A new passphrase is typed twice. */
   readonly isNew?: boolean;
+  /** The SDK sets no minimum length, so a person's existing passphrase may be short. */
+  readonly mayBeShort?: boolean;
 }
 
 /** The passphrase from the file that the option names, or else from a hidden prompt. @throws UsageError */
 export async function obtainPassphrase(
   { options, io }: CommandContext,
-  { label, option = 'passphrase-file', isNew = false }: PassphraseRequest,
+  { label, option = 'passphrase-file', isNew = false, mayBeShort = false }: PassphraseRequest,
 ): Promise<string> {
   const file = options.path(option);
   if (file !== undefined) {
@@ -29,12 +31,12 @@ export async function obtainPassphrase(
     const line = firstLineOf(file, option);
     if (GARBLED.test(line))
       io.err(`--${option} is not saved as UTF-8, so it opens only keys that were locked with such a file.\n`);
-    return normalized(line);
+    return normalized(line, mayBeShort);
   }
   const { askSecret } = io;
   if (askSecret === undefined)
     throw new UsageError(`--${option} is missing, and there is no terminal to ask for the passphrase`);
-  return isNew ? await askTwice(askSecret, io, label) : normalized(await askSecret(`${label}: `));
+  return isNew ? await askTwice(askSecret, io, label) : normalized(await askSecret(`${label}: `), mayBeShort);
 }
 
 /** The first line of a file, which must be text that somebody could also type. @throws UsageError */
@@ -66,8 +68,8 @@ async function askTwice(
   throw new UsageError(`no passphrase was set after ${NEW_PASSPHRASE_ATTEMPTS_MAX} attempts`);
 }
 
-function normalized(text: string): string {
+function normalized(text: string, mayBeShort = false): string {
   const passphrase = text.normalize('NFKC');
-  if (passphrase.length < PASSPHRASE_CHARACTERS_MIN) throw new UsageError(TOO_SHORT);
+  if (passphrase.length < (mayBeShort ? 1 : PASSPHRASE_CHARACTERS_MIN)) throw new UsageError(TOO_SHORT);
   return passphrase;
 }

@@ -11,7 +11,7 @@ import { allergy, everyWord } from '../sdk/withholding/scene.ts';
 import { phr } from './run-phr.ts';
 
 /** Runs `phr` as Maria's doctor. */
-async function openTerminal() {
+async function openTerminal(passphrase = 'an invented passphrase') {
   const { network, maria, alice, bob } = await openClinic();
   vi.setSystemTime(network.timeMs);
   const { url, server } = await serveNode(network);
@@ -21,7 +21,6 @@ async function openTerminal() {
     server.close().closeAllConnections();
     rmSync(cwd, { recursive: true });
   });
-  const passphrase = 'an invented passphrase';
   const files = {
     genesis: network.genesisBytes,
     passphrase,
@@ -79,7 +78,7 @@ it('phr share withholds an allergy after a warning, shows the share without it, 
 });
 
 it('phr search prints the sentence of a word in a note, which phr share entries finds only on request', async () => {
-  const { maria, command, run } = await openTerminal();
+  const { maria, command, run } = await openTerminal('short one');
   const { recordId } = await maria
     .chart()
     .create({ ...allergy('Latex'), note: [{ text: 'No \u001B[2Jwheeze' }, { text: 'No stridor' }] });
