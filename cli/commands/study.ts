@@ -100,19 +100,28 @@ async function invite(args: CommandArgs): Promise<ExitCode> {
   const study = readTerms(options.requiredPath('terms'));
   const { studies } = await connectPerson(args);
   const results: { patient: string; result: string }[] = [];
-  for (const patient of new Set(positionals)) {
-    const result = await studies.invite({ patient: fromHex(patient), study }, { signal: io.signal }).then(
-      () => 'invited',
-      (error: unknown) => {
-        const refusal =
-          error instanceof ClientError && error.code === 'not-found' ? error.code : ledgerRefusalOf(error);
-        if (refusal === undefined || refusal.startsWith('sender-')) throw error;
-        return refusal;
-      },
-    );
-    results.push({ patient, result });
+  try {
+    for (const patient of new Set(positionals)) {
+      const result = await studies.invite({ patient: fromHex(patient), study }, { signal: io.signal }).then(
+        () => 'invited',
+        (error: unknown) => {
+          const refusal =
+            error instanceof ClientError && error.code === 'not-found' ? error.code : ledgerRefusalOf(error);
+          if (refusal === undefined || refusal.startsWith('sender-')) throw error;
+          return refusal;
+        },
+      );
+      results.push({ patient, result });
+    }
+  } finally {
+    // After a failure, the user must know whom not to invite again.
+    if (results.length > 0)
+      printResult(
+        args,
+        { results },
+        results.map(({ patient, result }) => `${patient}  ${result}\n`).join(''),
+      );
   }
-  printResult(args, { results }, results.map(({ patient, result }) => `${patient}  ${result}\n`).join(''));
   return results.every(({ result }) => result === 'invited') ? EXIT.ok : EXIT.degraded;
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
 import { studyPurpose } from '#client/clinical';
+import { Studies } from '../../../../client/sdk/chart/studies/studies.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { serveNode } from '../../fhir/serve-node.ts';
@@ -266,6 +267,11 @@ describe('the export', () => {
       `export --grant ${toHex((await rita.sharing.received())[0].id)} --format research --dates moved --out one`,
     );
     expect(linesOf(String(read('one')))).toEqual(expected.resources);
+
+    using invite = vi.spyOn(Studies.prototype, 'invite');
+    invite.mockResolvedValueOnce({}).mockRejectedValueOnce(new Error('stopped'));
+    const stopped = await run(`study invite --terms terms ${toHex(patient)} ${'0'.repeat(64)}`);
+    expect.soft(stopped).toMatchObject({ code: 1, out: `${toHex(patient)}  invited\n` });
   });
 });
 
