@@ -141,7 +141,9 @@ async function list(args: CommandArgs): Promise<ExitCode> {
   ]);
   if (found.unreadable > 0)
     args.io.err(`Warning: ${found.unreadable} shares cannot be opened, and are not listed.\n`);
-  return printResult(args, { ...found, studies }, lines.join('') || 'You have no studies.\n');
+  else if (lines.length === 0) lines.push('You have no studies.\n');
+  printResult(args, { ...found, studies }, lines.join(''));
+  return found.unreadable > 0 ? EXIT.degraded : EXIT.ok;
 }
 
 async function exportStudy(args: CommandArgs): Promise<ExitCode> {

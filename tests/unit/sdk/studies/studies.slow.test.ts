@@ -272,6 +272,8 @@ describe('the export', () => {
     invite.mockResolvedValueOnce({}).mockRejectedValueOnce(new Error('stopped'));
     const stopped = await run(`study invite --terms terms ${toHex(patient)} ${'0'.repeat(64)}`);
     expect.soft(stopped).toMatchObject({ code: 1, out: `${toHex(patient)}  invited\n` });
+    using _ = vi.spyOn(Studies.prototype, 'list').mockResolvedValue({ studies: [], unreadable: 1 });
+    expect(await run('study list')).toMatchObject({ code: 3, out: '' });
   });
 });
 
