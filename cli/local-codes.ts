@@ -105,7 +105,9 @@ export function unmappedCodesOption({
   };
   const exists = existsSync(file);
   if (!append('')) throw new UsageError('--unmapped-codes cannot be written');
-  const listed = new Set(exists ? readFileSync(file, 'utf8').split('\n') : []);
+  const lines = exists ? readFileSync(file, 'utf8').split(/\r?\n/) : [];
+  if (lines.at(-1)) append('\n');
+  const listed = new Set(lines);
   return (code) => {
     const line = formatUnmappedCode(code);
     if (listed.has(line) || listed.size > UNMAPPED_LINES_MAX) return;

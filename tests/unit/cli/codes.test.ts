@@ -199,3 +199,11 @@ describe('a drafted file', () => {
     expect((await check(file)).code).toBe(0);
   });
 });
+
+it('continues a list of unmapped codes that an editor has saved', () => {
+  const file = join(cwd, 'edited.txt');
+  writeFileSync(file, 'flag "A"\r\nflag "B"');
+  const add = unmappedCodesOption({ options: new Options({ 'unmapped-codes': file }, cwd), io: {} });
+  for (const code of 'ABC') add({ kind: 'flag', code });
+  expect(readFileSync(file, 'utf8')).toBe('flag "A"\r\nflag "B"\nflag "C"\n');
+});
