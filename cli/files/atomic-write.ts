@@ -44,6 +44,7 @@ export async function writeFileAtomically<T>(
       end = Math.max(end, position + bytes.length);
     });
     fsyncSync(handle);
+    requireUnusedPath(file);
     renameSync(part, file);
     return result;
   } catch (error) {

@@ -8,6 +8,7 @@ import { Options } from '#cli';
 import { loadConfig } from '#node/config';
 import { createNodeKeyFile, readNodeKeyFile } from '#node/node-key.ts';
 import { readCertificate } from '#node/services/tls-certificate.ts';
+import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import { readFirstLine } from '../../../cli/files/small-file.ts';
 import { readJsonFile } from '../../../cli/membership/institution-entry.ts';
 import { readJsonObject } from '../../../cli/options-file.ts';
@@ -121,4 +122,10 @@ describe('a passphrase file', () => {
     );
     expect(warnings).toEqual([expect.stringContaining('not saved as UTF-8')]);
   });
+});
+
+it('does not overwrite a file that was saved during an export', async () => {
+  const file = join(folder, 'export');
+  await expect(writeFileAtomically(file, async () => writeFileSync(file, 'mine'))).rejects.toThrow('exists');
+  expect(readFileSync(file, 'utf8')).toBe('mine');
 });
