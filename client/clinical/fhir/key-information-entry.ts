@@ -1,5 +1,6 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
 
@@ -59,14 +60,15 @@ export interface KeyInformationAuthor {
 const coded = (system: string, code: string) => ({ coding: [{ system: HL7 + system, code }] });
 
 /**
- * Builds the FHIR resource for an entry. When correcting `before`, members that the form does not cover are
+ * Builds the FHIR resource for an entry. When correcting `stored`, members that the form does not cover are
  * preserved, and unchanged fields keep their codes.
  */
 export function keyInformationResource(
   entry: KeyInformationEntry,
   by: KeyInformationAuthor,
-  before?: Resource,
+  stored?: Resource,
 ): Resource {
+  const before = stored && toR4(stored);
   const was = before && toKeyInformationEntry(before);
   const isChanged = (...fields: (keyof KeyInformationEntry)[]): boolean =>
     was === undefined || fields.some((field) => (was[field] ?? '') !== (entry[field] ?? ''));
@@ -164,7 +166,8 @@ function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resou
 }
 
 /** Converts a stored resource to form values; undefined if its type has no form. */
-export function toKeyInformationEntry(resource: Resource): KeyInformationEntry | undefined {
+export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | undefined {
+  const resource = toR4(stored);
   const kind = KEY_INFORMATION_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
   if (kind === undefined) return undefined;
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
@@ -182,7 +185,9 @@ export function toKeyInformationEntry(resource: Resource): KeyInformationEntry |
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),
     ...(until && { until }),
-    isOver: states.some((state) => ['resolved', 'inactive', 'completed', 'stopped'].includes(String(state))),
+    isOver: states.some((state) =>
+      ['resolved', 'inactive', 'completed', 'stopped', 'not-taken'].includes(String(state)),
+    ),
     note: objectsOf(resource['note'])
       .flatMap(({ text }) => textOf(text) ?? [])
       .join('\n'),

@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import {
+  changedResource,
+  createRecordContext,
+  ENGLISH_DISPLAY_MESSAGES,
+  keyInformationResource,
+  resourceListLines,
+  toKeyInformationEntry,
+  type KeyInformationEntry,
+  type Resource,
+} from '#client/clinical';
+
+const now = '2026-06-10T09:00:00Z';
+const by = { id: 'a', subject: 'Patient/p', author: 'ab'.repeat(32), isProfessional: true, now };
+const allergy = { resourceType: 'AllergyIntolerance', code: { text: 'Antibiotics' } };
+const condition = { resourceType: 'Condition', code: { text: 'Asthma' } };
+const statement = { resourceType: 'MedicationStatement', status: 'active' };
+const drug = { ...statement, medicationCodeableConcept: { text: 'Warfarin' } };
+
+const lineOf = (resource: Resource): string =>
+  resourceListLines(
+    createRecordContext([resource], { nowMs: Date.parse(now) }),
+    ENGLISH_DISPLAY_MESSAGES,
+  ).join();
+const corrected = (before: Resource, change: Partial<KeyInformationEntry>): string =>
+  lineOf(keyInformationResource({ ...toKeyInformationEntry(before)!, ...change }, by, before));
+
+it('corrects entries of other FHIR versions', () => {
+  const taking = { code: { coding: [{ code: 'taking' }] } };
+  const r5 = {
+    ...statement,
+    status: 'recorded',
+    medication: { concept: { text: 'Warfarin' } },
+    adherence: taking,
+  };
+  expect(corrected(r5, { name: 'Apixaban' })).toBe('Apixaban');
+  expect(corrected(r5, { isOver: true })).toMatch(/^Completed/);
+  expect(corrected({ ...drug, taken: 'n' }, { isOver: false })).toBe('Warfarin');
+  expect(toKeyInformationEntry({ ...condition, clinicalStatus: 'resolved' })?.isOver).toBe(true);
+});
