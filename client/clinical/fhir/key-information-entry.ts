@@ -82,7 +82,7 @@ export function keyInformationResource(
     ...(isChanged('isOver') ? stated(entry) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
     ...(hasNewEnd ? courseEnd(before, end) : {}),
-    ...(isChanged('detail', 'severity') ? detailed(entry, before) : {}),
+    ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : {}),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
   const all = Object.entries({ ...before, ...changes, resourceType: TYPES[entry.kind] });
@@ -153,16 +153,30 @@ function courseEnd(before: Resource | undefined, end = ''): JsonObject {
 }
 
 /** The form edits only the first reaction or dosage; the others are preserved. */
-function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resource | undefined): JsonObject {
-  if (kind === 'condition') return {};
-  const member = kind === 'drug' ? 'dosage' : 'reaction';
-  const others = objectsOf(before?.[member]).slice(1);
-  const isSeverityOnly = kind === 'allergy' && severity !== '' && detail.trim() === '';
-  const first = filled(isSeverityOnly ? UNSPECIFIED_REACTION : detail, (text) =>
-    kind === 'drug' ? { text } : { manifestation: [{ text }], ...(severity === '' ? {} : { severity }) },
-  );
+function detailed(entry: KeyInformationEntry, before: Resource | undefined, isReworded: boolean): JsonObject {
+  if (entry.kind === 'condition') return {};
+  const member = entry.kind === 'drug' ? 'dosage' : 'reaction';
+  const [former = {}, ...others] = objectsOf(before?.[member]);
+  const first =
+    entry.kind === 'drug'
+      ? filled(entry.detail, (text) => ({ text }))
+      : reactionOf(entry, former, isReworded);
   const all = first === undefined ? others : [first, ...others];
   return { [member]: all.length === 0 ? undefined : all };
+}
+
+function reactionOf(
+  { detail, severity }: KeyInformationEntry,
+  former: JsonObject,
+  isReworded: boolean,
+): JsonObject | undefined {
+  const { manifestation, description, severity: _, ...unshown } = former;
+  if (detail.trim() + severity === '' && Object.keys(unshown).length === 0) return undefined;
+  const words =
+    isReworded || manifestation === undefined
+      ? { manifestation: [{ text: detail.trim() || UNSPECIFIED_REACTION }] }
+      : { manifestation, ...(description !== undefined && { description }) };
+  return { ...unshown, ...words, ...(severity !== '' && { severity }) };
 }
 
 /** Converts a stored resource to form values; undefined if its type has no form. */
@@ -173,9 +187,8 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
   const [reaction] = objectsOf(resource['reaction']);
   const [dosage] = objectsOf(resource['dosage']);
-  const manifestations = objectsOf(reaction?.['manifestation'])
-    .map(nameIn)
-    .filter((name) => name !== UNSPECIFIED_REACTION);
+  const signs = [...objectsOf(reaction?.['manifestation']).map(nameIn), textOf(reaction?.['description'])];
+  const manifestations = [...new Set(signs)].filter((name) => name && name !== UNSPECIFIED_REACTION);
   const states = [...codingsOf(resource['clinicalStatus']).map(({ code }) => code), resource['status']];
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {

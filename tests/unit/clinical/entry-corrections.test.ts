@@ -38,3 +38,21 @@ it('corrects entries of other FHIR versions', () => {
   expect(corrected({ ...drug, taken: 'n' }, { isOver: false })).toBe('Warfarin');
   expect(toKeyInformationEntry({ ...condition, clinicalStatus: 'resolved' })?.isOver).toBe(true);
 });
+
+it('keeps the parts of a reaction that were not corrected', () => {
+  const reaction = {
+    substance: { text: 'Amoxicillin' },
+    manifestation: [{ text: 'Rash' }],
+    description: 'Throat swelled',
+    note: [{ text: 'Needed adrenaline' }],
+  };
+  const before = { ...allergy, reaction: [reaction] };
+  expect(corrected(before, { severity: 'severe' })).toMatch(
+    /Amoxicillin.*Rash, Throat swelled, severe.*adrenaline/,
+  );
+  expect(toKeyInformationEntry(before)?.detail).toBe('Rash, Throat swelled');
+  expect(corrected(before, { detail: 'Hives' })).toMatch(/Amoxicillin.*Hives, Needed adrenaline/);
+  expect(corrected(before, { detail: '' })).toContain('Amoxicillin');
+  const plain = { ...allergy, reaction: [{ manifestation: reaction.manifestation }] };
+  expect(corrected(plain, { detail: '' })).toBe(lineOf(allergy));
+});
