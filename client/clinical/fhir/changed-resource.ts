@@ -3,14 +3,19 @@
  * or allergy is resolved or refuted.
  */
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { CHANGE_URL, dosageMember, type ClinicalChange } from '../identity/clinical-change.ts';
+import {
+  CHANGE_URL,
+  dosageMember,
+  isRenderedDosage,
+  type ClinicalChange,
+} from '../identity/clinical-change.ts';
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 
 /** The next version of an entry. `now` is the time of writing, with its zone. */
 export function changedResource(before: Resource, change: ClinicalChange, now: string): Resource {
-  const isOutdated = ({ url }: JsonObject): boolean =>
-    url === CHANGE_URL || (change.action === 'dose' && /renderedDosageInstruction$/i.test(textOf(url) ?? ''));
+  const isOutdated = (extension: JsonObject): boolean =>
+    extension['url'] === CHANGE_URL || (change.action === 'dose' && isRenderedDosage(extension));
   const parts = Object.entries(change).flatMap(([url, valueString]) =>
     valueString ? { url, valueString } : [],
   );

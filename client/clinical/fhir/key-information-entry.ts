@@ -1,7 +1,7 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import { COURSE_END_URL } from '../identity/clinical-change.ts';
+import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
 
 /** The kinds of key information that users can enter by hand. */
@@ -76,12 +76,16 @@ export function keyInformationResource(
   const hasNewEnd = entry.kind === 'drug' && entry.until !== undefined && isChanged('until');
   const end = hasNewEnd ? entry.until : isResumed ? '' : textOf(at(before, 'effectivePeriod', 'end'));
   const since = isChanged('since') ? entry.since : (textOf(startOf(before)) ?? '').slice(0, 10);
+  const extensions = objectsOf(before?.['extension']).filter(
+    (one) => !(isRenderedDosage(one) && isChanged('detail')),
+  );
+  const extension = hasNewEnd ? withCourseEnd(extensions, end) : extensions;
   const changes: JsonObject = {
     ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
     ...(isChanged('name', 'isNone') ? named(entry) : {}),
     ...(isChanged('isOver') ? stated(entry) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
-    ...(hasNewEnd ? courseEnd(before, end) : {}),
+    extension: extension.length === 0 ? undefined : extension,
     ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : {}),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
@@ -146,10 +150,9 @@ function begun({ kind, since }: KeyInformationEntry, end = ''): JsonObject {
   return { ...others, onsetDateTime: filled(since, (start) => start) };
 }
 
-function courseEnd(before: Resource | undefined, end = ''): JsonObject {
-  const others = objectsOf(before?.['extension']).filter(({ url }) => url !== COURSE_END_URL);
-  const all = end === '' ? others : [...others, { url: COURSE_END_URL, valueString: end }];
-  return { extension: all.length === 0 ? undefined : all };
+function withCourseEnd(extensions: readonly JsonObject[], end = ''): JsonObject[] {
+  const others = extensions.filter(({ url }) => url !== COURSE_END_URL);
+  return end === '' ? others : [...others, { url: COURSE_END_URL, valueString: end }];
 }
 
 /** The form edits only the first reaction or dosage; the others are preserved. */
@@ -159,7 +162,10 @@ function detailed(entry: KeyInformationEntry, before: Resource | undefined, isRe
   const [former = {}, ...others] = objectsOf(before?.[member]);
   const first =
     entry.kind === 'drug'
-      ? filled(entry.detail, (text) => ({ text }))
+      ? filled(entry.detail, (text) => ({
+          ...('sequence' in former && { sequence: former['sequence'] }),
+          text,
+        }))
       : reactionOf(entry, former, isReworded);
   const all = first === undefined ? others : [first, ...others];
   return { [member]: all.length === 0 ? undefined : all };

@@ -26,6 +26,10 @@ export interface ClinicalChange {
 export const dosageMember = ({ resourceType }: JsonObject): string =>
   resourceType === 'MedicationRequest' ? 'dosageInstruction' : 'dosage';
 
+/** Whether an extension holds all dosage instructions as one text. */
+export const isRenderedDosage = ({ url }: JsonObject): boolean =>
+  /renderedDosageInstruction$/i.test(textOf(url) ?? '');
+
 /** Checks that a change is still in effect. A later edit may copy the extension but undo the change. */
 const HOLDS: Readonly<Record<ChangeAction, (resource: JsonObject, dose: string | undefined) => boolean>> = {
   stop: ({ status }) => status === 'stopped',

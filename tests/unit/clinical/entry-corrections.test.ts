@@ -56,3 +56,17 @@ it('keeps the parts of a reaction that were not corrected', () => {
   const plain = { ...allergy, reaction: [{ manifestation: reaction.manifestation }] };
   expect(corrected(plain, { detail: '' })).toBe(lineOf(allergy));
 });
+
+it('shows only the corrected dose, in its place among the steps', () => {
+  const url =
+    'http://hl7.org/fhir/5.0/StructureDefinition/extension-MedicationStatement.renderedDosageInstruction';
+  const before = {
+    ...drug,
+    extension: [{ url, valueMarkdown: '10 mg daily' }],
+    dosage: [{ text: '10 mg daily' }],
+  };
+  expect(corrected(before, { detail: '1 mg daily' })).not.toContain('10 mg');
+  expect(corrected(before, { detail: '1 mg daily', until: '2026-07-01' })).not.toContain('10 mg');
+  const dosage = ['9 mg', '3 mg'].map((text, i) => ({ sequence: i + 1, text }));
+  expect(corrected({ ...drug, dosage }, { detail: '6 mg' })).toContain('6 mg; then 3 mg');
+});
