@@ -72,7 +72,7 @@ export function keyInformationResource(
   const was = before && toKeyInformationEntry(before);
   const isChanged = (...fields: (keyof KeyInformationEntry)[]): boolean =>
     was === undefined || fields.some((field) => (was[field] ?? '') !== (entry[field] ?? ''));
-  const isResumed = was?.isOver === true && !entry.isOver;
+  const isResumed = entry.kind === 'drug' && was?.isOver === true && !entry.isOver;
   const hasNewEnd = entry.kind === 'drug' && entry.until !== undefined && isChanged('until');
   const end = hasNewEnd ? entry.until : isResumed ? '' : textOf(at(before, 'effectivePeriod', 'end'));
   const since = isChanged('since') ? entry.since : (textOf(startOf(before)) ?? '').slice(0, 10);
@@ -83,7 +83,7 @@ export function keyInformationResource(
   const changes: JsonObject = {
     ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
     ...(isChanged('name', 'isNone') ? named(entry) : {}),
-    ...(isChanged('isOver') ? stated(entry) : {}),
+    ...(isChanged('isOver') ? stated(entry, before) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
     extension: extension.length === 0 ? undefined : extension,
     ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : {}),
@@ -128,10 +128,11 @@ function named({ kind, name, isNone }: KeyInformationEntry): JsonObject {
     : { code: concept };
 }
 
-function stated({ kind, isOver }: KeyInformationEntry): JsonObject {
+function stated({ kind, isOver }: KeyInformationEntry, before: JsonObject = {}): JsonObject {
   if (kind === 'drug') return { status: isOver ? 'completed' : 'active', statusReason: undefined };
   const system = kind === 'allergy' ? 'allergyintolerance-clinical' : 'condition-clinical';
-  const ended = { abatementDateTime: undefined, abatementPeriod: undefined, abatementString: undefined };
+  const abatements = Object.keys(before).filter((name) => name.startsWith('abatement'));
+  const ended = Object.fromEntries(abatements.map((name) => [name, undefined]));
   return { clinicalStatus: coded(system, isOver ? 'resolved' : 'active'), ...(isOver ? {} : ended) };
 }
 

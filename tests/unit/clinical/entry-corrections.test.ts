@@ -70,3 +70,13 @@ it('shows only the corrected dose, in its place among the steps', () => {
   const dosage = ['9 mg', '3 mg'].map((text, i) => ({ sequence: i + 1, text }));
   expect(corrected({ ...drug, dosage }, { detail: '6 mg' })).toContain('6 mg; then 3 mg');
 });
+
+it.each([
+  { abatementAge: { value: 12, unit: 'a' } },
+  { abatementBoolean: true },
+  { abatementDateTime: '2001' },
+])('reopens a condition with %o, and keeps its onset', (end) => {
+  const open = { ...condition, onsetString: 'childhood' };
+  const clinicalStatus = { coding: [{ system: 'urn:test', code: 'resolved' }] };
+  expect(corrected({ ...open, ...end, clinicalStatus }, { isOver: false })).toBe(lineOf(open));
+});
