@@ -1,5 +1,6 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
+import { narrativeText } from '../datatypes/narrative.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
 import { personReference } from './consent.ts';
@@ -68,7 +69,7 @@ export function keyInformationResource(
   by: KeyInformationAuthor,
   stored?: Resource,
 ): Resource {
-  const before = stored && toR4(stored);
+  const before = stored && editable(stored);
   const was = before && toKeyInformationEntry(before);
   const isChanged = (...fields: (keyof KeyInformationEntry)[]): boolean =>
     was === undefined || fields.some((field) => (was[field] ?? '') !== (entry[field] ?? ''));
@@ -81,7 +82,7 @@ export function keyInformationResource(
   );
   const extension = hasNewEnd ? withCourseEnd(extensions, end) : extensions;
   const changes: JsonObject = {
-    ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
+    ...(before === undefined ? firstWords(entry, by) : { meta: updated(before, by) }),
     ...(isChanged('name', 'isNone') ? named(entry) : {}),
     ...(isChanged('isOver') ? stated(entry, before) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
@@ -91,6 +92,15 @@ export function keyInformationResource(
   };
   const all = Object.entries({ ...before, ...changes, resourceType: TYPES[entry.kind] });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
+}
+
+/** An entry as R4, without the narrative, which a correction outdates. One that says more than the elements becomes a note. */
+function editable(stored: Resource): Resource {
+  const { text, ...resource } = toR4(stored);
+  const more = at(text, 'status') === 'additional' ? narrativeText(text) : '';
+  if (more === '' || more === nameIn(resource['code'] ?? resource['medicationCodeableConcept']))
+    return resource;
+  return { ...resource, note: [...objectsOf(resource['note']), { text: more }] };
 }
 
 /** Returning undefined removes the member. */
@@ -188,7 +198,7 @@ function reactionOf(
 
 /** Converts a stored resource to form values; undefined if its type has no form. */
 export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | undefined {
-  const resource = toR4(stored);
+  const resource = editable(stored);
   const kind = KEY_INFORMATION_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
   if (kind === undefined) return undefined;
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];

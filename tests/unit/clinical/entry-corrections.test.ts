@@ -80,3 +80,9 @@ it.each([
   const clinicalStatus = { coding: [{ system: 'urn:test', code: 'resolved' }] };
   expect(corrected({ ...open, ...end, clinicalStatus }, { isOver: false })).toBe(lineOf(open));
 });
+
+it('keeps a narrative that says more than the elements, as a note that can be corrected', () => {
+  const before = { ...allergy, text: { status: 'additional', div: '<div>Anaphylaxis in theatre</div>' } };
+  expect(corrected(before, { since: '2019' })).toContain('Anaphylaxis in theatre');
+  expect(corrected(before, { note: '' })).toBe(lineOf(allergy));
+});
