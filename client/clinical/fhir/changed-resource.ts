@@ -2,6 +2,7 @@
  * Builds the new version of an entry when a medicine is stopped or its dose is changed, or when a condition
  * or allergy is resolved or refuted.
  */
+import { hasPassed, isAhead } from '../datatypes/clock.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import {
   CHANGE_URL,
@@ -41,7 +42,11 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
   if (action === 'stop') return stoppedMembers(before, date, reason);
   // Clear the requester, because the previous prescriber did not order the new dose.
   if (action === 'dose')
-    return { [dosageMember(before)]: [{ text: dose }], requester: undefined, informationSource: undefined };
+    return {
+      [dosageMember(before)]: [{ text: dose, ...remainingCourse(before, date) }],
+      requester: undefined,
+      informationSource: undefined,
+    };
   if (action === 'refute')
     return {
       verificationStatus: coded(verification, 'refuted'),
@@ -53,6 +58,23 @@ function changedMembers(before: Resource, { action, date, reason, dose }: Clinic
     clinicalStatus: coded(clinical, 'resolved'),
     ...(!isAllergy && { abatementDateTime: date }),
   };
+}
+
+/** The start and end of a course that still lie ahead. Each counts only if every instruction has it. */
+function remainingCourse(before: Resource, date: string): JsonObject {
+  const clock = { nowMs: Date.parse(date) };
+  const bounds = (side: string): string[] => {
+    const dates = objectsOf(before[dosageMember(before)]).map((one) =>
+      textOf(at(one, 'timing', 'repeat', 'boundsPeriod', side)),
+    );
+    return dates.every((one) => one !== undefined) ? dates.toSorted() : [];
+  };
+  const [start, end] = [bounds('start')[0], bounds('end').at(-1)];
+  const boundsPeriod = {
+    ...(isAhead(start, clock) && { start }),
+    ...(end !== undefined && !hasPassed(end, clock) && { end }),
+  };
+  return Object.keys(boundsPeriod).length === 0 ? {} : { timing: { repeat: { boundsPeriod } } };
 }
 
 function stoppedMembers(before: Resource, end: string, reason: string | undefined): JsonObject {

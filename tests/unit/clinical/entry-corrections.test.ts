@@ -86,3 +86,19 @@ it('keeps a narrative that says more than the elements, as a note that can be co
   expect(corrected(before, { since: '2019' })).toContain('Anaphylaxis in theatre');
   expect(corrected(before, { note: '' })).toBe(lineOf(allergy));
 });
+
+it('keeps the coming start and end of a prescription whose dose changes', () => {
+  const changed = (...periods: object[]): unknown => {
+    const dosageInstruction = periods.map((boundsPeriod) => ({
+      timing: { repeat: { frequency: 2, boundsPeriod } },
+    }));
+    const before = { ...drug, resourceType: 'MedicationRequest', dosageInstruction };
+    return changedResource(before, { action: 'dose', date: now, dose: '5 mg' }, now)['dosageInstruction'];
+  };
+  const bounded = (boundsPeriod: object) => [{ text: '5 mg', timing: { repeat: { boundsPeriod } } }];
+  const [past, start, end] = ['2026-06-01', '2026-06-20', '2026-06-30'];
+  expect(changed({ start, end })).toEqual(bounded({ start, end }));
+  expect(changed({ start: past, end: start }, { start, end })).toEqual(bounded({ end }));
+  expect(changed({ end }, { start: end })).toEqual([{ text: '5 mg' }]);
+  expect(changed({ end: past })).toEqual([{ text: '5 mg' }]);
+});
