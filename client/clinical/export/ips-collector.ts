@@ -32,6 +32,8 @@ export class SummaryCollector<Name> {
   readonly #names: Name[] = [];
   /** Indexes into `#names`. */
   readonly #byId = new Map<string, number[]>();
+  /** The reports and panels that list each id. They may hold a result's specimen, site or organism. */
+  readonly #parents = new Map<string, number[]>();
   readonly #always: number[] = [];
   readonly #findings: number[] = [];
   /** A stub for each resource that holds only its subject. Identical stubs are shared. */
@@ -48,9 +50,9 @@ export class SummaryCollector<Name> {
     const place = this.#names.push(name) - 1;
     for (const resource of resources.map(toR4)) {
       const { resourceType } = resource;
-      const id = textOf(resource['id']);
-      for (const key of new Set([id ?? [], idsNamedIn({ reference: originOf(resource).fullUrl })].flat()))
-        this.#byId.set(key, [...(this.#byId.get(key) ?? []), place]);
+      for (const id of ownIds(resource)) this.#byId.set(id, [...(this.#byId.get(id) ?? []), place]);
+      for (const id of idsNamedIn([resource['result'], resource['hasMember']]))
+        this.#parents.set(id, [...(this.#parents.get(id) ?? []), place]);
       this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
       if (
         WHOSE.has(resourceType) ||
@@ -106,7 +108,7 @@ export class SummaryCollector<Name> {
   }
 
   /**
-   * The given resources, their other versions and everything they refer to, by full URL and in record order.
+   * The given resources, their other versions, their reports and everything they refer to, by full URL and in record order.
    */
   #entriesOf(places: readonly number[], freshUrl: () => string) {
     const read = new Map<number, readonly Resource[]>();
@@ -119,6 +121,8 @@ export class SummaryCollector<Name> {
         ...idsNamedIn([one, xmlOriginalsOf(one).map((reference) => ({ reference }))]),
       ]))
         for (const other of this.#byId.get(id) ?? []) wanted.add(other);
+      for (const id of resources.flatMap(ownIds))
+        for (const parent of this.#parents.get(id) ?? []) wanted.add(parent);
     }
     const found = new Map<string, { resource: Resource; place: number }>();
     for (const [place, resources] of [...read].toSorted(([a], [b]) => a - b)) {
@@ -148,6 +152,10 @@ export class SummaryCollector<Name> {
 
 const isPatient = (resource: Readonly<Record<string, unknown>>): boolean =>
   resource['resourceType'] === 'Patient';
+
+const ownIds = (resource: Resource): string[] => [
+  ...new Set([textOf(resource['id']) ?? [], idsNamedIn({ reference: originOf(resource).fullUrl })].flat()),
+];
 
 /** Full URLs of the resources that this record's summary includes. */
 function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, nowMs: number): string[] {

@@ -246,3 +246,40 @@ it('a summary marks a value by the patient’s own urgent limits', async () => {
   expect(await textOf(pulse)).not.toMatch(/critical|urgent/i);
   expect(await textOf(pulse, limits)).toMatch(/115[^<]*(critical|urgent)/i);
 });
+
+it('a result in a summary keeps the specimen of a report that the summary leaves out', async () => {
+  const finding = (id: string, text: string, day: number, more: object): Resource => ({
+    resourceType: 'result' in more ? 'DiagnosticReport' : 'Observation',
+    id,
+    status: 'final',
+    category: [
+      {
+        coding: [
+          { system: 'http://terminology.hl7.org/CodeSystem/observation-category', code: 'laboratory' },
+        ],
+      },
+    ],
+    code: { text },
+    effectiveDateTime: `2026-10-0${day}`,
+    ...more,
+  });
+  const urine = (id: string) => ({
+    specimen: [{ display: 'Urine' }],
+    result: [{ reference: `Observation/${id}` }],
+  });
+  const collector = new SummaryCollector<Resource>((one) => [one], Date.UTC(2026, 10, 22));
+  for (const one of [
+    finding('a', 'Glucose', 1, { valueQuantity: { value: 95, unit: 'mg/dL' } }),
+    finding('b', 'Glucose', 3, { valueQuantity: { value: 15, unit: 'mg/dL' } }),
+    finding('c', 'Protein', 5, { valueString: 'trace' }),
+    finding('d', 'Dipstick', 3, urine('b')),
+    finding('e', 'Dipstick', 5, urine('c')),
+  ])
+    collector.add(one, [one]);
+  const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+  const record = await collector.record({ known: undefined, unknown: { resourceType: 'Patient' }, freshUrl });
+  expect(JSON.stringify(comparable(record)).match(/<li>Glucose[^<]*/g)).toEqual([
+    expect.stringMatching(/urine.*15/i),
+    expect.stringContaining('95'),
+  ]);
+});
