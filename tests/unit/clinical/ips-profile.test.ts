@@ -283,3 +283,15 @@ it('a result in a summary keeps the specimen of a report that the summary leaves
     expect.stringContaining('95'),
   ]);
 });
+
+it('summarises more than 1,000 repeat prescriptions', () => {
+  const issues = Array.from({ length: 1_001 }, (_, i) => ({
+    resourceType: 'MedicationRequest',
+    id: `m${i}`,
+    status: 'active',
+    intent: 'order',
+    medicationCodeableConcept: { text: `Medicine ${'ABCDEFGHIJ'[i % 10]}` },
+    authoredOn: new Date(Date.UTC(2018, Math.floor(i / 10))).toISOString(),
+  }));
+  expect(summaryOf(issues).entry).toHaveLength(1_003);
+});

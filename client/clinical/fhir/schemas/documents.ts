@@ -74,7 +74,8 @@ const section = z
     title: textSchema,
     code: conceptSchema,
     text: narrativeSchema,
-    entry: optionalList(referenceSchema),
+    // The document's limit on entries applies, because one line can stand for years of prescriptions.
+    entry: z.optional(z.array(referenceSchema).check(z.minLength(1))),
     emptyReason: z.optional(conceptSchema),
   })
   .check(
