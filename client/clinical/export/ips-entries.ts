@@ -40,8 +40,11 @@ function mapReferences(
   const map = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(map);
     if (!isObject(value)) return value;
-    const copy = Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, map(inner)]));
-    const text = textOf(value['reference']);
+    // In Immunization.education and DetectedIssue, `reference` is a web link.
+    const copy = Object.fromEntries(
+      Object.entries(value).map(([name, inner]) => [name, name === 'education' ? inner : map(inner)]),
+    );
+    const text = 'resourceType' in value ? undefined : textOf(value['reference']);
     return text === undefined || text.startsWith('#') ? copy : replace(copy, text);
   };
   return withAuthorship(withOrigin(map(resource) as Resource, originOf(resource)), authorshipOf(resource));

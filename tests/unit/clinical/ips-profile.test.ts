@@ -295,3 +295,14 @@ it('summarises more than 1,000 repeat prescriptions', () => {
   }));
   expect(summaryOf(issues).entry).toHaveLength(1_003);
 });
+
+it.each([
+  { resourceType: 'DetectedIssue', code: { text: 'Interaction' }, reference: 'https://example.org/a' },
+  {
+    resourceType: 'Immunization',
+    vaccineCode: { text: 'MMR' },
+    education: [{ reference: 'https://example.org/a' }],
+  },
+])('keeps the web link in a summary’s $resourceType', (resource) => {
+  expect(summaryOf([resource]).entry[2]?.resource).toMatchObject(resource);
+});
