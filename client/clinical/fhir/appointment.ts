@@ -41,7 +41,10 @@ export function appointmentResource(
     before === undefined
       ? { id, created: now, participant: [{ actor: { reference: subject }, status: 'accepted' }] }
       : { ...before, meta: updated(before, now), text: undefined };
-  const isBooked = before !== undefined && before['status'] !== 'cancelled';
+  const isRebooked =
+    before?.['status'] === 'cancelled' ||
+    (before?.['status'] === 'noshow' && isChanged('start') && Date.parse(entry.start) > Date.parse(now));
+  const isBooked = before !== undefined && !isRebooked;
   let participant = objectsOf(kept['participant']);
   if (isChanged('who')) participant = withActor(participant, PEOPLE, entry.who.trim());
   if (isChanged('place')) participant = withActor(participant, PLACES, entry.place.trim());

@@ -50,3 +50,11 @@ describe('a manually entered appointment', () => {
     expect(changed['participant']).not.toContainEqual(first);
   });
 });
+
+it('books a missed appointment again only if it is moved', () => {
+  const missed = { ...appointmentResource(entry, by), status: 'noshow' };
+  expect(appointmentResource({ ...entry, start: '2027-02-01T08:00:00Z' }, by, missed)['status']).toBe(
+    'booked',
+  );
+  expect(appointmentResource({ ...entry, note: '' }, by, missed)['status']).toBe('noshow');
+});
