@@ -52,8 +52,11 @@ const related: Conversion = (value, observation, member) => {
 /** A member that R4 keeps in the root provision of a Consent. */
 const inProvision =
   (name?: string): Conversion =>
-  (value, consent, member) => ({
-    provision: { ...objectsOf(consent['provision'])[0], [name ?? member]: value },
+  (value, { provision }, member) => ({
+    provision: {
+      ...(objectsOf(provision).length > 1 ? { provision } : objectsOf(provision)[0]),
+      [name ?? member]: value,
+    },
   });
 
 const PROVISION_DEPTH_MAX = 8;
