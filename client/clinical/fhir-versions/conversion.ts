@@ -62,6 +62,10 @@ export const recode =
     return code === undefined ? undefined : { [member]: code };
   };
 
+/** A boolean that R4 lacks, and that therefore arrives as text in XML. */
+export const flag: Conversion = (value, _holder, member) =>
+  value === 'true' || value === 'false' ? { [member]: value === 'true' } : undefined;
+
 export const asNote = (value: unknown): JsonObject => ({
   note: [value].flat().map((one) => (isObject(one) ? one : { text: one })),
 });

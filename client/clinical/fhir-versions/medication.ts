@@ -6,6 +6,7 @@ import {
   conceptsOf,
   convert,
   each,
+  flag,
   listIn,
   negation,
   reasons,
@@ -43,6 +44,7 @@ const SITE: Conversions = {
 const DOSAGE = each({
   ...SITE,
   timing: TIMING,
+  asNeeded: flag,
   additionalInstructions: listIn('additionalInstruction'),
   doseQuantity: doseAndRate('doseQuantity'),
   doseRange: doseAndRate('doseRange'),
@@ -158,7 +160,8 @@ export const MEDICATION_CONVERSIONS: Readonly<Record<string, Conversions>> = {
     reasonCodeableConcept: listIn('reasonCode'),
     reasonEnded: 'statusReason',
     reported: 'reportedBoolean',
-    substitution: each({ allowed: 'allowedBoolean' }),
+    reportedBoolean: flag,
+    substitution: each({ allowed: 'allowedBoolean', allowedBoolean: flag }),
   },
   MedicationStatement: {
     ...DRUG,
