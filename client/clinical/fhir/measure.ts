@@ -57,9 +57,9 @@ const conceptOf = (system: string, codes: readonly Code[]): Concept => {
 /** One immutable object per vital sign, so that code processing a million readings can cache its checks. */
 const concepts = new Map<string, Concept>();
 function concept(...codes: readonly [Code, ...Code[]]): Concept {
-  const [{ code }] = codes;
-  const known = concepts.get(code) ?? conceptOf(LOINC, codes);
-  concepts.set(code, known);
+  const key = codes.map(({ code }) => code).join();
+  const known = concepts.get(key) ?? conceptOf(LOINC, codes);
+  concepts.set(key, known);
   return known;
 }
 

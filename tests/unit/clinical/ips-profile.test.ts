@@ -4,6 +4,8 @@ import {
   HEART_RATE,
   limitsResource,
   measure,
+  measureSamples,
+  OXYGEN_SATURATION,
   linkSummaryEntries,
   SummaryCollector,
   type Resource,
@@ -305,4 +307,11 @@ it.each([
   },
 ])('keeps the web link in a summary’s $resourceType', (resource) => {
   expect(summaryOf([resource]).entry[2]?.resource).toMatchObject(resource);
+});
+
+it('codes oxygen samples and single readings independently of each other', () => {
+  const context = { subject: 'Patient/p', effective: '2026-10-01T08:00:00Z' };
+  const samples = measureSamples(OXYGEN_SATURATION, { startMs: 0, periodMs: 1, values: [97] }, context);
+  expect(samples.code.coding).toHaveLength(1);
+  expect(measure(OXYGEN_SATURATION, { value: 97 }, context).code.coding).toHaveLength(2);
 });
