@@ -210,7 +210,7 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {
     kind,
-    name: nameIn(concept),
+    name: nameIn(concept) || (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
     detail: kind === 'drug' ? (textOf(dosage?.['text']) ?? '') : manifestations.join(', '),
     severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
     since: formDay(startOf(resource)),

@@ -102,3 +102,8 @@ it('keeps the coming start and end of a prescription whose dose changes', () => 
   expect(changed({ end }, { start: end })).toEqual([{ text: '5 mg' }]);
   expect(changed({ end: past })).toEqual([{ text: '5 mg' }]);
 });
+
+it('offers the label of a referenced medicine as its name', () => {
+  const medicationReference = { reference: 'Medication/1', display: 'Warfarin' };
+  expect(toKeyInformationEntry({ ...statement, medicationReference })?.name).toBe('Warfarin');
+});
