@@ -80,7 +80,8 @@ function remainingCourse(before: Resource, date: string): JsonObject {
 function stoppedMembers(before: Resource, end: string, reason: string | undefined): JsonObject {
   const statusReason = reason ? { text: reason } : undefined;
   if (before.resourceType === 'MedicationRequest') return { status: 'stopped', statusReason };
-  const start = textOf(at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime']);
+  const written = textOf(at(before, 'effectivePeriod', 'start') ?? before['effectiveDateTime']);
+  const start = written?.startsWith(end) ? end : written;
   // A period cannot end before it starts, which would happen when a planned medicine is stopped.
   const hasBegun = start !== undefined && Date.parse(start) <= Date.parse(end);
   return {

@@ -107,3 +107,9 @@ it('offers the label of a referenced medicine as its name', () => {
   const medicationReference = { reference: 'Medication/1', display: 'Warfarin' };
   expect(toKeyInformationEntry({ ...statement, medicationReference })?.name).toBe('Warfarin');
 });
+
+it('keeps the start of a medicine that is stopped on its first day', () => {
+  const date = now.slice(0, 10);
+  const stopped = changedResource({ ...drug, effectiveDateTime: now }, { action: 'stop', date }, now);
+  expect(stopped['effectivePeriod']).toEqual({ start: date, end: date });
+});
