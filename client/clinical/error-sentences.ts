@@ -28,7 +28,7 @@ export const RECORDS_ERROR_TEXTS: Readonly<
   implausible: ['The value is not plausible for a living person.', 'Check the value and its unit.'],
   'format-unknown': [
     'No records can be read from this file.',
-    'To keep it as a document, use "phr upload", or import the folder that it is in. Records are read from FHIR, CDA, Apple Health and tables.',
+    'To keep it as a document, use "phr upload", or import the folder that it is in. Records are read from FHIR, CDA, HL7 v2, Apple Health and tables.',
   ],
   'breaks-off': [
     'The file is truncated. The entries before that point were imported.',
