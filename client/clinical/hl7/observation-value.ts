@@ -1,5 +1,5 @@
 /** Reads the value, unit, range and flags of an OBX segment. A value that does not fit its type is kept as text. */
-import { unknownFlags } from '../measurement/flags.ts';
+import { interpretationFlags, unknownFlags } from '../measurement/flags.ts';
 import { isAmbiguousNumber } from '../datatypes/parse-value.ts';
 import { withoutMdcUnit } from '../codes/standard-codes.ts';
 import { lookupOwn, type JsonObject } from '../resource.ts';
@@ -102,6 +102,8 @@ export function readRange(obx: Segment): JsonObject {
   return low?.value === undefined || high?.value === undefined ? { text } : { low, high, text };
 }
 
+const isCritical = (flag: JsonObject): boolean => interpretationFlags(flag)?.includes('critical') === true;
+
 export function readFlags(
   lines: readonly Segment[],
   { habits, localCodes, problems }: SenderContext,
@@ -116,7 +118,9 @@ export function readFlags(
   return [...flags].map(([code, flag]) => {
     const text = conceptText(flag);
     const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
-    if (own !== undefined || FLAGS.has(code)) return coded(own ?? code);
+    if (own !== undefined) return coded(own);
+    if (FLAGS.has(code))
+      return isCritical({ text }) && !isCritical(coded(code)) ? { ...coded(code), text } : coded(code);
     // Keep a local flag as text. Its meaning is attached when the record is written.
     if (localCodes?.flags.some((one) => one.flag === text)) return { text };
     const critical = lookupOwn(CRITICAL_FLAGS, code);

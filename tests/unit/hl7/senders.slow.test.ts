@@ -45,6 +45,7 @@ describe('a critical result', () => {
       Buffer.from(message(msh({ 18: 'UNICODE UTF-8' }), pid('Zoë'), obr(), CRITICAL), 'latin1'),
       ['MSH-18'],
     ],
+    ['a flag whose text alone is critical', oru(obx({ 3: 'X^Test', 8: 'H^Critical high' })), []],
     ['a surrounding admission message', adt(9, 'A01', pid(), CRITICAL), []],
   ])('raises its alert despite %s', (_, sent, problems) => {
     const chart = filed(sent);
