@@ -11,6 +11,7 @@ import { compact, dateTime, derivedId, instant, offsetOf } from './datatypes.ts'
 import { conflictOf, type Block } from './details.ts';
 import { readDocument, type SentDocument } from './documents.ts';
 import { Hl7Error } from './hl7-error.ts';
+import { hasCriticalFlag } from './observation-value.ts';
 import { isVitalSign } from './order-category.ts';
 import { groupOrders, type OrderGroup } from './order-groups.ts';
 import { readOrders, type Order } from './orders.ts';
@@ -205,7 +206,7 @@ function incidentalResults(groups: readonly OrderGroup[], context: SenderContext
   return groups.flatMap((group) => {
     const results = group.results.filter(
       ({ obx }) =>
-        /\b(?:HH|LL|AA)\b/.test(obx.raw(8)) ||
+        hasCriticalFlag(obx, context) ||
         (obx.raw(5) !== '' && isVitalSign(obx, context) && dateTime(obx, 14, context) !== undefined),
     );
     return [...Map.groupBy(results, ({ obx }) => obx.raw(14)).values()].map((some) => ({

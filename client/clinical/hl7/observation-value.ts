@@ -2,6 +2,7 @@
 import { interpretationFlags, unknownFlags } from '../measurement/flags.ts';
 import { isAmbiguousNumber } from '../datatypes/parse-value.ts';
 import { withoutMdcUnit } from '../codes/standard-codes.ts';
+import { labelsOf } from '../laboratory/local-meaning.ts';
 import { lookupOwn, type JsonObject } from '../resource.ts';
 import { concept, conceptText, decimal, TERMINOLOGY, UCUM } from './datatypes.ts';
 import type { Field, Segment } from './segments.ts';
@@ -103,6 +104,15 @@ export function readRange(obx: Segment): JsonObject {
 }
 
 const isCritical = (flag: JsonObject): boolean => interpretationFlags(flag)?.includes('critical') === true;
+
+/** Whether OBX-8 means "critical", in a standard, common or local spelling. */
+export function hasCriticalFlag(obx: Segment, context: SenderContext): boolean {
+  if (/\b(?:HH|LL|AA)\b/.test(obx.raw(8))) return true;
+  return readFlags([obx], { ...context, problems: new Set() }).some((sent) => {
+    const local = context.localCodes?.flags.find(({ flag }) => labelsOf(sent).includes(flag));
+    return isCritical(local ? { coding: [{ code: local.means }] } : sent);
+  });
+}
 
 export function readFlags(
   lines: readonly Segment[],

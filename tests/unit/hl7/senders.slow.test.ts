@@ -46,6 +46,8 @@ describe('a critical result', () => {
       ['MSH-18'],
     ],
     ['a flag whose text alone is critical', oru(obx({ 3: 'X^Test', 8: 'H^Critical high' })), []],
+    ['the flag CH in an admission', adt(9, 'A01', pid(), obx({ 8: 'CH' })), []],
+    ['the flag Critical in an admission', adt(9, 'A01', pid(), obx({ 8: 'Critical' })), []],
     ['a surrounding admission message', adt(9, 'A01', pid(), CRITICAL), []],
   ])('raises its alert despite %s', (_, sent, problems) => {
     const chart = filed(sent);
@@ -396,6 +398,15 @@ describe('a sender’s quirks', () => {
     expect(facts(own)).toEqual(['procedure', '2026-02-03T08:00:00+09:00', 1, 0]);
     expect(facts(other)).toEqual(['laboratory', '2026-02-03T08:00:00Z', 0, 1]);
   });
+
+  it.each([{ flags: habits.flags }, { senders: [{ facility: 'EAST', flags: habits.flags }] }])(
+    'make a result of an admission’s OBX with a local critical flag: %j',
+    (file) => {
+      const chart = new FiledChart(parseLocalCodes(JSON.stringify({ version: 1, ...file })));
+      chart.file([adt(9, 'A01', pid(), obx({ 8: 'C' }), obx({ 3: 'X', 8: 'ZZ' }))]);
+      expect([chart.ofType('Observation').length, chart.problems]).toEqual([1, []]);
+    },
+  );
 
   it('are validated when the configuration file is read', () => {
     expect(() => codes({ facility: 'EAST', zone: 'Mars' })).toThrow('senders[0].zone');

@@ -16,7 +16,8 @@ export function storedFormsOf(original: Resource): StoredForm[] {
   const isSigns = categoryOf(original) === 'vital-signs';
   return [original, compact({ ...original, extension })]
     .flatMap((form): Resource[] => (isSigns ? [form, { ...form, category }] : [form]))
-    .flatMap((form) => descriptionsOf(original).map((description) => formOf({ ...form, description })));
+    .flatMap((form) => [form, ...withoutFlaggedResults(form)])
+    .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
 }
 
 /**
@@ -45,6 +46,26 @@ const formOf = (resource: Resource): StoredForm => ({
   category: categoryOf(resource),
   month: clinicalMonthOf(resource),
 });
+
+/** Releases up to 0.6.0 knew only HH, LL and AA in an ADT or MDM message, so they may have lacked one report or all. */
+function withoutFlaggedResults(original: Resource): Resource[] {
+  const [start = '', ...problems] = String(original['description']).split('. Problems: ');
+  const related = objectsOf(at(original, 'context', 'related'));
+  const documents = related.filter(({ reference }) => String(reference).startsWith('DocumentReference/'));
+  if (!/^(?:ADT|MDM)/.test(start) || documents.length === related.length) return [];
+  if (!/^OBX(?:\|[^|\r\n]*){7}\|(?!(?:[NHLA]|HH|LL|AA)?\|)/m.test(originalText(original))) return [];
+  const omitted = start.includes('. Not added') ? ', OBX' : '. Not added to the record: OBX';
+  const coding = [{ system: HL7_ORIGINAL_SYSTEM, code: 'partly-converted' }];
+  const partial = start.startsWith('ADT') &&
+    !start.endsWith(' OBX') && {
+      type: { coding, text: at(original, 'type', 'text') },
+      description: [start + omitted, ...problems].join('. Problems: '),
+    };
+  const [context] = objectsOf(original['context']);
+  return [documents, related, ...related.map((_, i) => related.toSpliced(i, 1)).slice(-8)].map((some) =>
+    compact({ ...original, ...partial, context: { ...context, related: some } }),
+  );
+}
 
 /** Releases up to 0.6.0 split some files wrongly, so they may have judged differently whether one is damaged. */
 function descriptionsOf(original: Resource): string[] {

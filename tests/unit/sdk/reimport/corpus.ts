@@ -163,6 +163,11 @@ export const FIXTURES: readonly ReimportCase[] = [
   ...IMPORT_INPUTS.filter(
     ({ stored, leftOut = [] }) => stored.length > 0 && !leftOut.join().includes('breaks-off'),
   ).map((input) => ({ ...input, options: optionsOf(input.answers ?? []) })),
+  {
+    name: 'an HL7 admission with a local critical flag',
+    file: 'admission.hl7',
+    content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL||CL|||F']).replace('ORU^R01', 'ADT^A08'),
+  },
   ...readdirSync(HL7_FIXTURES)
     .filter((file) => file.endsWith('.hl7'))
     .map((file) => ({ name: file, file, content: readFileSync(new URL(file, HL7_FIXTURES)) })),
