@@ -64,7 +64,12 @@ export class OrderMerge {
    * @param isConfirmed whether staff have confirmed that this message is the newer one, in case the
    * timestamps are inconclusive
    */
-  constructor(draft: ChartDraft, order: Order, { sent, digest }: PatientMessage, isConfirmed: boolean) {
+  constructor(
+    draft: ChartDraft,
+    order: Order,
+    { sent, digest, orders }: PatientMessage,
+    isConfirmed: boolean,
+  ) {
     this.#draft = draft;
     this.#order = order;
     this.#sites =
@@ -76,7 +81,7 @@ export class OrderMerge {
     const isTaken = draft
       .stored('DiagnosticReport')
       .some((one) => one['id'] === id && this.#isOfOtherSite(one));
-    this.#id = textOf(this.#findReport()?.['id']) ?? (isTaken ? derivedId(id, this.#sites[0]) : id);
+    this.#id = textOf(this.#findReport(orders)?.['id']) ?? (isTaken ? derivedId(id, this.#sites[0]) : id);
     this.#stored = draft.get(`DiagnosticReport/${this.#id}`);
     this.#results = storedResults(draft, this.#stored);
     this.#entries = new Map(
@@ -136,8 +141,9 @@ export class OrderMerge {
   /**
    * Finds the stored report for the same specimen. Only a correction or a final report may change the
    * collection time.
+   * @param orders all orders of the message. A report that one of them names by its time belongs to that one.
    */
-  #findReport(): Resource | undefined {
+  #findReport(orders: readonly Order[]): Resource | undefined {
     const { key, nextKey, collected, isNumbered, results, status, elements } = this.#order;
     const collectedMs = Date.parse(collected ?? '');
     const all = this.#draft.stored('DiagnosticReport');
@@ -166,6 +172,8 @@ export class OrderMerge {
       throw new Hl7Conflict('result-ambiguous');
     if (exact !== undefined || !isNumbered) return exact;
     const [report, ...others] = reports.filter((one) => {
+      if (orders.some((other) => other.key === key && Date.parse(other.collected ?? '') === timeOf(one)))
+        return false;
       const shiftMs = Math.abs(timeOf(one) - collectedMs);
       const completes =
         status !== 'cancelled' && stageOf(one['status']) < Math.min(stageOf(status), stageOf('unknown'));

@@ -102,6 +102,23 @@ describe('an observation value', () => {
     ]);
   });
 
+  it.each([
+    [8, 11],
+    [11, 8],
+  ])('keeps both specimens when those of %i and %i become final', (...times) => {
+    const specimen = (time: number, status: string): string[] => [
+      obr({ 7: hour(time), 25: status }),
+      obx({ 5: String(time), 11: status }),
+    ];
+    const chart = filed(
+      message(msh(), pid(), ...specimen(8, 'P')),
+      message(msh({ 7: hour(12) }), pid(), ...times.flatMap((time) => specimen(time, 'F'))),
+    );
+    expect(chart.ofType('Observation')).toMatchObject(
+      [8, 11].map((value) => ({ status: 'final', valueQuantity: { value } })),
+    );
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
