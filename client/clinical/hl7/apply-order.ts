@@ -460,7 +460,8 @@ export class OrderMerge {
         conclusion: withEarlierNotes(
           elements['conclusion'],
           stored?.['conclusion'],
-          results.length > 0 && results.every(({ kind }) => kind === 'addendum'),
+          results.length > 0 &&
+            results.every(({ kind, isStatusOnly }) => kind === 'addendum' || isStatusOnly),
         ),
         category: stored?.['category'] ?? elements['category'],
         identifier:

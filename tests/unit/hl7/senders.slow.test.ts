@@ -119,6 +119,13 @@ describe('an observation value', () => {
     );
   });
 
+  it("keeps the report's comment when a message only makes its values final", () => {
+    const chart = filed(oru('NTE|||Drawn above a drip', obx({ 11: 'P' })), oru(obx({ 5: '', 11: 'U' })));
+    expect(chart.ofType('DiagnosticReport')).toMatchObject([
+      { status: 'final', conclusion: 'Drawn above a drip' },
+    ]);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
