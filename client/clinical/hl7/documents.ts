@@ -53,6 +53,8 @@ export interface SentDocument {
   readonly docStatus: string | undefined;
   /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
+  /** Whether the message has only empty OBX segments, or links beside a change of status. Neither replaces a text. */
+  readonly isNotice: boolean;
   /** Further elements of the DocumentReference. */
   readonly elements: JsonObject;
 }
@@ -89,6 +91,12 @@ export function readDocument(
     status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
     content: content.map((attachment) => ({ attachment })),
+    isNotice: orders
+      .flatMap(({ results }) => results)
+      .every(
+        ({ obx, notes }) =>
+          obx.raw(5) + notes.join('') === '' || (obx.at(2) === 'RP' && /^T0[134]$/.test(event)),
+      ),
     elements: compact({
       masterIdentifier: number && { system: localSystem('document', facility), value: number },
       type: {
@@ -141,6 +149,13 @@ function readContent(orders: readonly OrderGroup[], context: SenderContext): Jso
   ];
 }
 
+/** Whether a document has a text or a file, rather than the statement that none was sent. */
+function hasBody(document: JsonObject | undefined): boolean {
+  const data = textOf(at(document, 'content', 'attachment', 'data'));
+  // The statement's 42 bytes fill whole groups of base64.
+  return data !== undefined && !data.startsWith(toBase64(utf8(NOT_SENT.attachment.title)));
+}
+
 const quantityText = (quantity: unknown): string =>
   [at(quantity, 'comparator'), JSON.stringify(at(quantity, 'value')), at(quantity, 'unit')]
     .flatMap((part) => textOf(part) || [])
@@ -156,7 +171,7 @@ export function applyDocument(
   message: { readonly digest: string; readonly sent: string; readonly recorded: string },
   isConfirmed: boolean,
 ): string {
-  const { key, relation, status, docStatus, content, elements } = document;
+  const { key, relation, status, docStatus, content, isNotice, elements } = document;
   const idOf = (name: unknown): string => draft.idOf('DocumentReference', 'document', name);
   // An addendum that reuses its parent's number is stored as a separate document, so that it cannot overwrite
   // the parent.
@@ -180,7 +195,7 @@ export function applyDocument(
     // A notification may arrive before the message that has the content.
     if (
       stored?.['status'] !== 'entered-in-error' &&
-      isEqual(stored?.['content'], [NOT_SENT]) &&
+      (isEqual(stored?.['content'], [NOT_SENT]) || (!hasBody(stored) && hasBody({ content }))) &&
       content.length > 0
     )
       draft.put({ ...stored, resourceType: 'DocumentReference', content });
@@ -199,7 +214,8 @@ export function applyDocument(
     extension: revisionExtension(revision),
     status: status === 'current' && isReplaced ? 'superseded' : status,
     docStatus: docStatus ?? stored?.['docStatus'],
-    content: content.length > 0 ? content : (stored?.['content'] ?? [NOT_SENT]),
+    content:
+      content.length > 0 && !(isNotice && hasBody(stored)) ? content : (stored?.['content'] ?? [NOT_SENT]),
   };
   draft.put(status === 'entered-in-error' ? withdrawn(next) : next);
   const replaced = relation === 'replaces' && parent !== reference ? draft.get(parent) : undefined;

@@ -366,6 +366,12 @@ describe('a document', () => {
 
   it.each<[string, string, string[]]>([
     ['signed', mdm(2, 'T03', {}), ['Discharge summary: Do not drive.']],
+    ['signed with an empty OBX', mdm(2, 'T03', {}, ''), ['Discharge summary: Do not drive.']],
+    [
+      'signed with a link',
+      message(mdm(2, 'T03', {}), 'OBX||RP|URL||D1^ARCHIVE'),
+      ['Discharge summary: Do not drive.'],
+    ],
     ['edited', mdm(2, 'T08', {}, 'May drive.'), ['Discharge summary: May drive.']],
     [
       'replaced',
