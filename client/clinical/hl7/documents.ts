@@ -59,6 +59,8 @@ export interface SentDocument {
   readonly elements: JsonObject;
 }
 
+const isDeleted = (obx: Segment): boolean => /^[DW]$/.test(obx.at(11));
+
 /** @throws Hl7Error */
 export function readDocument(
   txa: Segment | undefined,
@@ -70,10 +72,15 @@ export function readDocument(
   const { facility } = context;
   const [number, parent] = [12, 13].map((position) => txa.field(position).components.find(Boolean) ?? '');
   const relation = /^T0[56]$/.test(event) ? 'appends' : /^T(?:09|10)$/.test(event) ? 'replaces' : undefined;
-  // Some senders mark a deletion only in the status of the content.
-  const statuses = orders.flatMap(({ results }) => results.map(({ obx }) => obx.at(11)));
+  // Some senders mark a deletion only in the status of the content, and leave its metadata final.
+  const [first, ...rest] = orders.flatMap(({ results }) => results.map(({ obx }) => obx));
+  const remains = (obx: Segment): boolean =>
+    obx.at(11) === 'C' ||
+    (obx.at(11) === 'F' && obx.at(2) === first?.at(2) && (obx.at(2) !== 'ED' || obx.at(3) === first.at(3)));
   const isCancelled =
-    event === 'T11' || txa.at(19) === 'CA' || (/^[DW]$/.test(statuses[0] ?? '') && !statuses.includes('C'));
+    event === 'T11' ||
+    txa.at(19) === 'CA' ||
+    (first !== undefined && isDeleted(first) && !rest.some(remains));
   if (number === '' && (isCancelled || (!/^T0[12]$/.test(event) && parent === '')))
     throw new Hl7Error('field-missing', 'TXA-12 must name the document to change');
   if (relation === 'replaces' && parent === '')
@@ -82,7 +89,12 @@ export function readDocument(
   const title = txa.text(25) || (orders[0]?.obr.at(4, 2) ?? '');
   const [sameCode] = orders.flatMap(({ results }) => results.filter(({ obx }) => obx.at(3) === txa.at(2)));
   const written = dateTime(txa, 6, context) ?? dateTime(txa, 7, context);
-  const content = readContent(orders, context);
+  const standing = orders.map((one) => ({
+    ...one,
+    results: one.results.filter(({ obx }) => !isDeleted(obx)),
+  }));
+  // A cancelled addendum may be identified by its text.
+  const content = readContent(isCancelled ? orders : standing, context);
   const authors = txa.repetitions(txa.raw(9) === '' ? 5 : 9).slice(0, 8);
   return {
     key: number ? [facility, txa.field(12).components.filter(Boolean)] : undefined,

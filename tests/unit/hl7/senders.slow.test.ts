@@ -395,6 +395,16 @@ describe('a document', () => {
     }
   });
 
+  it.each([
+    ['DF', 'Discharge summary: Line 2.'],
+    ['DC', 'Discharge summary: Line 2.'],
+    ['FW', 'Discharge summary: Line 1.'],
+    ['DD', 'Entered in error: Discharge summary'],
+  ])('leaves out the deleted lines among %s', (statuses, shown) => {
+    const lines = statuses.split('').map((status, i) => `OBX||TX|TEXT||Line ${i + 1}.||||||${status}`);
+    expect(filed(first, message(mdm(2, 'T08', {}), ...lines)).timeline).toEqual([shown]);
+  });
+
   it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
