@@ -50,6 +50,8 @@ export interface SentDocument {
   readonly parentKey: unknown;
   readonly relation: 'appends' | 'replaces' | undefined;
   readonly status: 'current' | 'superseded' | 'entered-in-error';
+  /** Whether TXA-19 has a value. */
+  readonly hasAvailability: boolean;
   readonly docStatus: string | undefined;
   /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
@@ -101,6 +103,7 @@ export function readDocument(
     parentKey: parent ? [facility, txa.field(13).components.filter(Boolean)] : undefined,
     relation,
     status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
+    hasAvailability: txa.at(19) !== '',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
     content: content.map((attachment) => ({ attachment })),
     isNotice: orders
@@ -213,7 +216,9 @@ export function applyDocument(
       draft.put({ ...stored, resourceType: 'DocumentReference', content });
     return reference;
   }
-  const isReplaced = others.some((one) => isLinked(one, 'replaces', reference));
+  const isReplaced =
+    (stored?.['status'] === 'superseded' && isNotice && !document.hasAvailability) ||
+    others.some((one) => isLinked(one, 'replaces', reference));
   const next: Resource = {
     resourceType: 'DocumentReference',
     id,

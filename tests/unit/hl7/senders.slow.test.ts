@@ -405,6 +405,14 @@ describe('a document', () => {
     expect(filed(first, message(mdm(2, 'T08', {}), ...lines)).timeline).toEqual([shown]);
   });
 
+  it.each([
+    ['', 'superseded'],
+    ['AV', 'current'],
+  ])('an obsolete document that is signed with TXA-19 "%s" is %s', (availability, status) => {
+    const chart = filed(first, mdm(2, 'T03', { 19: 'OB' }), mdm(3, 'T03', { 19: availability }));
+    expect(chart.ofType('DocumentReference')[0]).toMatchObject({ status });
+  });
+
   it('a document that was only announced is shown as having no text or file', () => {
     expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
       expect.stringContaining('No text or file'),
