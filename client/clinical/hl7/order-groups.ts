@@ -95,8 +95,9 @@ export function groupOrders(segments: readonly [Segment, ...Segment[]], event: s
       [leading, isLeadingUsed] = [name === 'SPM' ? [segment] : [...kept, segment], false];
       holder = waiting;
     } else {
-      if (name === 'NTE') (holder ?? waiting).notes.push(commentOf(segment));
-      else if (name === 'OBR') holder = order = open(segment);
+      if (name === 'NTE') {
+        if (!endsInOtherEntry(holder)) (holder ?? waiting).notes.push(commentOf(segment));
+      } else if (name === 'OBR') holder = order = open(segment);
       else if (name === 'ORC' && isOrcLast && order !== undefined && order.orc === undefined)
         [order.orc, holder] = [segment, order];
       else if (name === 'ORC') [waiting.orc, holder] = [segment, waiting];
@@ -110,6 +111,12 @@ export function groupOrders(segments: readonly [Segment, ...Segment[]], event: s
   for (const one of orders) assignSpecimens(one);
   return orders;
 }
+
+/** Whether a result is followed by an allergy, diagnosis, procedure or insurance, which owns the next notes. */
+const endsInOtherEntry = (holder: Annotated | undefined): boolean =>
+  holder !== undefined &&
+  'obx' in holder &&
+  holder.segments.some(({ name }) => /^(?:AL1|IAM|DG1|PR1|GT1|IN1)$/.test(name));
 
 function addSpecimen(order: OrderGroup, segment: Segment): OrderGroup {
   const last = order.specimens.at(-1);

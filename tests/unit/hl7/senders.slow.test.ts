@@ -323,6 +323,12 @@ describe('an allergy update', () => {
     ]);
   });
 
+  it.each(['AL1|1||^Abacavir', 'DG1|1||^HIV'])('adds the comment on %s to no result', (entry) => {
+    const pulse = obx({ 3: '8867-4^Pulse^LN', 5: '70', 6: '/min', 14: hour(1) });
+    const chart = filed(adt(1, 'A01', pid(), pulse, 'NTE|||At rest', entry, 'NTE|||Treated since 2019'));
+    expect(chart.ofType('Observation')).toMatchObject([{ note: [{ text: 'At rest' }] }]);
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
