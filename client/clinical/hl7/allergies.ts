@@ -62,10 +62,8 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
   if (named.length > ALLERGY_SEGMENTS_MAX)
     throw new Hl7Error('too-large', `a patient has more than ${ALLERGY_SEGMENTS_MAX} AL1 and IAM segments`);
   // Senders repeat the segment for each reaction, and use one code for all allergens that were typed as text.
-  const groups = Map.groupBy(named, (al1) =>
-    derivedId(facility, al1.at(3).toUpperCase(), conceptText(al1.field(3)).toUpperCase()),
-  );
-  return Object.fromEntries(
+  const groups = Map.groupBy(named, (al1) => allergenKey(al1.field(3), facility));
+  const allergies: Record<string, JsonObject> = Object.fromEntries(
     [...groups].map(([key, all]) => {
       // One message may delete an allergy and add it again with other details.
       const standing = all.filter((one) => !isEnded(one));
@@ -94,6 +92,21 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
       ];
     }),
   );
+  const further = named.filter(({ name }) => name === 'AL1').flatMap(furtherAllergens);
+  if (further.length > ALLERGY_SEGMENTS_MAX)
+    throw new Hl7Error('too-large', `AL1-3 repeats more than ${ALLERGY_SEGMENTS_MAX} times`);
+  for (const field of further)
+    allergies[allergenKey(field, facility)] ??= { code: allergenOf(field, facility) };
+  return allergies;
+}
+
+const allergenKey = (field: Field, facility: string): string =>
+  derivedId(facility, field.at(1).toUpperCase(), conceptText(field).toUpperCase());
+
+/** AL1-3 should not repeat. Where it does, the segment's details may not apply to the further allergens. */
+function furtherAllergens(al1: Segment): Field[] {
+  const first = conceptText(al1.field(3)).toUpperCase();
+  return al1.repetitions(3).filter((one) => !['', first].includes(conceptText(one).toUpperCase()));
 }
 
 /** The reactions (from v2.7 on) or the comments that follow an allergy's segment. */

@@ -329,6 +329,14 @@ describe('an allergy update', () => {
     expect(chart.ofType('Observation')).toMatchObject([{ note: [{ text: 'At rest' }] }]);
   });
 
+  it('reads each allergen that one AL1 lists', () => {
+    const chart = filed(adt(1, 'A01', pid(), 'AL1|1|DA|^Penicillin~7980^Penicillin~^Codeine~'));
+    expect(chart.ofType('AllergyIntolerance').map((one) => at(one, 'code', 'text'))).toEqual([
+      'Penicillin',
+      'Codeine',
+    ]);
+  });
+
   it('reads an allergy from IAR segments and from a result', () => {
     expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
     expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
