@@ -15,13 +15,15 @@ export type OrderCategory = NonNullable<SenderHabits['category']>;
 const IMAGING_SECTIONS = new Set(
   'RAD RX CT NMR NMS CUS OUS RUS VUS XRC CR DX MG MR MRI NM US XA XR'.split(' '),
 );
+/** `LAB` is left out, because it may be a sender's default for every order. */
+const LABORATORY_SECTIONS = new Set('BG BLB CH CP HM IMM MB MCB MYC SP SR TX VR'.split(' '));
 const PROCEDURE_SECTIONS = new Set('AU CTH EC EN PF'.split(' '));
 /**
  * Matches the names of imaging orders, but not `CT/NG` (a chlamydia test) or `CRP US` (an ultrasensitive CRP
  * test).
  */
 const IMAGING_NAME =
-  /^(?:CT|MRI?|MRT|US|XR|CXR|PET|NM)(?:$| (?!.*\b(?:NG|GC|PCR|NAAT?|DNA|RNA)\b))|\b(?:CT|MRI)$/;
+  /^(?!.*\b(?:NG(?! [Tt](?:ube|UBE))|GC|PCR|NAAT?|DNA|RNA)\b)(?:(?:CT|MRI?|MRT|US|XR|CXR|PET|NM)(?:$| )|.*\b(?:CT|MRI)$)/;
 const IMAGING_WORD =
   /x-?ray|radio(?:log|graph)|r[öo]e?ntgen|ultrasound|sonogra|tomogra|mammogra|echocardio|imag(?:ing|erie)|\b(?:chest|abdomen|spine)\b.*\bviews?\b/i;
 const PROCEDURE_WORD =
@@ -60,7 +62,7 @@ export function orderCategory(group: OrderGroup, context: SenderContext): OrderC
   if (group.spm !== undefined) return 'laboratory';
   const name = conceptText(obr.field(4)).slice(0, 256);
   const isImaging =
-    IMAGING_NAME.test(name) ||
+    (IMAGING_NAME.test(name) && !LABORATORY_SECTIONS.has(section)) ||
     IMAGING_WORD.test(`${name} ${section}`) ||
     /^(?:RIS|PACS|RAD|RADIOLOGY)$/i.test(context.application);
   // An ultrasound-guided biopsy is reported by pathology, so it does not count as imaging.
@@ -68,7 +70,7 @@ export function orderCategory(group: OrderGroup, context: SenderContext): OrderC
   if (specimenOf(group) !== '') return 'laboratory';
   if (PROCEDURE_WORD.test(name) && section === '') return 'procedure';
   const signs = measured.filter((obx) => isVitalSign(obx, context));
-  const isMonitoring = /vital|monitoring of patient|early warning|\bNEWS2?\b/i.test(name);
+  const isMonitoring = /vital(?!it)|monitoring of patient|early warning|\bNEWS2?\b/i.test(name);
   return isMonitoring || (signs.length > 0 && signs.length === measured.length)
     ? 'vital-signs'
     : 'laboratory';

@@ -126,6 +126,11 @@ describe('an observation value', () => {
     ]);
   });
 
+  it('trusts a laboratory section in OBR-24 more than an abbreviation in the name', () => {
+    const chart = filed(message(msh(), pid(), obr({ 4: 'CD4^CD4 CELL CT', 24: 'HM' }), obx()));
+    expect(chart.ofType('DiagnosticReport').map(categoryOf)).toEqual(['laboratory']);
+  });
+
   it('repeated values are not merged into one number, and a value from another day shows its date', () => {
     const chart = filed(
       oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
@@ -162,6 +167,10 @@ describe('an observation value', () => {
     ['XR^XR Chest 2 views', 'imaging'],
     ['CT1^CT head without contrast', 'imaging'],
     ['CTNG^CT NG PCR', 'laboratory'],
+    ['STI^GC/CT', 'laboratory'],
+    ['SV^Sperm vitality', 'laboratory'],
+    ['PET^Whole body PET/CT', 'imaging'],
+    ['XR^XR Chest NG tube', 'imaging'],
     ['ECG^12-lead ECG', 'procedure'],
   ])('a result in the order %s is filed under %s when OBR-24 is missing', (test, category) => {
     const chart = filed(

@@ -12,10 +12,11 @@ import { at, objectsOf, type Resource } from '../../resource.ts';
 /** An original as each release imports it. Release 0.3.0 did not mark it, and both 0.3.0 and 0.4.0 knew fewer vital signs. */
 export function storedFormsOf(original: Resource): StoredForm[] {
   const extension = objectsOf(original['extension']).filter(({ url }) => url !== CONVERSION.url);
-  const category = [{ coding: [{ system: HL7_ORIGINAL_SYSTEM, code: 'laboratory' }] }];
-  const isSigns = categoryOf(original) === 'vital-signs';
+  const categories = earlierCategoriesOf(original).map((code) => [
+    { coding: [{ system: HL7_ORIGINAL_SYSTEM, code }] },
+  ]);
   return [original, compact({ ...original, extension })]
-    .flatMap((form): Resource[] => (isSigns ? [form, { ...form, category }] : [form]))
+    .flatMap((form): Resource[] => [form, ...categories.map((category) => ({ ...form, category }))])
     .flatMap((form) => [form, ...withoutFlaggedResults(form)])
     .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
 }
@@ -65,6 +66,19 @@ function withoutFlaggedResults(original: Resource): Resource[] {
   return [documents, related, ...related.map((_, i) => related.toSpliced(i, 1)).slice(-8)].map((some) =>
     compact({ ...original, ...partial, context: { ...context, related: some } }),
   );
+}
+
+/** Releases up to 0.6.0 also misjudged some orders by a part of their name. */
+function earlierCategoriesOf(original: Resource): string[] {
+  const category = categoryOf(original);
+  const orders =
+    originalText(original)
+      .match(/^OBR.*/gm)
+      ?.join('\n') ?? '';
+  if (category === 'vital-signs' || (category === 'imaging' && /\bNG\b/.test(orders))) return ['laboratory'];
+  if (category !== 'laboratory') return [];
+  if (/vitalit/i.test(orders)) return ['vital-signs'];
+  return /\b(?:CT|MR[IT]?|US|C?XR|PET|NM)\b/.test(orders) ? ['imaging'] : [];
 }
 
 /** Releases up to 0.6.0 split some files wrongly, so they may have judged differently whether one is damaged. */

@@ -148,6 +148,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['application/pdf application/pdf application/rtf text/plain'],
   },
   {
+    name: 'an HL7 laboratory order whose name ends in CT',
+    file: 'swab.hl7',
+    content: resultMessage(['OBX|1|ST|CT^Chlamydia||Detected||||||F']).replace('Panel', 'GC/CT'),
+    show: ({ valueString, category }) => valueString && category[0].coding[0].code,
+    shown: ['laboratory'],
+  },
+  {
     name: 'an HL7 message with a warning',
     file: 'result.hl7',
     content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL||ZZ|||F']),
