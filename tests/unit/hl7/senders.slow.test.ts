@@ -372,6 +372,18 @@ describe('a routine event', () => {
     expect(chart.ofType('DocumentReference')).toHaveLength(6);
   });
 
+  it('undoes no later change to the patient when it is replayed', () => {
+    const sent = adt(1, 'A08', pid('Ann', { 11: '1 Old Road' }));
+    const chart = filed(sent);
+    const [patient] = chart.ofType('Patient');
+    chart.resources.set('Patient/p', {
+      ...patient,
+      resourceType: 'Patient',
+      address: [{ text: '2 New Road' }],
+    });
+    expect(chart.file([sent]).written).toBe(0);
+  });
+
   it('reports a routine event that moves or deletes something', () => {
     expect(filed(adt(1, 'A45')).problems).toEqual([expect.stringContaining('A45 is kept but not applied')]);
   });
