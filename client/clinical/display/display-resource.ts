@@ -1,52 +1,22 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { at, isObject, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { HL7_REPLACED_URL } from '../codes/hl7-names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
 import { authorshipOf, hasCorrectionTag } from '../identity/authorship.ts';
 import { changePhrase, refilingPhrase } from './authorship.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import {
-  conceptName,
-  extensionOriginalText,
-  isBareCode,
-  nonEmptyText,
-} from '../datatypes/codeable-concept.ts';
-import { referenceText, resourceTypeText } from '../meaning/element.ts';
+import { extensionOriginalText, isBareCode, nonEmptyText } from '../datatypes/codeable-concept.ts';
+import { resourceTypeText } from '../meaning/element.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { identityWarnings } from './identity-warnings.ts';
+import { otherSubject } from './other-subject.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import type { ResourceDisplay } from './types.ts';
-import {
-  createRecordContext,
-  isEnteredInError,
-  isSameReference,
-  resourceSubject,
-  type RecordContext,
-} from '../meaning/record-context.ts';
+import { createRecordContext, isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { choiceText, notesPhrase } from '../datatypes/value.ts';
 import { rowKeywordOf } from '../fhir/unread-columns.ts';
-
-const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
-
-/** The subject of a resource, if it is not the patient who owns the record. */
-export function otherSubject(resource: JsonObject, context: RecordContext): Phrase | null {
-  for (const { url, valueCodeableConcept } of objectsOf(resource['extension']))
-    if (url === FOCUS_CODE) return conceptName(valueCodeableConcept, context.language);
-  const subject = resourceSubject(resource);
-  // In FHIR R4, `focus` names the subject of an observation that is not the patient, such as a fetus or a
-  // donor.
-  const focus = resourceTypeOf(resource) === 'Observation' ? objectsOf(resource['focus'])[0] : undefined;
-  // The focus may also be a tumour, an implant or an order, which is not another person.
-  const type =
-    context.resolve(focus, resource)?.resourceType ?? textOf(focus?.['type'] ?? focus?.['reference']);
-  const isThing = /^(.*\/)?(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(type ?? '');
-  const other = focus !== undefined && !isThing && !isSameReference(focus, subject) ? focus : subject;
-  if (other === undefined || (other === subject && !context.isSomebodyElse(subject, resource))) return null;
-  const name = referenceText(other, resource, context);
-  return isEmptyPhrase(name) ? keyedPhrase('somebody-else') : name;
-}
 
 /**
  * A narrative with the status `additional` may contain information that no element has (FHIR R4,

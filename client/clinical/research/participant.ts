@@ -2,7 +2,7 @@
 import { sha256, toHex, utf8 } from '#crypto';
 import { categoryOf } from '../category.ts';
 import { deathOf } from '../datatypes/person.ts';
-import { otherSubject } from '../display/display-resource.ts';
+import { otherSubject } from '../display/other-subject.ts';
 import { hasCorrectionTag, type AuthorKind } from '../identity/authorship.ts';
 import { originOf } from '../identity/origin.ts';
 import { isAccountReference, referenceKeyOf, resourceKeyOf } from '../identity/reference.ts';
