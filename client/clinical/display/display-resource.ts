@@ -72,14 +72,20 @@ const KINDS: ReadonlySet<string> = new Set<DisplayMessageKey>([
 ]);
 const isKind = (label: Phrase): boolean =>
   typeof label === 'string' || ('word' in label && KINDS.has(label.word));
-/**
- * The phrase as lower-case words padded with spaces. For our own messages the key is used, which matches the
- * English text.
- */
-function spaced(phrase: Phrase): string {
-  const text = typeof phrase === 'string' ? phrase : 'word' in phrase ? phrase.word : '';
-  return ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}]+/gu, ' ')} `;
-}
+/** The text of a simple phrase. For our own messages the key is used, which matches the English text. */
+const plainOf = (phrase: Phrase): string =>
+  typeof phrase === 'string' ? phrase : 'word' in phrase ? phrase.word : '';
+/** The phrase as lower-case words padded with spaces. */
+const spaced = (phrase: Phrase): string =>
+  ` ${plainOf(phrase)
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}]+/gu, ' ')} `;
+/** A text without case and punctuation. Signs stay, because they may be the result, as in `Rh(D)-`. */
+const bare = (text: string): string =>
+  text
+    .toLowerCase()
+    .replaceAll(/(?:[\s.,:;()_]|\b-(?=\p{L}))+/gu, ' ')
+    .trim();
 const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
   isKind(label) && spaced(statement).includes(spaced(label));
 
@@ -125,7 +131,7 @@ export function displayResource(
   const word = draft.kind === 'drug' ? keyedPhrase('medication') : resourceTypeText(json);
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
   const unsaid = (text: Phrase = ''): Phrase =>
-    typeof text === 'string' && spaced(text) === spaced(statement) ? '' : text;
+    typeof text === 'string' && bare(text) === bare(plainOf(statement)) ? '' : text;
   const parts = (draft.parts ?? []).map(({ name, value, flags }) => ({
     name: unsaid(isBareCode(name) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
     value,
