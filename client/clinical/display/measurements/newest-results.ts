@@ -10,6 +10,7 @@ import { displayResource } from '../display-resource.ts';
 import { otherSubject } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
+import { AHEAD_MS } from './series.ts';
 import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf, testIdentity } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
@@ -32,7 +33,8 @@ export function datedResult(resource: Resource, written: string | null | undefin
 }
 
 /** Whether a result is final and usable, so that it replaces the earlier ones. */
-export const isSettledResult = ({ resource }: DatedResult, context: RecordContext): boolean =>
+export const isSettledResult = ({ resource, fromMs }: DatedResult, context: RecordContext): boolean =>
+  fromMs <= context.nowMs + AHEAD_MS &&
   !hasRejectedSpecimen(resource, context) &&
   !mayBeOtherPatient(resource) &&
   !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
@@ -42,7 +44,7 @@ export const isSettledResult = ({ resource }: DatedResult, context: RecordContex
  * The results of one test that have not been superseded, newest first. Two results from the same time or
  * report are both kept, such as two organisms in one culture. A preliminary or failed result does not replace
  * the last final one, and a susceptibility never replaces a susceptibility of another isolate. A self-reported
- * result replaces no laboratory's.
+ * result replaces no laboratory's, and one that is dated in the future replaces none that was taken.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
@@ -61,8 +63,9 @@ function isolateKey(resource: Resource, context: RecordContext): unknown {
 }
 
 function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
-  const reported = sorted.find(({ resource }) => !isSelfReported(resource));
-  const newest = [sorted[0], reported, sorted.find((one) => isSettledResult(one, context))].flatMap(
+  const taken = sorted.filter(({ fromMs }) => fromMs <= context.nowMs + AHEAD_MS);
+  const reported = taken.find(({ resource }) => !isSelfReported(resource));
+  const newest = [sorted[0], taken[0], reported, sorted.find((one) => isSettledResult(one, context))].flatMap(
     (one) => one ?? [],
   );
   const isBeside = (one: T, other: T): boolean => {
