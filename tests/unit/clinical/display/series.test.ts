@@ -163,6 +163,12 @@ describe('laboratory results', () => {
     ]);
   });
 
+  it('keep their range after a result without a number', () => {
+    const range = { referenceRange: [{ low: { value: 4 }, high: { value: 6 } }] };
+    const failed = { ...range, valueQuantity: undefined, valueString: 'clotted' };
+    expect(of(lab('2026-01-01', 5, range), lab('2026-02-01', 0, failed))[0]!.range).toEqual([4, 6]);
+  });
+
   it('are split into separate trends by unconvertible unit, and by name if they have no code, even within a panel', () => {
     const named = (text: string, unit: string) => ({ code: { text }, valueQuantity: { value: 1, unit } });
     const panel = { code: { text: 'Blood count' }, component: [named('Platelets', 'G/L')] };
