@@ -6,10 +6,11 @@ import {
   lateralityPhrase,
 } from '../../datatypes/codeable-concept.ts';
 import { absenceStatement } from '../../meaning/absence.ts';
+import { timePhrase } from '../line.ts';
 import type { DisplayRule } from './rule.ts';
 import { displayTimeAt, type DisplayTime } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
-import { isEmptyPhrase, joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
+import { joinPhrases, keyedPhrase } from '../../wording/phrase.ts';
 import { conditionStanding } from '../../meaning/standing.ts';
 
 /** For each verification status: the label before the condition, and the status's own name shown after it. */
@@ -22,17 +23,12 @@ const CERTAINTY: Readonly<Record<string, readonly [label: DisplayMessageKey, own
 
 /** The period from onset to abatement, with both ends as written. */
 function onsetToAbatement(onset: DisplayTime | null, abatement: DisplayTime | null): DisplayTime | null {
-  if (onset === null || abatement === null)
-    return onset ?? (abatement && { ...abatement, start: null, end: abatement.start ?? abatement.end });
-  const text = joinPhrases([
-    onset.text,
-    abatement.text === null ? '' : keyedPhrase('until', { end: abatement.text }),
-  ]);
-  return {
-    start: onset.start,
-    end: abatement.end ?? abatement.start,
-    text: isEmptyPhrase(text) ? null : text,
-  };
+  if (abatement === null) return onset;
+  const dates = { start: onset?.start ?? null, end: abatement.end ?? abatement.start, text: null };
+  if ((onset?.text ?? abatement.text) === null) return dates;
+  // A text is shown in place of the dates, so it must include both ends.
+  const end = abatement.text ?? { date: dates.end ?? '' };
+  return { ...dates, text: joinPhrases([timePhrase(onset), keyedPhrase('until', { end })]) };
 }
 
 export const conditionRule: DisplayRule = (condition, context) => {
