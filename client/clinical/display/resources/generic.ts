@@ -8,6 +8,7 @@ import {
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
+import { asRecordedDate } from './condition.ts';
 import {
   displayTimeAt,
   firstPhraseAt,
@@ -30,6 +31,8 @@ interface Members {
   readonly names: string;
   readonly details?: string;
   readonly times?: string;
+  /** The date of recording, which is shown as such if there is no other time. */
+  readonly recorded?: string;
   /** Whether the type is ongoing until it ends, like a plan, rather than a one-off event, like a visit. */
   readonly lasts?: boolean;
 }
@@ -46,7 +49,8 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'plan',
     names: 'description serviceType appointmentType specialty reasonCode',
     details: 'reasonCode participant.actor comment patientInstruction',
-    times: 'period start requestedPeriod created',
+    times: 'period start requestedPeriod',
+    recorded: 'created',
   },
   Encounter: {
     kind: 'act',
@@ -94,7 +98,8 @@ const TYPES: Readonly<Record<string, Members>> = {
     kind: 'device',
     names: 'device',
     details: 'bodySite reasonCode',
-    times: 'timing recordedOn',
+    times: 'timing',
+    recorded: 'recordedOn',
   },
   Flag: { kind: 'alert', label: 'alert', names: 'code category', times: 'period' },
   DetectedIssue: {
@@ -122,7 +127,8 @@ const TYPES: Readonly<Record<string, Members>> = {
     label: 'adverse-event',
     names: 'event description',
     details: 'severity seriousness outcome resultingCondition suspectEntity.instance',
-    times: 'date detected recordedDate',
+    times: 'date detected',
+    recorded: 'recordedDate',
   },
   ImagingStudy: {
     kind: 'document',
@@ -261,7 +267,9 @@ export const genericRule: DisplayRule = (resource, context) => {
       statusReasonPhrase(resource, language),
     ],
     value: joinPhrases([...details, narrative]),
-    time: displayTimeAt(resource, split(members.times ?? GENERAL.times), language),
+    time:
+      displayTimeAt(resource, split(members.times ?? GENERAL.times), language) ??
+      asRecordedDate(displayTimeAt(resource, split(members.recorded), language)),
   };
   return lasts ? endIfExpired(draft, context) : draft;
 };

@@ -19,6 +19,7 @@ import {
   type DisplayDraft,
   type DisplayRule,
 } from './rule.ts';
+import { asRecordedDate } from './condition.ts';
 import {
   displayTimeAt,
   isUnknownSystemCode,
@@ -331,6 +332,8 @@ export const immunizationRule: DisplayRule = (immunization, context) => {
       ],
       '; ',
     ),
-    time: displayTimeAt(immunization, ['occurrence', 'recorded'], language),
+    time:
+      displayTimeAt(immunization, ['occurrence'], language) ??
+      asRecordedDate(displayTimeAt(immunization, ['recorded'], language)),
   };
 };
