@@ -50,7 +50,11 @@ const appointmentRule: DisplayRule = (appointment, context) => {
   const isDeclined = ({ status }: JsonObject): boolean => firstConceptCode(status) === 'declined';
   const others = people.filter((one) => !isHers(one));
   const draft = genericRule(
-    { ...appointment, participant: others.filter((one) => !isDeclined(one)) },
+    {
+      ...appointment,
+      requestedPeriod: objectsOf(appointment['requestedPeriod'])[0],
+      participant: others.filter((one) => !isDeclined(one)),
+    },
     context,
   );
   const refusals = others
