@@ -8,6 +8,8 @@ import {
 } from '../../datatypes/codeable-concept.ts';
 import { endIfExpired, statusFields, type DisplayDraft, type DisplayRule } from './rule.ts';
 import { displayTimeAt, referenceText } from '../../meaning/element.ts';
+import { fhirPeriodText } from '../../datatypes/value.ts';
+import { referenceKeyOf } from '../../identity/reference.ts';
 import { narrativeText } from '../../datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../../wording/phrase.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
@@ -19,7 +21,19 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const { language } = context;
   const named = (...members: string[]): Phrase =>
     joinPhrases(members.flatMap((member) => conceptNames(provision[member], language)));
-  const [things, purpose] = [named('code', 'class'), named('purpose')];
+  const dataPeriod = fhirPeriodText(provision['dataPeriod']);
+  const things = joinPhrases([
+    named('code', 'class', 'securityLabel'),
+    // The targets are not looked up, because a summary must not name an entry that the consent restricts.
+    ...uniquePhrases(
+      objectsOf(provision['data']).map(
+        ({ reference }) =>
+          nonEmptyText(at(reference, 'display')) ?? referenceKeyOf(reference) ?? keyedPhrase('unnamed'),
+      ),
+    ),
+    isEmptyPhrase(dataPeriod) ? '' : keyedPhrase('recorded', { date: dataPeriod }),
+  ]);
+  const purpose = named('purpose');
   // The actor changes the meaning: "allows life support" differs from "allows the patient's agent: life
   // support".
   const who = objectsOf(provision['actor']).map((actor) =>
@@ -31,8 +45,8 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
       ' ',
     ),
   );
-  const decided = isEmptyPhrase(things)
-    ? joinPhrases([named('action'), purpose])
+  const decided = isEmptyPhrase(named('code', 'class'))
+    ? joinPhrases([named('action'), things, purpose])
     : joinPhrases([things, isEmptyPhrase(purpose) ? '' : keyedPhrase('because', { reason: purpose })], ' ');
   const what = joinPhrases([joinPhrases(uniquePhrases(who)), decided], ': ');
   const type = firstConceptCode(provision['type']);
@@ -46,7 +60,9 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
         ? keyedPhrase('allows', { what })
         : what;
   const inner = objectsOf(provision['provision']).flatMap((one) => decisionsOf(one, consent, context));
-  return uniquePhrases([own, ...inner]);
+  // The outermost period is shown as the consent's time.
+  const period = provision === consent['provision'] ? '' : fhirPeriodText(provision['period'], 'from-date');
+  return uniquePhrases([[own, period].some(isEmptyPhrase) ? own : [own, ' (', period, ')'], ...inner]);
 }
 
 /** Displays a consent: the patient's treatment wishes, or who may see which data. */
