@@ -78,6 +78,8 @@ export const consentRule: DisplayRule = (consent, context) => {
   );
   const given = displayTimeAt(consent, ['dateTime'], language);
   const period = displayTimeAt(consent, ['provision.period'], language);
+  const startsLater = (period?.start ?? '').slice(0, 10) > (given?.start ?? '');
+  const text = startsLater ? fhirPeriodText(at(consent, 'provision', 'period'), 'from-date') : null;
   const draft: DisplayDraft = {
     kind: 'alert',
     standing: status.standing,
@@ -88,7 +90,7 @@ export const consentRule: DisplayRule = (consent, context) => {
       ? [keyedPhrase('opted-out')]
       : [],
     value: joinPhrases([decided, isEmptyPhrase(decided) ? narrativeText(consent['text']) : '']),
-    time: given === null ? period : { ...given, end: period?.end ?? null },
+    time: given === null ? period : { ...given, end: period?.end ?? null, text },
   };
   return endIfExpired(draft, context);
 };
