@@ -148,14 +148,17 @@ export const reportRule: DisplayRule = (report, context) => {
 /** Renders questions with their answers and nested questions. */
 function answersOf(items: unknown, language: string, depth = 0): Phrase[] {
   if (depth > 8) return [];
-  return objectsOf(items).flatMap((item: JsonObject) => {
+  return objectsOf(items).flatMap((item): Phrase[] => {
     const answers = objectsOf(item['answer']);
     const values = joinPhrases(answers.map((answer) => choiceText(answer, 'value', language)));
     const question = nonEmptyText(item['text']) ?? nonEmptyText(item['linkId']) ?? '';
     const inner = [...answers.map((answer) => answer['item']), item['item']].flatMap((one) =>
       answersOf(one, language, depth + 1),
     );
-    return [...(isEmptyPhrase(values) ? [] : [[question, ': ', values]]), ...inner];
+    if (!isEmptyPhrase(values)) return [[question, ': ', values], ...inner];
+    // The heading of a group may say whom or which side its answers are about.
+    const isHeaded = inner.length > 0 && nonEmptyText(item['text']) !== undefined;
+    return isHeaded ? [[question, ' (', joinPhrases(inner, '; '), ')']] : inner;
   });
 }
 
