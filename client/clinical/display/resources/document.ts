@@ -27,10 +27,9 @@ function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const texts = files.map(({ contentType, data }) => {
     // A CDA document may hold a whole file in base64.
     const text = attachedText(contentType, data).replaceAll(/JVBERi0[A-Za-z\d+/=\s]+/g, '');
-    return (/html|xml/i.test(textOf(contentType) ?? '') ? narrativeText(text) : normalizeLines(text)).slice(
-      0,
-      FILE_TEXT_LENGTH_MAX,
-    );
+    if (/html|xml/i.test(textOf(contentType) ?? '')) return narrativeText(text);
+    const lines = normalizeLines(text);
+    return lines.length > FILE_TEXT_LENGTH_MAX ? `${lines.slice(0, FILE_TEXT_LENGTH_MAX)}…` : lines;
   });
   return joinTexts([
     files.length > 1 ? keyedPhrase('files', { count: files.length }) : '',

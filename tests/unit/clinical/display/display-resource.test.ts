@@ -64,6 +64,11 @@ describe('a displayed resource', () => {
     expect(listOf([composition])).toEqual(['Patient summary: Allergies: Penicillin, 01-Dec-2026']);
   });
 
+  it.each(['text/plain', 'text/html'])('marks where it cuts a long file of type %s', (contentType) => {
+    const attachment = { contentType, data: btoa('Take 100 mg. '.repeat(400)) };
+    expect(listOf([{ resourceType: 'DocumentReference', content: [{ attachment }] }])[0]).toMatch(/…$/);
+  });
+
   it("shows a message's text and sender", () => {
     const message = {
       resourceType: 'Communication',
