@@ -113,9 +113,14 @@ export const bundleRule: DisplayRule = (bundle, context) => {
   const composition = objectsOf(bundle['entry'])
     .flatMap(({ resource }) => objectsOf(resource))
     .find((resource) => resourceTypeOf(resource) === 'Composition');
-  return composition === undefined
-    ? { kind: 'document', statement: conceptName(bundle['type'], context.language) }
-    : { ...compositionRule(composition, context), value: '' };
+  if (composition === undefined)
+    return { kind: 'document', statement: conceptName(bundle['type'], context.language) };
+  const draft = compositionRule(composition, context);
+  return {
+    ...draft,
+    qualifiers: [statusRuleOf(composition).aside ?? '', ...(draft.qualifiers ?? [])],
+    value: '',
+  };
 };
 
 export const reportRule: DisplayRule = (report, context) => {

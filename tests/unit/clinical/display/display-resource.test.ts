@@ -62,6 +62,8 @@ describe('a displayed resource', () => {
     const document = { resourceType: 'Bundle', type: 'document', entry: [{ resource: composition }] };
     expect(listOf([document])).toEqual(['Patient summary, 01-Dec-2026']);
     expect(listOf([composition])).toEqual(['Patient summary: Allergies: Penicillin, 01-Dec-2026']);
+    const draft = { ...document, entry: [{ resource: { ...composition, status: 'preliminary' } }] };
+    expect(listOf([draft])).toEqual(['Patient summary (preliminary), 01-Dec-2026']);
   });
 
   it.each(['text/plain', 'text/html'])('marks where it cuts a long file of type %s', (contentType) => {
