@@ -3,6 +3,7 @@ import { absenceStatement } from '../../meaning/absence.ts';
 import { bodySitePhrase } from '../../datatypes/codeable-concept.ts';
 import {
   endIfExpired,
+  rowsAt,
   statusFields,
   statusReasonPhrase,
   type DisplayDraft,
@@ -13,7 +14,6 @@ import {
   displayTimeAt,
   firstPhraseAt,
   isUnknownSystemCode,
-  phrasesAt,
   resourceTypeText,
 } from '../../meaning/element.ts';
 import type { DisplayMessageKey } from '../../wording/english.ts';
@@ -253,9 +253,12 @@ export const genericRule: DisplayRule = (resource, context) => {
   const lasts = members.lasts ?? LASTING.has(members.kind);
   const status = statusFields(resource, lasts);
   const name = firstPhraseAt(resource, split(members.names), context);
-  const details = uniquePhrases(
-    split(members.details).flatMap((path) => phrasesAt(resource, path, context)),
-  ).filter((text) => JSON.stringify(text) !== JSON.stringify(name) && !isUnknownSystemCode(text));
+  const isNews = (text: Phrase): boolean =>
+    JSON.stringify(text) !== JSON.stringify(name) && !isUnknownSystemCode(text);
+  const rows = rowsAt(resource, split(members.details), context)
+    .map((row) => uniquePhrases(row).filter(isNews))
+    .filter((row) => row.length > 0);
+  const details = uniquePhrases(rows.map((row) => joinPhrases(row)));
   const narrative = details.length === 0 ? narrativeText(resource['text']) : '';
   const draft: DisplayDraft = {
     kind: members.kind,
@@ -266,7 +269,7 @@ export const genericRule: DisplayRule = (resource, context) => {
       bodySitePhrase(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
       statusReasonPhrase(resource, language),
     ],
-    value: joinPhrases([...details, narrative]),
+    value: joinPhrases([...details, narrative], rows.some((row) => row.length > 1) ? '; ' : ', '),
     time:
       displayTimeAt(resource, split(members.times ?? GENERAL.times), language) ??
       asRecordedDate(displayTimeAt(resource, split(members.recorded), language)),

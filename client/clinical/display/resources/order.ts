@@ -10,6 +10,7 @@ import {
 import {
   endIfExpired,
   reasonPhrases,
+  rowsAt,
   statusFields,
   statusReasonPhrase,
   type DisplayDraft,
@@ -137,9 +138,8 @@ export const nutritionRule: DisplayRule = (order, context) => {
       );
       const maximum = joinPhrases(phrasesAt(one, 'maxVolumeToDeliver', context));
       return joinPhrases([
-        ...paths
-          .split(' ')
-          .flatMap((path) => phrasesAt(one, path, context))
+        ...rowsAt(one, paths.split(' '), context)
+          .flat()
           .filter((part) => part !== draft.statement),
         ...schedules.flatMap((schedule) => timingPhrases(schedule, language)),
         isEmptyPhrase(maximum) ? '' : keyedPhrase('at-most', { amount: maximum }),

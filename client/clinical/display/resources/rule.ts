@@ -3,6 +3,7 @@ import { conceptNames } from '../../datatypes/codeable-concept.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { phrasesAt } from '../../meaning/element.ts';
 import { statusRuleOf } from '../../meaning/status.ts';
 import { hasPassed, type Clock } from '../../datatypes/clock.ts';
 
@@ -59,3 +60,13 @@ export const statusReasonPhrase = (resource: JsonObject, language: string): Phra
 /** The reason for an order or a procedure, e.g. `for hypertension`. */
 export const reasonPhrases = (resource: JsonObject, language: string): Phrase[] =>
   conceptNames(resource['reasonCode'], language).map((reason) => keyedPhrase('because', { reason }));
+
+/** The phrases at these paths. Members of one repeated element form a row, so that each amount or side stays with its name. */
+export const rowsAt = (element: JsonObject, paths: readonly string[], context: RecordContext): Phrase[][] =>
+  [...Map.groupBy(paths, (path) => path.replace(/\..*/, ''))].flatMap(([member, own]) => {
+    const read = (holder: JsonObject): Phrase[] =>
+      own.flatMap((path) => phrasesAt(holder, path, context, element));
+    return own.length === 1
+      ? read(element).map((phrase) => [phrase])
+      : objectsOf(element[member]).map((one) => read({ [member]: one }));
+  });
