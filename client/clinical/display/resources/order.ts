@@ -94,6 +94,7 @@ export const orderRule: DisplayRule = (order, context) => {
           ? ''
           : conceptName(order['priority'], language),
       bodySitePhrase(order['bodySite'], language),
+      lateralityPhrase(order['code'], language),
       ...reasonPhrases(order, language),
       statusReasonPhrase(order, language),
       asNeededText(order, language),
