@@ -109,7 +109,7 @@ export const orderRule: DisplayRule = (order, context) => {
       [
         timing,
         textOf(order['patientInstruction']),
-        ...phrasesAt(order, 'quantity[x]', context),
+        ...['quantity', 'quantity[x]'].flatMap((path) => phrasesAt(order, path, context)),
         ...conceptNames(order['orderDetail'], language),
       ],
       '; ',
