@@ -308,7 +308,7 @@ export const immunizationRule: DisplayRule = (immunization, context) => {
   );
   const reasons = joinPhrases(conceptNames(immunization['subpotentReason'], language));
   const reaction = objectsOf(immunization['reaction']).map(({ detail }) =>
-    referenceText(detail, immunization, context),
+    detail === undefined ? '' : referenceText(detail, immunization, context) || keyedPhrase('unnamed'),
   );
   return {
     kind: 'act',
