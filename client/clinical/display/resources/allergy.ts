@@ -20,7 +20,7 @@ import { codedAllergens } from '../../meaning/allergy-match.ts';
 
 const SEVERITY = ['mild', 'moderate', 'severe'];
 const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConceptCode(reaction['severity']));
-const DEADLY = /anaphyla|shock|schock|choc|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
+const DEADLY = /anaphyla|shock|schock|\bchoc\b|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
 
 /** The reactions, most severe first, in case the reader sees only the first. */
 export function allergyReactions(allergy: JsonObject, language: string): Phrase[] {
