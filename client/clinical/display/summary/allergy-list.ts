@@ -66,10 +66,13 @@ export function shortAllergyPhrase(main: Item, language: string): Phrase {
   const name = main.display.statement;
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';
   if (!current.some(isAllergyResource)) {
-    const display = withoutHeadingLabels(main.display);
-    const named = { ...display, qualifiers: [...display.qualifiers, disputed] };
     // An observation names the substance in its value.
-    return main.resource.resourceType === 'Observation' ? contentPhrase(named) : headPhrase(named);
+    const observed = current.filter(({ resource }) => resource.resourceType === 'Observation');
+    const phrases = [main, ...observed].map(({ resource, display }) => {
+      const named = { ...withoutHeadingLabels(display), qualifiers: [...display.qualifiers, disputed] };
+      return resource.resourceType === 'Observation' ? contentPhrase(named) : headPhrase(named);
+    });
+    return joinPhrases(distinctPhrases(phrases), '; ');
   }
   const has = (member: string, code: RegExp) => (entry: Entry) =>
     conceptCodes(entry.resource[member]).some((one) => code.test(one));
