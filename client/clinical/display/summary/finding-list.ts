@@ -12,6 +12,7 @@ import {
   type Entry,
   type Listing,
 } from './entry.ts';
+import { DIRECTIVE_NAME, mentionsResuscitation } from '../../meaning/directive.ts';
 import { isRedCellAntibody, namesRedCellAntibody } from '../../meaning/red-cell-antibody.ts';
 import { PREGNANCY_MS, type KeyInformationSectionId } from '../../meaning/sections.ts';
 import type { ResourceDisplay } from '../types.ts';
@@ -45,7 +46,7 @@ export function buildFindingList(
     if (resource.resourceType === 'Observation' && section !== 'blood-group' && timeMs !== undefined) {
       const name = comparable([display.statement, display.qualifiers]);
       const others = newer.get(name) ?? [];
-      if (others.some((one) => timeMs < (entryTimeMs(one) ?? timeMs) && !yieldsTo(one.resource, resource)))
+      if (others.some((one) => timeMs < (entryTimeMs(one) ?? timeMs) && replaces(one, entry)))
         return [omit(entry, 'earlier')];
       newer.set(name, [...others, entry]);
     }
@@ -59,6 +60,17 @@ export function buildFindingList(
     return { ...main, entries: isRepeatable ? [main] : same, text: findingPhrase(main, section) };
   });
   return { items, omitted };
+}
+
+/** Whether a later observation of the same name answers the earlier one's question. */
+function replaces({ resource, display }: Entry, earlier: Entry): boolean {
+  if (resource['dataAbsentReason'] !== undefined || yieldsTo(resource, earlier.resource)) return false;
+  if (isEmptyPhrase(display.value) && !isEmptyPhrase(earlier.display.value)) return false;
+  // One name such as "Advance directive" covers a proxy, a living will and each refusal.
+  return (
+    !DIRECTIVE_NAME.test(comparable(display.statement)) ||
+    [resource, earlier.resource].every(mentionsResuscitation)
+  );
 }
 
 function findingPhrase(entry: Entry, section: KeyInformationSectionId): Phrase {
