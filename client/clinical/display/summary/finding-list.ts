@@ -21,6 +21,9 @@ import type { ResourceDisplay } from '../types.ts';
 const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
 /** `A+` or `Blood group 0 Rh(D) negative` needs no test name before it. */
 const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([+−-]|$|\s*\(?(rh|pos|neg))/i;
+/** Any other word in the test's name, such as "cord" or "partner", may say whose blood it is. */
+const BLOOD_GROUP_WORDS =
+  /\b(ab[o0]|rh(esus|d)?|d|blood|group(e|ing)?|typ(e|ing)|panel|and|in|blutgruppe|sanguin|bloedgroep)\b/g;
 
 /** Lists findings, newest first. Entries with identical content share a line, which shows the newest date. */
 export function buildFindingList(
@@ -74,11 +77,13 @@ function replaces({ resource, display }: Entry, earlier: Entry): boolean {
 }
 
 function findingPhrase(entry: Entry, section: KeyInformationSectionId): Phrase {
-  const { value, qualifiers, note } = entry.display;
+  const { statement, value, parts, qualifiers, note } = entry.display;
   const isBare =
     section === 'blood-group' &&
     typeof value === 'string' &&
     SELF_EXPLANATORY_BLOOD_GROUP.test(value) &&
+    parts.length === 0 &&
+    !/\p{L}/u.test(comparable(statement).replaceAll(BLOOD_GROUP_WORDS, '')) &&
     isEmptyPhrase([qualifiers, note]);
   const day = dayPhrase(entry);
   return joinPhrases([
