@@ -41,7 +41,7 @@ export function buildFindingList(
     const isWish = section === 'directives' && ['planned', 'proposed'].includes(display.standing);
     if (display.standing !== 'current' && !isWish) return [omit(entry)];
     if (section === 'contacts' && resource['active'] === false) return [omit(entry, 'ended')];
-    if (section === 'blood-group' && isRedCellAntibody(resource) && !hasAntibody(display))
+    if (section === 'blood-group' && isRedCellAntibody(resource) && !mayHaveAntibody(display))
       return [omit(entry, 'ruled-out')];
     if (section === 'pregnancy' && nowMs - (timeMs ?? nowMs) >= PREGNANCY_MS) return [omit(entry, 'earlier')];
     // A later status of the same name replaces an earlier one. A blood group does not change, so it is never
@@ -118,16 +118,21 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
 }
 
 const NEGATIVE =
-  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
+  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|no[- ]|non[- ](r[ée]a|d[ée]te)|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
+/** A second clause can qualify a negative result, as in "Negative, previous anti-K". */
+const SECOND_CLAUSE = /([,;.(]| [–-] |\b(but|except|other than)\b).*(anti|pos)/is;
 
 /**
- * Whether antibodies were found. They matter for life, even if a later screen is negative: the titre can fall
+ * False only for a plain negative. Antibodies matter for life, even if a later screen is negative: the titre can fall
  * below the detection limit, and the next incompatible transfusion raises it again.
  */
-const hasAntibody = ({ value, parts }: ResourceDisplay): boolean =>
-  [value, ...parts.map((part) => part.value)].some(
-    (found) => !isEmptyPhrase(found) && !NEGATIVE.test(leadOf(found)),
+function mayHaveAntibody({ value, parts, note }: ResourceDisplay): boolean {
+  const results = [value, ...parts.map((part) => part.value)].filter((one) => !isEmptyPhrase(one));
+  return (
+    results.length === 0 ||
+    results.some((one) => !NEGATIVE.test(leadOf(one)) || SECOND_CLAUSE.test(comparable([one, '; ', note])))
   );
+}
 
 /** The start of a phrase: its text, or its message key. */
 const leadOf = (phrase: Phrase): string =>
