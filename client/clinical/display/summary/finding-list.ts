@@ -100,11 +100,11 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
     // A panel lists the antibody screen beside the group, and its "negative" is not an Rh type.
     .filter(({ name, value }) => !isEmptyPhrase(value) && !namesRedCellAntibody(comparable(name)))
     .flatMap(({ name, value }) => {
-      const text = comparable(value);
+      const text = comparable(value).replace(/\ba[12]/, 'a');
       const abo = /(?<![\p{L}\p{N}])(ab|a|b|o|0)(?=$|[^\p{L}\p{N}]|rh|pos|neg)/u
         .exec(text)?.[1]
         ?.replace('0', 'o');
-      const rh = /pos|\+/.test(text) ? '+' : /n[eé]g|[−-]\)?$/.test(text) ? '-' : undefined;
+      const rh = /pos|\+/.test(text) ? '+' : /n[eé]g|[−–-](ve)?\)?$/.test(text) ? '-' : undefined;
       const other = abo === undefined && rh === undefined && text !== '' ? text : undefined;
       return [
         { of: 'abo', value: abo },
