@@ -9,6 +9,8 @@ export interface CdaSection {
   /** Its LOINC code, or ''. */
   readonly code: string;
   readonly title: string;
+  /** The enclosing section. */
+  readonly parent?: { readonly code: string; readonly title: string };
   /** The section's text without its title, followed by the titles and texts of its subsections. */
   readonly text: string;
   /** Whether the section is coded as having no information, or all its entries are negated. */
@@ -212,11 +214,13 @@ class NarrativeReader {
 
   #closeSection(): void {
     const section = this.#sections.pop();
+    const parent = this.#sections.at(-1);
     this.#finish(section);
     if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
       this.#closedSections.push({
         code: section.code,
         title: section.title,
+        ...(parent && { parent: { code: parent.code, title: parent.title } }),
         text: this.#lines.textFrom(section.start),
         substances: [...section.substances],
         isCodedEmpty:

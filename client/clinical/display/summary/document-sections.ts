@@ -92,6 +92,7 @@ const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set([
   'pregnancy',
 ]);
 const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
+const FAMILY_HISTORY = '10157-6';
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
 
@@ -120,24 +121,48 @@ export const summaryQuotes = (composition: JsonObject): string[] =>
     .flatMap(({ text }) => [...(textOf(at(text, 'div')) ?? '').matchAll(SUMMARY_NOTE)])
     .flatMap(([, kind, text = '']) => (kind === 'omitted' ? [] : [text]));
 
-function sectionFor(codes: readonly string[], title = ''): KeyInformationSectionId | undefined {
+/** Whether the subsections "Medications" and "Diagnoses" of this section would list allergens or a relative's diseases. */
+const qualifiesSubsections = (codes: readonly string[], title = ''): boolean =>
+  codes.includes(FAMILY_HISTORY) ||
+  /^family (?:\w+ )?history\W*$/i.test(title) ||
+  (sectionFor(codes, title) === 'allergies' && !isNarrowTitle(title, 'allergies'));
+
+function sectionFor(
+  codes: readonly string[],
+  title = '',
+  isQualified = false,
+): KeyInformationSectionId | undefined {
   const loinc = codes.filter((code) => LOINC_CODE.test(code));
   const titled = SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
   const coded = loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
   // A section with another code may list past or administered drugs, so its title is ignored. The other
   // sections are recognised by title under any code.
   return (
-    coded ?? (loinc.length === 0 || (titled !== 'drugs' && titled !== 'conditions') ? titled : undefined)
+    coded ??
+    ((loinc.length === 0 && !isQualified) || (titled !== 'drugs' && titled !== 'conditions')
+      ? titled
+      : undefined)
   );
 }
 
-const sectionOfPart = ({ code, title }: JsonObject): KeyInformationSectionId | undefined =>
-  sectionFor(conceptCodes(code), textOf(title));
+const sectionOfPart = (
+  { code, title }: JsonObject,
+  parent: JsonObject = {},
+): KeyInformationSectionId | undefined =>
+  sectionFor(
+    conceptCodes(code),
+    textOf(title),
+    !('resourceType' in parent) &&
+      qualifiesSubsections(conceptCodes(parent['code']), textOf(parent['title'])),
+  );
+
+const sectionOfCda = ({ code, title, parent }: CdaSection): KeyInformationSectionId | undefined =>
+  sectionFor([code], title, parent !== undefined && qualifiesSubsections([parent.code], parent.title));
 
 const hasKeySection = (parent: JsonObject, depth = 0): boolean =>
   depth <= SECTION_DEPTH_MAX &&
   objectsOf(parent['section']).some(
-    (part) => sectionOfPart(part) !== undefined || hasKeySection(part, depth + 1),
+    (part) => sectionOfPart(part, parent) !== undefined || hasKeySection(part, depth + 1),
   );
 
 export const isDocument = (resource: Resource): boolean =>
@@ -155,23 +180,22 @@ export function documentSections(document: Resource, context: RecordContext): Do
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
-  const sections = cdaSectionsOf(document, context).flatMap(
-    ({ code, title, text, isCodedEmpty, substances }) => {
-      const section = sectionFor([code], title);
-      const rows = text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, ROW_BREAK);
-      if (section === undefined) return [];
-      const isEmpty = isCodedEmpty || (!rows.includes(ROW_BREAK) && deniesAllergies(rows.split(' | ')));
-      // The text may list a substance with another strength or salt, so only its first word is compared.
-      const unnamed = substances.filter(
-        (name) => !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? ''),
-      );
-      const isSubstanceList = section === 'allergies' || section === 'drugs';
-      return [
-        ...quoted(section, rows, { title, kind: isEmpty ? 'note' : 'text' }),
-        ...(isSubstanceList ? quoted(section, unnamed.join(ROW_BREAK), { title, isFromCodes: true }) : []),
-      ];
-    },
-  );
+  const sections = cdaSectionsOf(document, context).flatMap((part) => {
+    const { title, text, isCodedEmpty, substances } = part;
+    const section = sectionOfCda(part);
+    const rows = text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, ROW_BREAK);
+    if (section === undefined) return [];
+    const isEmpty = isCodedEmpty || (!rows.includes(ROW_BREAK) && deniesAllergies(rows.split(' | ')));
+    // The text may list a substance with another strength or salt, so only its first word is compared.
+    const unnamed = substances.filter(
+      (name) => !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? ''),
+    );
+    const isSubstanceList = section === 'allergies' || section === 'drugs';
+    return [
+      ...quoted(section, rows, { title, kind: isEmpty ? 'note' : 'text' }),
+      ...(isSubstanceList ? quoted(section, unnamed.join(ROW_BREAK), { title, isFromCodes: true }) : []),
+    ];
+  });
   return sections.length === 0 ? undefined : sections;
 }
 
@@ -231,9 +255,7 @@ function unconvertedText(original: Resource): string | undefined {
  * stored in any other record.
  */
 export const hasUnquotedSections = (document: Resource, context: RecordContext): boolean =>
-  cdaSectionsOf(document, context).some(
-    ({ code, title, text }) => text !== '' && sectionFor([code], title) === undefined,
-  );
+  cdaSectionsOf(document, context).some((part) => part.text !== '' && sectionOfCda(part) === undefined);
 
 const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[] =>
   cdasOf(document, context).flatMap(({ sections }) => sections);
@@ -355,7 +377,7 @@ function compositionSections(
 ): DocumentSection[] {
   if (depth > SECTION_DEPTH_MAX) return [];
   return objectsOf(parent['section']).flatMap((own): DocumentSection[] => {
-    const section = sectionOfPart(own) ?? inherited;
+    const section = sectionOfPart(own, parent) ?? inherited;
     const above = textOf(parent['title']);
     const isNarrowed = inherited !== undefined && section === inherited && isNarrowTitle(above, inherited);
     const part = isNarrowed
