@@ -78,7 +78,7 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
   ...Object.fromEntries(['10162-6', ...PREGNANCY].map((code) => [code, 'pregnancy'])),
 };
 const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = [
-  [/all?[eé]rg|intol[eé]ran|unverträglich/i, 'allergies'],
+  [ALLERGY_NAME, 'allergies'],
   [/m[eé]di[ck](a(?!l|ux)|ine)|\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
   [DIRECTIVE_NAME, 'directives'],
