@@ -270,6 +270,12 @@ export const cdasOf = (document: Resource, context: RecordContext): CdaNarrative
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {
   const section = sectionOfPart(list);
   if (section === undefined) return [];
+  if (
+    objectsOf(list['entry']).length === 0 &&
+    list['emptyReason'] === undefined &&
+    !isMedicationConfirmation(list)
+  )
+    return sectionContent(list, section, list, context);
   const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
   const missing = objectsOf(list['entry'])
     .filter(({ item, deleted }) => deleted !== true && context.resolve(item, list) === undefined)
