@@ -363,8 +363,12 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
     } else if (!isEnteredInError(part.resource)) {
       const inner = { resource: part.resource, display: displayResource(part.resource, context) };
       const absence = absenceStatement(inner.resource);
-      if (absence?.section === part.section) absences.push(statedAbsence(entry, absence));
-      else if (inner.display.standing !== 'current' && part.section !== 'drugs') omitted.push(omit(inner));
+      const isAbsence = absence?.section === part.section;
+      if (absence && isAbsence && isEmptyPhrase(notesPhrase(inner.resource['note']))) {
+        if (mayBeOtherPatient(resource)) omitted.push(omit(entry, 'absence'));
+        else absences.push(statedAbsence(entry, absence));
+      } else if (!isAbsence && inner.display.standing !== 'current' && part.section !== 'drugs')
+        omitted.push(omit(inner));
       else
         quotesFor(part.section, materials).push({
           ...entry,
