@@ -406,8 +406,13 @@ function statedAbsence(entry: Entry, absence: AbsenceStatement, asOf?: Phrase): 
 
 /** The distinct quotes, newest first, excluding the lists in old letters. */
 function shownQuotes(section: KeyInformationSectionId, all: readonly Quote[], nowMs: number): Quote[] {
+  // A letter that may be another patient's never displaces one of her own.
+  const sorted = all.toSorted(
+    (a, b) =>
+      Number(mayBeOtherPatient(a.resource)) - Number(mayBeOtherPatient(b.resource)) || newestFirst(a, b),
+  );
   // "Yes" under "Latex allergy" does not repeat "Yes" under "Penicillin allergy".
-  const same = Map.groupBy(all.toSorted(newestFirst), ({ text, title = '' }) =>
+  const same = Map.groupBy(sorted, ({ text, title = '' }) =>
     comparable(
       !REPEATED.has(section) && isNarrowTitle(comparable(title), section) ? [title, ': ', text] : text,
     ),
@@ -421,13 +426,15 @@ function shownQuotes(section: KeyInformationSectionId, all: readonly Quote[], no
     ).values(),
   ]);
   const newest = [...new Set(quotes.map(({ resource }) => resource))].slice(0, OLD_DOCUMENTS_MAX);
-  return quotes.filter(
-    (quote) =>
-      !REPEATED.has(section) ||
-      quote.kind === 'count' ||
-      newest.includes(quote.resource) ||
-      nowMs - (entryTimeMs(quote) ?? nowMs) < RECENT_MS,
-  );
+  return quotes
+    .filter(
+      (quote) =>
+        !REPEATED.has(section) ||
+        quote.kind === 'count' ||
+        newest.includes(quote.resource) ||
+        nowMs - (entryTimeMs(quote) ?? nowMs) < RECENT_MS,
+    )
+    .toSorted(newestFirst);
 }
 
 interface Surroundings {
