@@ -30,7 +30,13 @@ import { isEnteredInError, type RecordContext } from '../../meaning/record-conte
 import { hasKnownOwnModifiers } from '../../meaning/status.ts';
 import { absenceStatement, isCodedUnknown, type AbsenceStatement } from '../../meaning/absence.ts';
 import { buildAllergyList } from './allergy-list.ts';
-import { documentSections, documentText, hasUnquotedSections, isDocument } from './document-sections.ts';
+import {
+  documentSections,
+  documentText,
+  hasUnquotedSections,
+  isDocument,
+  type DocumentSection,
+} from './document-sections.ts';
 import {
   comparable,
   contentPhrase,
@@ -235,6 +241,7 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
     ]),
   ) as Materials;
   const unread: Entry[] = [];
+  const withoutAllergySection: Entry[] = [];
   for (const resource of context.resources) {
     if (left.has(resource) || context.isSuperseded(resource) || isEnteredInError(resource)) continue;
     const section = keyInformationSectionFor(resource);
@@ -242,8 +249,11 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
       materials.conditions.omitted.push({ reason: 'finding', resource });
     if (section === undefined && !isDocument(resource)) continue;
     const entry = { resource, display: displayResource(resource, context) };
+    const parts = section === undefined ? documentSections(resource, context) : undefined;
     if (section !== undefined) collectEntry(entry, section, materials);
-    else if (!collectDocument(entry, materials, context)) unread.push(entry);
+    else if (parts === undefined) unread.push(entry);
+    else collectDocument(entry, parts, materials, context);
+    if (parts?.every((part) => part.section !== 'allergies')) withoutAllergySection.push(entry);
   }
   const mayNameAllergy = allergyDocumentTest(materials.allergies, context);
   for (const entry of unread) {
@@ -251,8 +261,13 @@ function collect(context: RecordContext, left: ReadonlySet<Resource>): Materials
     const section = isOwn && mayNameAllergy(entry) ? 'allergies' : 'other';
     materials[section].omitted.push(omit(entry, isOwn ? 'unread-document' : 'other-person'));
   }
+  for (const entry of withoutAllergySection.filter(isOwnLetter).filter(mayNameAllergy))
+    materials.allergies.omitted.push(omit(entry, 'unread-document'));
   return materials;
 }
+
+const isOwnLetter = ({ resource, display }: Entry): boolean =>
+  display.about === null && resource.resourceType !== 'List' && extractSectionOf(resource) === undefined;
 
 /**
  * Whether a document that is not quoted could change the allergy list. Warning about every document would put
@@ -328,11 +343,13 @@ const withPlace = ({ resource, display }: Entry): Entry => ({
       : display,
 });
 
-/** @returns false if the document has no sections that can be quoted */
-function collectDocument(entry: Entry, materials: Materials, context: RecordContext): boolean {
+function collectDocument(
+  entry: Entry,
+  sections: readonly DocumentSection[],
+  materials: Materials,
+  context: RecordContext,
+): void {
   const { resource, display } = entry;
-  const sections = documentSections(resource, context);
-  if (sections === undefined) return false;
   if (display.about === null && hasUnquotedSections(resource, context))
     materials.other.omitted.push(omit(entry, 'other-sections'));
   const ageMs = context.nowMs - (entryTimeMs(entry) ?? context.nowMs);
@@ -379,7 +396,6 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
         });
     }
   }
-  return true;
 }
 
 const STATED_AT = [
