@@ -281,9 +281,12 @@ function allergyDocumentTest(
     ...[...entries, ...quotes.filter(({ kind }) => kind === 'text')].map(entryTimeMs),
     ...absences.filter(({ absence }) => absence.kind === 'none').map(({ timeMs }) => timeMs),
   ].reduce<number>((newest, ms) => Math.max(newest, ms ?? -Infinity), -Infinity);
+  const hasListed = entries.some(
+    ({ resource, display }) => display.standing === 'current' && !mayBeOtherPatient(resource),
+  );
   return (document) => {
     const isNewer = (entryTimeMs(document) ?? Infinity) > knownMs;
-    if (!isNewer && entries.length > 0) return false;
+    if (!isNewer && hasListed) return false;
     const text = documentText(document.resource, context);
     return text === undefined ? isNewer : ALLERGY_NAME.test(text);
   };
