@@ -5,6 +5,7 @@ import { changeOf } from '../../identity/clinical-change.ts';
 import { isListEntry } from '../../filing.ts';
 import { isDirective, mentionsResuscitation } from '../../meaning/directive.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { isDoNotPerform } from '../../meaning/status.ts';
 import { objectsOf, type Resource } from '../../resource.ts';
 import { displayResource } from '../display-resource.ts';
 import { documentSections, isDocument } from './document-sections.ts';
@@ -43,7 +44,11 @@ export function findEnded(resource: Resource, context: RecordContext): Resource[
       .filter((one) => one !== resource && !context.isSuperseded(one) && isWanted(one))
       .map((one) => entryOf(one, context));
   const ended = isMedicine(resource)
-    ? findStopped(ending, others(isMedicine), context)
+    ? findStopped(
+        ending,
+        others((one) => isMedicine(one) && isDoNotPerform(one) === isDoNotPerform(resource)),
+        context,
+      )
     : others(
         isDirective(resource) ? isDirective : (one) => one.resourceType === resource.resourceType,
       ).filter((open) => !isClosed(open.resource, context) && revokes(ending, open, context));

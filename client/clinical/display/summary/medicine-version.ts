@@ -1,5 +1,6 @@
 /** The chart's medicine line for one version of an entry, as the timeline and the lists of changes show it. */
 import type { RecordContext } from '../../meaning/record-context.ts';
+import { isDoNotPerform } from '../../meaning/status.ts';
 import type { Resource } from '../../resource.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
@@ -15,6 +16,7 @@ export interface MedicineVersion extends MedicineLine {
 /** Undefined for other resources, and for a medicine that the chart would not list. */
 export function medicineVersionOf(resource: Resource, context: RecordContext): MedicineVersion | undefined {
   if (!['MedicationStatement', 'MedicationRequest'].includes(resource.resourceType)) return undefined;
+  if (isDoNotPerform(resource)) return undefined;
   const display = displayResource(resource, context);
   if (['void', 'excluded'].includes(display.standing) || display.about !== null || !display.isSafe)
     return undefined;

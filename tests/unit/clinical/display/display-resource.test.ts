@@ -6,6 +6,8 @@ import {
   performerOf,
   renderDisplayLine,
   renderPhrase,
+  findEnded,
+  medicineVersionOf,
   upcomingAppointments,
   type DisplayMessages,
 } from '#client/clinical';
@@ -165,4 +167,15 @@ describe('a displayed resource', () => {
   ])('does not fail on %j', (value) => {
     expect(() => renderDisplayLine(displayResource(value), ENGLISH_DISPLAY_MESSAGES)).not.toThrow();
   });
+});
+
+it('does not take an order not to give a drug for its prescription', () => {
+  const stop = {
+    resourceType: 'MedicationRequest',
+    status: 'stopped',
+    medicationCodeableConcept: { text: 'Warfarin' },
+  };
+  const ban = { ...stop, status: 'active', doNotPerform: true };
+  const context = createRecordContext([stop, ban], { nowMs: Date.parse(SAMPLE_NOW) });
+  expect([medicineVersionOf(ban, context), findEnded(stop, context)]).toEqual([undefined, []]);
 });
