@@ -33,8 +33,11 @@ export function upcomingAppointments(context: RecordContext): UpcomingAppointmen
 }
 
 function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppointment | undefined {
-  const time = timeOf(resource);
-  if (time === undefined || hasPassed(time.last, context, time.lastsMs)) return undefined;
+  // The requested periods are used until a time is booked.
+  const time = (resource['start'] === undefined ? objectsOf(resource['requestedPeriod']) : [resource])
+    .flatMap((period) => timeOf(period, resource) ?? [])
+    .find(({ last, lastsMs }) => !hasPassed(last, context, lastsMs));
+  if (time === undefined) return undefined;
   const display = displayResource(resource, context);
   const { standing, labels, statement } = display;
   // The appointment was entered in error, or has already taken place ahead of schedule.
@@ -49,11 +52,11 @@ function toUpcoming(resource: Resource, context: RecordContext): UpcomingAppoint
   };
 }
 
-/** The requested period is used until a time is booked. */
-function timeOf(appointment: JsonObject): { start: string; last: string; lastsMs: number } | undefined {
-  const period =
-    appointment['start'] === undefined ? objectsOf(appointment['requestedPeriod'])[0] : appointment;
-  const [start, end] = [textOf(period?.['start']), textOf(period?.['end'])];
+function timeOf(
+  period: JsonObject,
+  appointment: JsonObject,
+): { start: string; last: string; lastsMs: number } | undefined {
+  const [start, end] = [textOf(period['start']), textOf(period['end'])];
   if (start === undefined || fhirDateEndMs(end ?? start) === undefined) return undefined;
   const minutes = end === undefined ? (decimalOf(appointment['minutesDuration']) ?? 0) : 0;
   return { start, last: end ?? start, lastsMs: minutes * MINUTE_MS };

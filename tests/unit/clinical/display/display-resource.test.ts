@@ -107,7 +107,10 @@ describe('a displayed resource', () => {
       appointment('later', { start: '2027-01-05T08:30:00+01:00', patientInstruction: 'Bring the list' }),
       appointment('now', { start: '2026-12-18T11:45:00Z', minutesDuration: 30 }),
       appointment('off', { status: 'cancelled', start: '2026-12-20T09:00:00Z', end: '2026-12-20T09:30:00Z' }),
-      appointment('asked for', { status: 'proposed', requestedPeriod: [{ start: '2026-12-28' }] }),
+      appointment('asked for', {
+        status: 'proposed',
+        requestedPeriod: [{ start: '2026-12-01' }, { start: '2026-12-28' }],
+      }),
       appointment('over', { start: '2026-12-18T11:00:00Z', end: '2026-12-18T11:59:00Z' }),
       appointment('mistaken', { status: 'entered-in-error', start: '2027-01-05T08:30:00Z' }),
       appointment('undated', {}),
