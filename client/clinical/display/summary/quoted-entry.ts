@@ -84,10 +84,7 @@ function entryOf(
   const [dated] = [...inColumn('start'), ...fields.filter(({ heading }) => /^dates?$/i.test(heading))];
   const [start = '', periodEnd = ''] = dated?.value.split(/ (?:[–-]|to) |(?<=^\d{4})[–-](?=\d{4}$)/) ?? [];
   const ended = inColumn('end')[0]?.value ?? periodEnd;
-  // A year of two digits is too unsure for the form's date, but tells whether the entry is over.
-  const end = dateIn(
-    ended.replace(/^\d\d?\/\d\d?\/(\d\d)$/, (_, year: string) => `${year < '70' ? 20 : 19}${year}`),
-  );
+  const [end, latestEnd] = [dateIn(ended), latestReading(ended)];
   const isNotCurrent =
     /^(?:y|yes|true|x)$/i.test(ended) ||
     fields.some(({ heading, value }) => /^current/i.test(heading) && /^no$/i.test(value));
@@ -107,10 +104,18 @@ function entryOf(
     severity,
     since: dateIn(start),
     ...(kind === 'drug' && end.length === today.length && { until: end }),
-    isOver: isOver || isNotCurrent || (end !== '' && end < today.slice(0, end.length)),
+    isOver: isOver || isNotCurrent || (latestEnd !== '' && latestEnd < today.slice(0, latestEnd.length)),
     note: name === '' && !isName ? text : rest.map(fieldText).join(', '),
     isNone: false,
   };
+}
+
+/** The last day that a date such as `02/03/24` can mean. It is too unsure for the form, but tells whether an entry is over. */
+function latestReading(written: string): string {
+  const [, a, b, year] = /^(\d\d?)\/(\d\d?)\/(\d\d|\d{4})$/.exec(written) ?? [];
+  if (year === undefined) return dateIn(written);
+  const full = year.padStart(4, year < '70' ? '20' : '19');
+  return [`${full}-${a}-${b}`, `${full}-${b}-${a}`].map(dateIn).toSorted().at(-1) ?? '';
 }
 
 /** A date as far as it is certain, or ''. `05/10/1980` gives only its year, because either number can be the month. */

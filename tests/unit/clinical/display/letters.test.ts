@@ -236,12 +236,15 @@ describe('the entry that a quoted row proposes', () => {
     ['condition', table('Problem|Status', 'Gout|Not resolved'), { isOver: false }],
     ['condition', table('Problem|Dates', 'Gout|2001-2003'), { since: '2001', isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|06/30/15'), { isOver: true }],
+    ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
+    ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
+    ['drug', table('Medication|Stop', 'Iron|02/09/2024'), { isOver: false }],
     ['condition', 'Resolved concerns<br/>Problem #1<br/>Gout', { name: 'Gout', isOver: true }],
     ['condition', table('Problem|Dates', 'Gout|Mar 2001 - 2003'), { since: '2001-03', isOver: true }],
   ] as const)('%s: %s', (kind, text, expected) => {
     const entry = buildKeyInformation(contextOf(letter(text)))
       .flatMap(({ quotes }) => quotes.flatMap((quote) => quotedList(quote) ?? []))
-      .flatMap((list) => quotedEntries(list, kind, '2024-01-01'))
+      .flatMap((list) => quotedEntries(list, kind, '2024-06-01'))
       .at(-1);
     expect({ entry }).toMatchObject({ entry: expected });
   });
