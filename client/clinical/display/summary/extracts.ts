@@ -11,7 +11,7 @@ import {
 import { authorshipOf } from '../../identity/authorship.ts';
 import { referencesIn } from '../../identity/reference.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { ALLERGY_NAME, keyInformationSectionFor } from '../../meaning/sections.ts';
+import { ALLERGY_NAME } from '../../meaning/sections.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../../wording/english.ts';
 import { renderPhrase, type Phrase } from '../../wording/phrase.ts';
@@ -19,6 +19,7 @@ import { displayResource } from '../display-resource.ts';
 import { documentSections, isDocument, xmlOriginalsOf, type DocumentSection } from './document-sections.ts';
 import { comparable, DAY_LENGTH, entryTimeMs, newestFirst, type Entry } from './entry.ts';
 import { buildGroups, isUnread, RECENT_MS, type KeyInformationGroup } from './key-information.ts';
+import { sectionsOf } from './lines.ts';
 import { mayBeOtherPatient, OTHER_PATIENT_TAG } from '../../identity/undone-merge.ts';
 
 export interface Extract {
@@ -129,7 +130,7 @@ const sourcesOf = (document: Resource, section: ExtractSection, context: RecordC
 const entriesOf = (document: Resource, section: ExtractSection, context: RecordContext): Resource[] =>
   referencesIn(document)
     .flatMap((reference) => context.candidatesFor(reference, document))
-    .filter((entry) => keyInformationSectionFor(entry) === section);
+    .filter((entry) => sectionsOf(entry).includes(section));
 
 /**
  * Drops the medication lists that are over a year old and have a successor. Newer ones all stay, because a

@@ -32,7 +32,8 @@ const LINE_TYPES: Partial<Record<KeyInformationSectionId, readonly string[]>> = 
   devices: ['Device', 'DeviceUseStatement'],
 };
 
-function sectionsOf(resource: Resource): KeyInformationSectionId[] {
+/** The sections that list an entry. */
+export function sectionsOf(resource: Resource): KeyInformationSectionId[] {
   const own = keyInformationSectionFor(resource);
   if (own === undefined) return [];
   return own !== 'directives' && mentionsAllergy(resource) ? [own, 'allergies'] : [own];

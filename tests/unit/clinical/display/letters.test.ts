@@ -256,3 +256,12 @@ it('points only to the letters that have results', () => {
   );
   expect(lettersWithResults(contextOf(...letters)).map(({ resource }) => resource)).toEqual([letters[0]]);
 });
+
+it('extracts no allergy section that lists a withheld problem', () => {
+  const problem = { resourceType: 'Condition', id: 'c', code: { text: 'Abacavir allergy' } };
+  const section = [
+    { title: 'Allergies', text: { div: 'Abacavir: rash' }, entry: [{ reference: 'Condition/c' }] },
+  ];
+  const context = contextOf(problem, { resourceType: 'Composition', status: 'final', section });
+  expect(planExtracts(context, ({ id }) => id === 'c').map(({ parts }) => parts)).toEqual([[]]);
+});
