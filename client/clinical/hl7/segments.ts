@@ -251,7 +251,7 @@ function joinBrokenLines(
   return segments.map((parts) => (parts.length === 1 && parts[0] ? parts[0] : joinBytes(parts)));
 }
 
-function isUtf8(bytes: Uint8Array): boolean {
+export function isUtf8(bytes: Uint8Array): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     return true;

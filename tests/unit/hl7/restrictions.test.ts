@@ -3,8 +3,12 @@ import { at, openRecords, textOf, withholdingOf, withOrigin, type ImportItem } f
 import { adt, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
 
 async function recordsOf(...messages: string[]) {
+  const text = `${message(...messages)}\r`;
   const options = { name: 'feed.hl7', subject: 'Patient/p', zone: 'UTC' };
-  const { items } = await openRecords([Buffer.from(`${message(...messages)}\r`)], options);
+  const { items } = await openRecords(
+    [Buffer.from(text, text.includes('BIG-5') ? 'latin1' : 'utf8')],
+    options,
+  );
   const records: Extract<ImportItem, { kind: 'record' }>[] = [];
   for await (const item of items) if (item.kind === 'record') records.push(item);
   expect(records).not.toEqual([]);
@@ -38,6 +42,11 @@ it.each([
   ['a deleted ARV', { patient: [pid(), 'ARV|1|D|ALL'] }, ''],
   ['ORC-28', { order: { 28: 'V^Very restricted' } }, 'HIV Measles Serology'],
   ['a local code in ORC-28', { order: { 28: 'SEALED' } }, 'HIV Measles Serology'],
+  [
+    'ORC-28 after a letter that ends in the byte of a bar',
+    { header: { 18: 'BIG-5' }, order: { 21: '\u00B0|', 28: 'V' } },
+    'HIV Measles Serology',
+  ],
   ['OBX-26', { result: { 26: 'SWTH' } }, 'HIV Serology'],
   ['MSH-8', { header: { 8: 'R' } }, ALL],
   ['MSH-26', { header: { 26: 'V' } }, ALL],
