@@ -53,7 +53,7 @@ export function findRestricted(original: Resource, chart: Chart): string[] {
       : restrictedResults(orders, reports, chart);
   const restricted = [
     ...entries,
-    ...reports.filter(quotesAny(patientNotes(segments))),
+    ...patientNotes(segments).flatMap((note) => reportsQuoting(note, reports)),
     ...(isWhole ? statedAllergies(original, chart) : []),
     ...(isWhole || scopes.includes('LOC') ? visits : []),
     ...(scopes.some((scope) => DEMOGRAPHIC.test(scope)) ? resolve(original['subject'], chart) : []),
@@ -170,8 +170,11 @@ function patientNotes(segments: readonly Segment[]): string[] {
 
 const visibleAscii = (text: string): string => text.replaceAll(/[^!-~]/g, '');
 
-const quotesAny =
-  (notes: readonly string[]) =>
-  ({ conclusion }: Resource): boolean =>
-    conclusion !== undefined &&
-    notes.some((note) => visibleAscii(textOf(conclusion) ?? '').includes(visibleAscii(note)));
+/** An earlier release may have stored the note in another character set, in which only its ASCII is the same. */
+function reportsQuoting(note: string, reports: readonly Resource[]): readonly Resource[] {
+  const alike = reports.filter(
+    ({ conclusion }) =>
+      typeof conclusion === 'string' && visibleAscii(conclusion).includes(visibleAscii(note)),
+  );
+  return narrow(alike, ({ conclusion }) => textOf(conclusion)?.includes(note.trim()) === true);
+}

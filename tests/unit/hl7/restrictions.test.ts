@@ -101,3 +101,8 @@ it.each([
   const records = await recordsOf(adt(1, 'A08', pid(), line));
   expect(records.flatMap(({ resource }) => withholdingOf(resource) ?? [])).toEqual([mark]);
 });
+
+it('restricts only the first report for a note about the patient in Arabic', async () => {
+  const second = [obr({ 3: 'A2', 4: 'S^Serology' }), 'NTE|1||Fasting', obx()];
+  expect(await restrictedIn(msh(), pid(), 'NTE|1||حامل', obr(), obx(), ...second)).toBe('Electrolytes');
+});
