@@ -130,9 +130,13 @@ function restrictedResults(
 ): Resource[] {
   const numberOf = ({ obr, orc }: OrderGroup): string =>
     obr.at(3) || orc?.at(3) || obr.at(2) || (orc?.at(2) ?? '');
+  const placerOf = ({ obr, orc }: OrderGroup): string => obr.at(2) || (orc?.at(2) ?? '');
   return orders.flatMap((order) => {
     // Some senders send one ORC for all the tests of an order.
-    const orc = order.orc ?? orders.find((one) => one.orc && numberOf(one) === numberOf(order))?.orc;
+    const orc =
+      order.orc ??
+      orders.find((one) => one.orc && numberOf(one) === numberOf(order))?.orc ??
+      orders.find((one) => one.orc && placerOf(one) !== '' && placerOf(one) === placerOf(order))?.orc;
     const marked = order.results.filter(({ obx }) => restrictsContent(obx));
     if (!restrictsContent(orc) && marked.length === 0) return [];
     const numbered = narrow(reports, ({ identifier }) =>

@@ -106,3 +106,8 @@ it('restricts only the first report for a note about the patient in Arabic', asy
   const second = [obr({ 3: 'A2', 4: 'S^Serology' }), 'NTE|1||Fasting', obx()];
   expect(await restrictedIn(msh(), pid(), 'NTE|1||حامل', obr(), obx(), ...second)).toBe('Electrolytes');
 });
+
+it('restricts all tests of an order that has one ORC and several filler numbers', async () => {
+  const tests = ['P1', 'P1', 'P2'].map((placer, i) => obr({ 2: placer, 3: `F${i}`, 4: `T${i}` }));
+  expect(await restrictedIn(msh(), pid(), segment('ORC', { 2: 'P1', 28: 'R' }), ...tests)).toBe('T0 T1');
+});
