@@ -11,7 +11,7 @@ import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revisio
 import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
 
 const NO_GROWTH = /^no (?:\w+ ){0,2}growth|^kein wachstum/i;
-const PENDING = /to follow|pending|in progress|to date|await|prelim|interim/i;
+const PENDING = /to follow|\bpending|in progress|to date|await|prelim|interim/i;
 /** Maximum number of sentences compared when looking for one that two texts have in common. */
 const SENTENCES_MAX = 200;
 
@@ -20,6 +20,7 @@ interface Finding extends Pick<Result, 'test' | 'kind'> {
   readonly elements: JsonObject;
   readonly status: unknown;
   readonly hasSubId: boolean;
+  readonly hasOrganism: boolean;
   readonly timeMs: number;
   /** Whether the finding's report is final. */
   readonly isComplete: boolean;
@@ -102,6 +103,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       elements: one.resource,
       status: one.resource['status'],
       hasSubId: !one.hasSubId(''),
+      hasOrganism: namesOrganism(plain(one.resource)),
       timeMs: timeOf(one.resource),
       isComplete: isFinal(storedStatus),
     },
@@ -118,6 +120,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     const sent: Finding = {
       ...result,
       hasSubId: result.subId !== '',
+      hasOrganism: namesOrganism(plain(result.elements)),
       timeMs: timeOf({ effectiveDateTime: order.collected, ...result.elements }),
       isComplete: isFinal(order.status),
     };
@@ -157,14 +160,16 @@ function replaces(
   if (later.kind === 'addendum') return false;
   const isSilent = plain(later.elements) === '' && later.elements['valueQuantity'] === undefined;
   if (isSilent && !(isSameTest && isWithdrawn(later.status))) return false;
-  const isNoGrowth = NO_GROWTH.test(plain(earlier.elements));
-  const isPending =
-    isDraft(earlier.status) &&
-    (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`));
+  const { hasOrganism } = earlier;
+  const isNoGrowth = !hasOrganism && order.category !== 'imaging' && NO_GROWTH.test(plain(earlier.elements));
   // Each bottle of a culture has its own sub-id, and only a final report settles a bottle's result.
   const isOtherBottle = isSameTest && earlier.hasSubId && later.hasSubId;
-  if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && namesOrganism(plain(later.elements)))
-    return true;
+  const isPending =
+    isDraft(earlier.status) &&
+    (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`)) &&
+    // An organism with "sensitivities to follow" is a finding, which only the culture's outcome replaces.
+    (!hasOrganism || (!isOtherBottle && (later.hasOrganism || NO_GROWTH.test(plain(later.elements)))));
+  if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && later.hasOrganism) return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest)
     return isFinished && (isPending || (earlier.kind === 'text' && order.category === 'imaging'));

@@ -487,3 +487,24 @@ it('phr read also lists a report as one entry, with its parts below it', () => {
   expect(lines.map((line) => line.startsWith('  '))).toEqual([false, true, true]);
   expect(lines[0]).toContain('No fracture.');
 });
+
+it.each([
+  [
+    'another isolate',
+    organism(`${COLI}, sensitivities to follow`, '1', { 11: 'P' }),
+    organism(KLEBSIELLA, '2'),
+  ],
+  ['a comment', organism(`${COLI}, sensitivities pending`, '1', { 11: 'P' }), text('Ward phoned')],
+  [
+    'an organism after partial growth',
+    text(`No anaerobic growth. ${COLI} isolated.`),
+    organism(KLEBSIELLA, '2'),
+  ],
+])('keeps an organism when the final message has only %s', (_, first, second) => {
+  expect(filed(report(9, CULTURE, first), report(12, CULTURE, second)).timeline.join()).toContain(COLI);
+});
+
+it('keeps the "no growth" of a tumour', () => {
+  const [first, second] = [text('No interval growth of the mass.'), text('Mild colitis.', { 3: 'IMP' })];
+  expect(filed(scan(9, first), scan(12, second)).timeline.join()).toContain('No interval growth');
+});
