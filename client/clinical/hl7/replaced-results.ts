@@ -78,7 +78,7 @@ export function withEarlierNotes(sent: unknown, stored: unknown, isAddendum = fa
 
 /** Treats an addendum that repeats the report as the complete new text. */
 export function withWholeText(result: Result, standing: readonly StoredResult[]): Result {
-  const texts = standing.filter(({ test, kind }) => test === result.test && kind === 'text');
+  const texts = standing.filter(({ test, kind }) => test === storedTest(result.elements) && kind === 'text');
   const isWhole =
     result.kind === 'addendum' &&
     texts.length > 0 &&
@@ -112,13 +112,15 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
     const own = standing.find((one) => one.id === id);
     const verdictOn = (one: StoredResult) =>
       compareRevisions({ ...revision, status: result.status }, one.revision);
-    const texts = standing.filter(({ test, kind }) => test === result.test && kind === result.kind);
+    const test = storedTest(result.elements);
+    const texts = standing.filter((one) => one.test === test && one.kind === result.kind);
     const isCurrent = texts.every((one) => verdictOn(one) !== 'older');
     const excerpt = result.kind === 'text' && order.skipsLines ? excerptOf(result, texts) : undefined;
     if (isCurrent && !isConfirmed && (excerpt === 'overlapping' || mayBeAddendum(result, texts)))
       throw new Hl7Conflict('text-unclear');
     const sent: Finding = {
       ...result,
+      test,
       hasSubId: result.subId !== '',
       hasOrganism: namesOrganism(plain(result.elements)),
       timeMs: timeOf({ effectiveDateTime: order.collected, ...result.elements }),
@@ -238,7 +240,9 @@ function unrepeatedSections(
   const isSection = (one: Pick<Result, 'kind' | 'test'>, elements: JsonObject): boolean =>
     isProse(one, elements) && !ADDENDUM.test(testNameOf(elements)) && !one.test.endsWith('&ADT');
   const changed = [...ids].filter(([result, id]) => {
-    const before = standing.filter((one) => one.id === id || (replaced.has(one) && one.test === result.test));
+    const before = standing.filter(
+      (one) => one.id === id || (replaced.has(one) && one.test === storedTest(result.elements)),
+    );
     const isChanged =
       before.length === 0
         ? result.status === 'corrected'
@@ -249,7 +253,7 @@ function unrepeatedSections(
   return unlisted.filter(
     (one) =>
       isSection(one, one.resource) &&
-      changed.every(([{ test }]) => test !== one.test) &&
+      changed.every(([{ elements }]) => storedTest(elements) !== one.test) &&
       changed.some(([{ status }]) => compareRevisions({ ...revision, status }, one.revision) !== 'older'),
   );
 }

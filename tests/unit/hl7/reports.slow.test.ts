@@ -508,3 +508,9 @@ it('keeps the "no growth" of a tumour', () => {
   const [first, second] = [text('No interval growth of the mass.'), text('Mild colitis.', { 3: 'IMP' })];
   expect(filed(scan(9, first), scan(12, second)).timeline.join()).toContain('No interval growth');
 });
+
+it.each(['^Results', '^Report text', 'CT  HEAD'])('holds the correction of one line of %s', (name) => {
+  const line = (value: string, n: string, status = 'F'): string => text(value, { 3: name, 4: n, 11: status });
+  const chart = filed(scan(9, line('No fracture.', '1'), line('No bleeding.', '2')));
+  expect(() => chart.file([scan(12, line('Bleeding.', '2', 'C'))])).toThrow('part of a report');
+});
