@@ -19,6 +19,9 @@ const NULL = '""';
 /** A no-break space. Releases up to 0.5.0 stored the same text without these. */
 export const PADDING = '\u00A0';
 const PADDING_MAX = 132;
+/** The segments without a digit in their name that may follow an OBX or NTE. */
+const KNOWN_SEGMENT =
+  /^(?:Z|ACC|ADD|ARV|BLG|CON|CT[DI]|DRG|DSC|EVN|IA[MR]|INV|MRG|NTE|OB[RX]|ORC|PDA|PID|PRT|ROL|SAC|SID|SPM|TCD|TXA|[BF]TS)/;
 
 /** Maps character set names of HL7 table 0211 to their `TextDecoder` labels, where the two differ. */
 const CHARSETS: Readonly<Record<string, string>> = {
@@ -101,8 +104,10 @@ export class Segment {
   readonly #parsed: Hl7Segment;
   readonly #syntax: Syntax;
 
-  constructor(bytes: Uint8Array, syntax: Syntax) {
-    this.#parsed = Hl7Segment.parse(syntax.decode(bytes), syntax.context);
+  /** @param further more lines of its text, which are no part of its `bytes` or `identity` */
+  constructor(bytes: Uint8Array, syntax: Syntax, further: readonly Uint8Array[] = []) {
+    const text = [bytes, ...further].map((line) => syntax.decode(line)).join('\n');
+    this.#parsed = Hl7Segment.parse(text, syntax.context);
     this.#syntax = syntax;
     this.name = this.#parsed.name;
     this.bytes = bytes;
@@ -158,9 +163,8 @@ export class Segment {
    * match stored digests.
    */
   get identity(): string {
-    const { context, decodeAsDeclared } = this.#syntax;
-    const parsed = decodeAsDeclared ? Hl7Segment.parse(decodeAsDeclared(this.bytes), context) : this.#parsed;
-    return parsed.toString().trimEnd();
+    const text = this.#syntax.decodeAsDeclared?.(this.bytes) ?? this.#syntax.decode(this.bytes);
+    return Hl7Segment.parse(text, this.#syntax.context).toString().trimEnd();
   }
 }
 
@@ -209,7 +213,7 @@ export function decodeSegments(
     ? { context, decode: decoderFor('', problems), decodeAsDeclared: declared.decode }
     : declared;
   const rest = joinBrokenLines(lines, context.fieldSeparator, problems).map(
-    (line) => new Segment(line, syntax),
+    (line, i, all) => new Segment(line, syntax, furtherText(all, i, syntax)),
   );
   if (rest.some((segment) => segment.name === 'MSH'))
     throw new Hl7Error('segment-sequence', 'there is a second MSH segment: send one message at a time');
@@ -249,6 +253,30 @@ function joinBrokenLines(
     }
   }
   return segments.map((parts) => (parts.length === 1 && parts[0] ? parts[0] : joinBytes(parts)));
+}
+
+/**
+ * Finds the lines that continue an unfinished text but look like a segment's name, such as "HIV". They also remain
+ * segments, because stored digests count them.
+ */
+function furtherText(lines: readonly Uint8Array[], index: number, syntax: Syntax): Uint8Array[] {
+  const { fieldSeparator } = syntax.context;
+  const further: Uint8Array[] = [];
+  const fieldsAt = (i: number): string[] => syntax.decode(lines[i] ?? new Uint8Array()).split(fieldSeparator);
+  const isText = (line: Uint8Array | undefined): line is Uint8Array => {
+    const head = byteString(line?.subarray(0, 5) ?? new Uint8Array()).replaceAll(fieldSeparator, '|');
+    return /^[A-Z]{3}(?:$|\n|\|\|)/.test(head) && !KNOWN_SEGMENT.test(head);
+  };
+  if (!isText(lines[index + 1])) return [];
+  const { 0: name, 2: type = '', length } = fieldsAt(index);
+  let isOpen = name === 'NTE' ? length === 4 : name === 'OBX' && length === 6 && /^(?:TX|FT|ST)$/.test(type);
+  for (let i = index + 1; isOpen; i += 1) {
+    const line = lines[i];
+    if (!isText(line)) break;
+    further.push(line);
+    isOpen = fieldsAt(i).length === 1;
+  }
+  return further;
 }
 
 export function isUtf8(bytes: Uint8Array): boolean {

@@ -514,3 +514,12 @@ it.each(['^Results', '^Report text', 'CT  HEAD'])('holds the correction of one l
   const chart = filed(scan(9, line('No fracture.', '1'), line('No bleeding.', '2')));
   expect(() => chart.file([scan(12, line('Bleeding.', '2', 'C'))])).toThrow('part of a report');
 });
+
+it.each([
+  [text('Signs of\nCHF'), /Signs of\sCHF$/],
+  [text('Signs of\rDVT\rCHF\rand more'), /Signs of\sDVT\sCHF\sand more$/],
+  [`${obx()}\rNTE|1||Positive for\rHIV`, /Positive for\sHIV/],
+  [`${obx()}\rNTE|1||Fasting\rSPM\rZDS`, /Fasting\)/],
+])('tells a line of three capitals from a segment: %j', (lines, shown) => {
+  expect(filed(scan(9, lines)).timeline.join()).toMatch(shown);
+});
