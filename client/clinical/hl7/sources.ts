@@ -82,5 +82,11 @@ function names(original: Resource, segment: string, { code }: Resource): boolean
   return originalText(original)
     .toUpperCase()
     .split(/[\r\n]+/)
-    .some((line) => line.startsWith(segment) && words.every((word) => line.includes(word)));
+    .filter((line) => line.startsWith(segment))
+    .some((line) => {
+      // A letter of two bytes may end in the byte of a delimiter or of an ASCII letter.
+      if (/\P{ASCII}/u.test(line)) return words.every((word) => line.includes(word));
+      const sent = line.split(line.charAt(3), 4)[3]?.split(/[^A-Z\d]+/) ?? [];
+      return words.every((word) => sent.includes(word));
+    });
 }

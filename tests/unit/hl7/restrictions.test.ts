@@ -1,5 +1,13 @@
 import { expect, it } from 'vitest';
-import { at, openRecords, textOf, withholdingOf, withOrigin, type ImportItem } from '#client/clinical';
+import {
+  at,
+  findHl7Sources,
+  openRecords,
+  textOf,
+  withholdingOf,
+  withOrigin,
+  type ImportItem,
+} from '#client/clinical';
 import { adt, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
 
 async function recordsOf(...messages: string[]) {
@@ -110,4 +118,14 @@ it('restricts only the first report for a note about the patient in Arabic', asy
 it('restricts all tests of an order that has one ORC and several filler numbers', async () => {
   const tests = ['P1', 'P1', 'P2'].map((placer, i) => obr({ 2: placer, 3: `F${i}`, 4: `T${i}` }));
   expect(await restrictedIn(msh(), pid(), segment('ORC', { 2: 'P1', 28: 'R' }), ...tests)).toBe('T0 T1');
+});
+
+it.each([
+  ['1^Latex', '21^Abacavir'],
+  ['Egg', 'Eggplant'],
+])('finds no copy of the allergy %s in a message about %s', async (...names) => {
+  const records = await recordsOf(...names.map((name, i) => adt(i, 'A08', pid(), `AL1|1||${name}`)));
+  const all = records.map(({ resource }) => resource);
+  const allergies = all.filter(({ resourceType }) => resourceType === 'AllergyIntolerance');
+  expect(allergies.map((one) => findHl7Sources([one], all).length)).toEqual([1, 1]);
 });
