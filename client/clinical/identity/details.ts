@@ -4,7 +4,7 @@
  */
 import { decimalOf } from '../datatypes/decimal.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { shareBirthDate } from './people.ts';
+import { foldName, shareBirthDate } from './people.ts';
 
 /**
  * `partial`: one side is less precise, such as an initial or a year. `close`: they differ, perhaps by a typo.
@@ -74,15 +74,15 @@ const wordsOfNames = (person: JsonObject): string[][] =>
     .filter(({ length }) => length > 0);
 
 const wordsOf = (value: unknown): string[] =>
-  [value]
-    .flat()
-    .flatMap((part) => textOf(part) ?? [])
-    .join(' ')
-    .slice(0, 256)
-    .normalize('NFKD')
-    .toLowerCase()
-    .replaceAll(/['’\p{M}]/gu, '')
-    .match(/[\p{L}\p{N}]+/gu) ?? [];
+  foldName(
+    [value]
+      .flat()
+      .flatMap((part) => textOf(part) ?? [])
+      .join(' ')
+      .slice(0, 256),
+  )
+    .replaceAll(/['’]/g, '')
+    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
 
 /** A name that is only text is read as given names followed by a family name. */
 export const namesOf = (person: JsonObject): { given: string; family: string }[] =>
@@ -94,7 +94,8 @@ export const namesOf = (person: JsonObject): { given: string; family: string }[]
 
 const compareExactly = (a: string, b: string): Agreement => (a === b ? 'same' : 'different');
 
-const isInitial = (letter: string, word: string): boolean => letter === word[0] && !NUMERAL.test(word);
+const isInitial = (letter: string, word: string): boolean =>
+  letter === word[0] && !NUMERAL.test(word) && !/\p{sc=Han}/u.test(letter);
 
 function compareNames(a: string, b: string): Agreement {
   if (a.replaceAll(' ', '') === b.replaceAll(' ', '')) return 'same';

@@ -11,13 +11,18 @@ export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
 /** Subscriber and member numbers (HL7 table 0203), which a family may share. */
 const FAMILY_NUMBERS: ReadonlySet<string> = new Set(['SN', 'MB']);
 
-/** Splits text into words and strips accents, which some systems omit. */
-const wordsOf = (text: string): string[] =>
+/** Strips accents and vowel points, which some systems omit. The marks of other scripts are part of the spelling. */
+export const foldName = (text: string): string =>
   text
     .normalize('NFKD')
-    .replaceAll(/\p{M}/gu, '')
     .toLowerCase()
-    .match(/\p{L}{2,}/gu) ?? [];
+    .replaceAll(/\p{Variation_Selector}/gu, '')
+    .replaceAll(
+      /(?<=[\p{ASCII}\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{scx=Arabic}\p{sc=Hebrew}])\p{M}+/gu,
+      '',
+    );
+
+const wordsOf = (text: string): string[] => foldName(text).match(/[\p{L}\p{M}]{2,}/gu) ?? [];
 
 const nameWords = (person: JsonObject, ...parts: readonly string[]): string[] =>
   objectsOf(person['name']).flatMap((name) =>

@@ -64,6 +64,8 @@ it('identifies a Patient by its full URL in the Bundle', async () => {
 it.each([
   ['Okafor^Baby Girl A', 'Okafor^Baby Girl B'],
   ['Okafor^Baby^A', 'Okafor^Baby^B'],
+  ['शर्मा^रीता', 'शर्मा^रितु'],
+  ['李^明', '李^明华'],
   ['Hassan^Mohamed^Ali', 'Warsame^Mohamed'],
 ])('does not take %s for %s, who has the same number and birthday', async (own, other) => {
   const patientOf = (name: string) => {
