@@ -67,9 +67,11 @@ export function fileDetailsAgree(a: JsonObject, b: JsonObject): boolean {
   return detailsAgree(isSameName ? { ...details, given: 'same', family: 'same' } : details);
 }
 
+/** A bare family name, such as a maiden name, fits every relative, so it counts only if there is no fuller one. */
 const wordsOfNames = (person: JsonObject): string[][] =>
   namesOf(person)
     .slice(0, VALUES_MAX)
+    .filter(({ given }, _, all) => given !== '' || all.every((one) => one.given === ''))
     .map(({ given, family }) => wordsOf([given, family]))
     .filter(({ length }) => length > 0);
 

@@ -85,3 +85,8 @@ it.each([
   });
   expect(people).toMatchObject([{ isTaken: true }, { isTaken: false, isUnsure: true }]);
 });
+
+it('does not take a twin for a patient who also has a maiden name', async () => {
+  const known = { ...maria, name: [...maria.name, { use: 'maiden', family: 'Müller' }] };
+  expect(await takenOf([named('a', 'Ana María', '1971-03-14')], [known])).toEqual([]);
+});
