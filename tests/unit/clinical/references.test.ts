@@ -92,3 +92,16 @@ it('finds the attachments of a consent and of a message', () => {
     [attachment],
   );
 });
+
+it.each([
+  [{ text: 'Eva Lind', given: ['Eva'], family: 'Lind' }, true],
+  [{ text: 'Eva Lind' }, true],
+  [{ text: 'Lind, Ann' }, false],
+  [{ text: 'Lind Ann', given: ['Lind'], family: 'Ann' }, false],
+])('compares given names without the family name in %j', (name, isUnsure) => {
+  const person = { resourceType: 'Patient', birthDate: '2020-02-02' };
+  const known = { ...person, name: [{ text: 'Ann Lind', given: ['Ann'], family: 'Lind' }] };
+  const entry = { resourceType: 'Condition', subject: { reference: 'Patient/2' } };
+  const context = createRecordContext([{ ...person, id: '2', name: [name] }, entry], { nowMs: 0, known });
+  expect(context.doubtsAbout(entry).isSubjectUnsure).toBe(isUnsure);
+});
