@@ -22,8 +22,9 @@ export function parseReference(text: string): ParsedReference {
   const parts = text.split('/');
   const version = parts.at(-2) === '_history' ? parts.splice(-2)[1] : undefined;
   const [type = '', id = ''] = parts.splice(-2);
-  if (!/^[A-Z][A-Za-z]+$/.test(type) || id === '') return { key: text };
   const server = parts.join('/');
+  // The query of a conditional reference may hold a URL of its own.
+  if (!/^[A-Z][A-Za-z]+$/.test(type) || id === '' || server.includes('?')) return { key: text };
   const isServer = /^https?:\/\/./.test(server) && !server.startsWith(EXPORT_HOST);
   return {
     key: `${type}/${id}`,

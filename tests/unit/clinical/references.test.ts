@@ -105,3 +105,11 @@ it.each([
   const context = createRecordContext([{ ...person, id: '2', name: [name] }, entry], { nowMs: 0, known });
   expect(context.doubtsAbout(entry).isSubjectUnsure).toBe(isUnsure);
 });
+
+it.each(['urn:mrn', 'https://fhir.nhs.uk/Id/nhs-number'])(
+  'takes a search by %s for the patient',
+  (system) => {
+    const entry = { resourceType: 'Condition', subject: { reference: `Patient?identifier=${system}|7` } };
+    expect(createRecordContext([entry], { nowMs: 0 }).isSomebodyElse(entry.subject, entry)).toBe(false);
+  },
+);
