@@ -62,7 +62,9 @@ export function findVersions(all: readonly Resource[]): Versions {
     for (const [older, newer] of pairsOf(sorted)) if (replaces(newer, older)) supersede(older, newer);
     const standing = sorted.filter((one) => !superseded.has(one));
     for (const withdrawal of standing.filter(isBareWithdrawal)) {
-      const [only, ...more] = standing.filter((one) => one !== withdrawal && !areDistinct(one, withdrawal));
+      const [only, ...more] = standing.filter(
+        (one) => one !== withdrawal && !areDistinct(one, withdrawal) && !differInDrug(one, withdrawal),
+      );
       if (only !== undefined && more.length === 0 && byVersion(only, withdrawal) < 0)
         supersede(only, withdrawal);
     }
@@ -268,6 +270,16 @@ function membersOf(resource: Resource, names: RegExp): string | undefined {
 /** A resource's topic as comparable text; undefined if it has none. */
 export const topicOf = (resource: Resource): string | undefined => membersOf(resource, TOPIC);
 
+/** Whether two entries whose ids may collide refer to different drugs. A URN may be new in each export. */
+export function differInDrug(a: Resource, b: Resource): boolean {
+  if (isGloballyUnique(sourceIdOf(a))) return false;
+  const drugs = [a['medicationReference'], b['medicationReference']];
+  const names = drugs.map((drug) => textOf(at(drug, 'display'))?.toLowerCase());
+  const keys = drugs.map(referenceKeyOf).filter((key) => key?.startsWith('Medication/'));
+  const [one, other] = names.includes(undefined) ? keys : names;
+  return differ(one, other);
+}
+
 /** Whether a resource is a withdrawal with little more than an id, as some sources send. */
 export const isBareWithdrawal = (resource: Resource): boolean =>
   isEnteredInError(resource) && topicOf(resource) === undefined;
@@ -286,7 +298,7 @@ function replaces(newer: Resource, older: Resource): boolean {
   if (identifiersOf(newer['identifier']).some((one) => identifiers.includes(one))) return true;
   if (JSON.stringify(newer) === JSON.stringify(older)) return true;
   const topic = topicOf(newer);
-  if (topic !== topicOf(older)) return false;
+  if (topic !== topicOf(older) || differInDrug(newer, older)) return false;
   const isCorrection = ['corrected', 'amended'].includes(textOf(newer['status']) ?? '');
   if (versionOf(newer) > versionOf(older) && versionOf(older) > 0) return true;
   if (topic === undefined) return false;

@@ -1,7 +1,7 @@
 /** Handles entries of a file that delete an earlier record or mark it as entered in error. */
 import { withOrigin } from '../identity/origin.ts';
 import { readEntryOrigin } from '../identity/entry-origin.ts';
-import { areDistinct, isEnteredInError, isSameServer, topicOf } from '../identity/versions.ts';
+import { areDistinct, differInDrug, isEnteredInError, isSameServer, topicOf } from '../identity/versions.ts';
 import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
@@ -29,7 +29,8 @@ const updatedOf = (resource: Resource): number =>
  */
 export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): boolean {
   if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
-  const isSameTopic = [undefined, topicOf(stored)].includes(topicOf(withdrawn));
+  const isSameTopic =
+    [undefined, topicOf(stored)].includes(topicOf(withdrawn)) && !differInDrug(stored, withdrawn);
   const isSame = isSameServer(stored, withdrawn) || (isSameTopic && !areDistinct(stored, withdrawn));
   return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
 }

@@ -131,3 +131,20 @@ it("keeps a clinician's reaction current, whatever is imported and by whom", () 
     }),
   );
 });
+
+const order = (display: string, more: object): Resource => ({
+  resourceType: 'MedicationRequest',
+  id: '1',
+  meta: { versionId: '1' },
+  medicationReference: { reference: `Medication/${display}`, display },
+  ...more,
+});
+
+it.each([{ meta: { versionId: '2' } }, { status: 'entered-in-error' }])(
+  'replaces only a prescription of the same drug by one with %j',
+  (more) => {
+    const replacedBy = (drug: string): number =>
+      findVersions([order('Warfarin', {}), order(drug, more)]).superseded.size;
+    expect(['Warfarin', 'Metformin'].map(replacedBy)).toEqual([1, 0]);
+  },
+);
