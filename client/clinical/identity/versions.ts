@@ -250,7 +250,8 @@ function* pairsOf(all: readonly Resource[]): Generator<[Resource, Resource]> {
 }
 
 const differ = (a: unknown, b: unknown): boolean => a !== undefined && b !== undefined && a !== b;
-const subjectOf = (resource: Resource): string | undefined => referenceKeyOf(resourceSubject(resource));
+const subjectOf = (resource: Resource): string | undefined =>
+  referenceKeyOf(resourceSubject(resource))?.replace(/^urn:uuid:/, 'Patient/');
 
 export const isSameServer = (a: Resource, b: Resource): boolean =>
   originOf(a).server !== undefined && originOf(a).server === originOf(b).server;

@@ -148,3 +148,11 @@ it.each([{ meta: { versionId: '2' } }, { status: 'entered-in-error' }])(
     expect(['Warfarin', 'Metformin'].map(replacedBy)).toEqual([1, 0]);
   },
 );
+
+it('finds a version that names the same patient by her URN', () => {
+  const id = '4a3c0d7e-0000-4000-8000-000000000001';
+  const versions = [`urn:uuid:${id}`, `Patient/${id}`].map((reference, i) =>
+    order('Warfarin', { subject: { reference }, meta: { versionId: String(i + 1) } }),
+  );
+  expect([...findVersions(versions).superseded]).toEqual([versions[0]]);
+});
