@@ -130,10 +130,11 @@ export function readEntryAuthorship({ extension }: JsonObject): Authorship | und
   ].map((name) => /^[0-9a-f]{64}$/.exec(textOf(value[name]) ?? '')?.[0]);
   const timeMs = new Date(Number(value['timeMs'])).getTime();
   if (!kind || !writer || !record || Number.isNaN(timeMs)) return undefined;
-  const [copiedBy, claimed] = ['copiedBy', 'claimed'].map((name) =>
+  const [refiledBy, copiedBy, claimed] = ['refiledBy', 'copiedBy', 'claimed'].map((name) =>
     AUTHOR_KINDS.find((one) => one === value[name]),
   );
   const links = {
+    ...(refiledBy && { refiledBy }),
     ...(copiedBy && { copiedBy }),
     ...(claimed && { claimed }),
     ...(duplicate && { duplicate }),

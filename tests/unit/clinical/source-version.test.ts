@@ -3,6 +3,7 @@ import {
   findEdit,
   findVersions,
   judgeArrival,
+  readEntryAuthorship,
   withAuthorship,
   withEditNote,
   withOrigin,
@@ -155,4 +156,18 @@ it('finds a version that names the same patient by her URN', () => {
     order('Warfarin', { subject: { reference }, meta: { versionId: String(i + 1) } }),
   );
   expect([...findVersions(versions).superseded]).toEqual([versions[0]]);
+});
+
+it('reads who refiled an entry of a summary', () => {
+  const id = 'a'.repeat(64);
+  const author = {
+    kind: 'doctor',
+    writer: id,
+    record: id,
+    timeMs: 1,
+    isImported: false,
+    refiledBy: 'patient',
+  };
+  const extension = [{ url: 'urn:phr-mesh:authorship', valueString: JSON.stringify(author) }];
+  expect(readEntryAuthorship({ extension })).toEqual(author);
 });

@@ -133,7 +133,7 @@ export async function entriesOf(
       const corrects = corrections.get(record)?.hit.recordId ?? hit.corrects;
       const authored = authoredHit(record);
       const copiedBy = record.origin?.copy && authorOf({ ...hit, writer: originalOf(hit).writer });
-      const refiledBy = authorshipOf(resource)?.refiledBy && authorOf(hit);
+      const refiledBy = !isQuoted(record) && authorshipOf(resource)?.refiledBy && authorOf(hit);
       const entry: ChartEntry = {
         id: hit.recordId,
         resource: structuredClone(resource),
