@@ -5,6 +5,7 @@ import {
   importBundle,
   importCsv,
   importNdjson,
+  openRecords,
   RecordsError,
   type ByteSource,
   type ImportItem,
@@ -360,3 +361,14 @@ describe('importAppleHealth', () => {
     expect(process.memoryUsage().rss - before).toBeLessThan(200 * 1024 * 1024);
   });
 });
+
+it.each(['57,992\n3,1', '0,58\n1,3', '0;57,992\n1;3,1', '0,57.992\n1,3.1', '"57,992"\n"3,1"'])(
+  'reads the ECG samples %j',
+  async (samples) => {
+    const file = utf8(`Recorded Date,2024-04-12 10:15:00 +0000\nSample Rate,512 hertz\n\n${samples}\n`);
+    const { items } = await openRecords([file], { name: 'ecg.csv', subject });
+    expect(await all(items)).toMatchObject([
+      { resource: { component: [{ valueSampledData: { data: '58 3' } }] } },
+    ]);
+  },
+);

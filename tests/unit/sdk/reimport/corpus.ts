@@ -95,6 +95,15 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [71],
   },
   {
+    name: 'an ECG with decimal commas',
+    file: 'ecg.csv',
+    content:
+      'Datum,2024-04-12 10:15:00 +0000\nKlassifizierung,Sinusrhythmus\nMessrate,"511,562 Hertz"\n\n57,992\n-6,1\n\u221212,7\n3\n',
+    show: ({ component }) =>
+      component?.map(({ valueSampledData: { period, data } }) => `${period.toFixed(2)} ms: ${data}`),
+    shown: ['1.95 ms: 58 -6 -13 3'],
+  },
+  {
     name: 'a CDA letter',
     file: 'letter.xml',
     content:
