@@ -87,6 +87,15 @@ describe('importing a whole archive', () => {
     expect(documents.map(({ name }) => name)).toEqual(['note.txt', 'list.txt']);
   });
 
+  it('takes no note or table that mentions a frequency for an ECG', async () => {
+    expect(
+      await overviewOf({
+        'note.txt': strToU8('Resting tremor, 5 Hz.\n'),
+        'diary.csv': strToU8('time,pulse,note\n2024-02-03T07:00:00Z,62,5 Hz tremor\n'),
+      }),
+    ).toMatchObject({ kinds: [{ count: 1 }], documents: [{ name: 'note.txt' }] });
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
