@@ -151,11 +151,13 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
   }
 }
 
-/** Whether a text is a table of readings, like the .txt files of some meters, and not a note. @throws RecordsError if not */
+/** Whether a text is a table of readings, like the .txt files of some meters, and not a note. @throws RecordsError */
 async function isTable(head: Uint8Array): Promise<boolean> {
-  for await (const { kind } of parseCsv([head], { subject: 'Patient/any' }, { bytesRead: 0 }))
-    if (kind === 'record') break;
-  return true;
+  let hasValues = false;
+  for await (const item of parseCsv([head], { subject: 'Patient/any' }, { bytesRead: 0 }))
+    if (item.kind === 'record') return true;
+    else hasValues ||= item.code !== 'no-value' && item.code !== 'no-rows';
+  return hasValues;
 }
 
 /** The metadata files of XDM packages, and their entries by lower-case document path. */

@@ -96,6 +96,11 @@ describe('importing a whole archive', () => {
     ).toMatchObject({ kinds: [{ count: 1 }], documents: [{ name: 'note.txt' }] });
   });
 
+  it('keeps a note in which a line resembles headings', async () => {
+    const note = strToU8('Please write down:\nDate, weight, pulse\nand bring it along\n');
+    expect((await open({ 'note.txt': note })).documents).toHaveLength(1);
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
