@@ -101,6 +101,19 @@ describe('importing a whole archive', () => {
     expect((await open({ 'note.txt': note })).documents).toHaveLength(1);
   });
 
+  it.each([
+    ['<List><Name value="H&P"/>', 'a.pdf', 'a.pdf'],
+    ['\n<?xml version="1.0"?><List>', 'a.pdf', 'a.pdf'],
+    ['<List>&nbsp;', 'a.pdf', 'a.pdf'],
+    ['<List>', '<![CDATA[a.pdf]]>', 'a.pdf'],
+  ])('finds the restriction in XDM metadata: %j, %s', async (start, uri, name) => {
+    const label =
+      '<Classification classificationScheme="urn:uuid:f4f85eac-e6cb-4883-b524-f2705394840f" nodeRepresentation="R"/>';
+    const metadata = `${start}<ExtrinsicObject><Slot name="URI"><ValueList><Value>${uri}</Value></ValueList></Slot>${label}</ExtrinsicObject></List>`;
+    const { documents } = await open({ 'METADATA.XML': strToU8(metadata), [name]: pdfFile(['x']) });
+    expect(documents[0]).toMatchObject({ name, files: [{ isRestricted: true }] });
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
