@@ -1,4 +1,5 @@
 /** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
+import { fromHex } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
 import { detectFormat } from '../detect-format.ts';
@@ -74,7 +75,7 @@ export async function sortFolder<File extends FolderFile>(
   const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
   for (const given of files) {
     const { name } = given;
-    const stated = described.get(name.toLowerCase());
+    const stated = described.get(pathKey(name));
     if (attachments.has(parseExportedPath(name)?.bundle ?? '')) continue;
     const attached = attachments.get(name);
     const file = {
@@ -160,7 +161,16 @@ async function isTable(head: Uint8Array): Promise<boolean> {
   return hasValues;
 }
 
-/** The metadata files of XDM packages, and their entries by lower-case document path. */
+/** File systems change the case of names, and macOS decomposes their accents. */
+const pathKey = (path: string): string => path.normalize().toLowerCase();
+
+/** Unlike `decodeURIComponent`, accepts a stray percent sign. */
+const percentDecode = (uri: string): string =>
+  uri.replaceAll(/(?:%[\da-f]{2})+/gi, (run) =>
+    new TextDecoder().decode(fromHex(run.replaceAll('%', '').toLowerCase())),
+  );
+
+/** The metadata files of XDM packages, and their entries by `pathKey`. */
 async function xdmEntries(files: readonly FolderFile[]) {
   const [described, indexes] = [new Map<string, XdmEntry>(), new Set<string>()];
   for (const { name, open, isSupported } of files)
@@ -168,9 +178,9 @@ async function xdmEntries(files: readonly FolderFile[]) {
       for (const entry of await readXdmEntries(open())) {
         indexes.add(name);
         const uri = entry.uri.replaceAll('\\', '/').replace(/^\.\//, '');
-        for (const written of [uri, uri.replaceAll('%20', ' ')])
+        for (const written of [uri, percentDecode(uri)])
           for (const path of [written, written.replace(/^.*\//, '')]) {
-            const key = `${folderOf(name)}${path}`.toLowerCase();
+            const key = pathKey(folderOf(name) + path);
             if (!described.get(key)?.isRestricted) described.set(key, entry);
           }
       }

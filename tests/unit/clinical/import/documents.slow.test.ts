@@ -104,6 +104,8 @@ describe('importing a whole archive', () => {
   it.each([
     ['<List><Name value="H&P"/>', 'a.pdf', 'a.pdf'],
     ['\n<?xml version="1.0"?><List>', 'a.pdf', 'a.pdf'],
+    ['<List>', '%C3%9Cbersicht%20%281%29.pdf', 'Übersicht (1).pdf'],
+    ['<List>', 'Übersicht 5%.pdf', 'U\u0308bersicht 5%.pdf'],
     ['<List>&nbsp;', 'a.pdf', 'a.pdf'],
     ['<List>', '<![CDATA[a.pdf]]>', 'a.pdf'],
   ])('finds the restriction in XDM metadata: %j, %s', async (start, uri, name) => {
