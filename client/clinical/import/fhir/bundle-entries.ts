@@ -7,12 +7,15 @@ const isDeletion = (entry: JsonObject): boolean =>
   textOf(at(entry, 'request', 'method')) === 'DELETE' ||
   /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
 
+/** A reference in the query is a condition, and not the target. */
+const keyInUrl = (url: unknown): string | undefined =>
+  /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(textOf(url)?.split('?')[0] ?? '')?.[0];
+
 /** The type and id of the resource that a history entry is a version of, from the resource or its URL. */
 export function bundleEntryKey(entry: JsonObject): string | undefined {
   const [type, id] = [textOf(at(entry, 'resource', 'resourceType')), textOf(at(entry, 'resource', 'id'))];
   if (type !== undefined && id !== undefined) return `${type}/${id}`;
-  const url = textOf(entry['fullUrl']) ?? textOf(at(entry, 'request', 'url')) ?? '';
-  return /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(url)?.[0];
+  return keyInUrl(entry['fullUrl']) ?? keyInUrl(at(entry, 'request', 'url'));
 }
 
 /** The entry's key including its server, since a history may combine several servers. */

@@ -372,3 +372,17 @@ it.each(['57,992\n3,1', '0,58\n1,3', '0;57,992\n1;3,1', '0,57.992\n1,3.1', '"57,
     ]);
   },
 );
+
+describe('the standing of a Bundle entry', () => {
+  const resource = { resourceType: 'MedicationRequest', id: '1' };
+  const url = 'MedicationRequest/1';
+
+  it.each([
+    ['record', { request: { method: 'DELETE', url: `MedicationAdministration?request=${url}` } }],
+    ['deleted', { request: { method: 'DELETE', url: `${url}?_cascade=delete` } }],
+    ['deleted', { fullUrl: 'urn:uuid:1', request: { method: 'DELETE', url } }],
+  ])('is %s after %j', async (standing, later) => {
+    const bundle = { resourceType: 'Bundle', type: 'history', entry: [later, { resource }] };
+    expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))[0]).toEqual([1, standing]);
+  });
+});
