@@ -3,9 +3,12 @@ import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource
 import type { RejectCode } from '../import-item.ts';
 
 /** Whether an entry is a `DELETE` request or its response: http://hl7.org/fhir/R4/http.html#delete. */
-const isDeletion = (entry: JsonObject): boolean =>
-  textOf(at(entry, 'request', 'method')) === 'DELETE' ||
-  /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
+function isDeletion(entry: JsonObject): boolean {
+  const method = textOf(at(entry, 'request', 'method'));
+  const status = textOf(at(entry, 'response', 'status')) ?? '';
+  // An update can be answered with 204 too.
+  return method === 'DELETE' || /^410\b/.test(status) || (method === undefined && /^204\b/.test(status));
+}
 
 /** A reference in the query is a condition, and not the target. */
 const keyInUrl = (url: unknown): string | undefined =>

@@ -380,6 +380,7 @@ describe('the standing of a Bundle entry', () => {
   it.each([
     ['record', { request: { method: 'DELETE', url: `MedicationAdministration?request=${url}` } }],
     ['deleted', { request: { method: 'DELETE', url: `${url}?_cascade=delete` } }],
+    ['record', { resource, request: { method: 'PUT', url }, response: { status: '204 No Content' } }],
     ['deleted', { fullUrl: 'urn:uuid:1', request: { method: 'DELETE', url } }],
   ])('is %s after %j', async (standing, later) => {
     const bundle = { resourceType: 'Bundle', type: 'history', entry: [later, { resource }] };
