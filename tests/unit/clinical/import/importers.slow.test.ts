@@ -378,6 +378,21 @@ describe('the standing of a Bundle entry', () => {
   const url = 'MedicationRequest/1';
 
   it.each([
+    [
+      'document',
+      { resource: { resourceType: 'Composition', confidentiality: 'R' } },
+      { origin: { restricted: 'true' } },
+    ],
+    ['history', { request: { method: 'DELETE', url } }, { code: 'deleted' }],
+  ])('holds in a truncated %s', async (type, first, expected) => {
+    const bundle = { resourceType: 'Bundle', type, entry: [first, { resource }, { resource }] };
+    const items = importBundle([utf8(JSON.stringify(bundle).slice(0, -9))]);
+    await items.next();
+    expect((await items.next()).value).toMatchObject(expected);
+    expect(await codeOf(items)).toBe('breaks-off');
+  });
+
+  it.each([
     ['record', { request: { method: 'DELETE', url: `MedicationAdministration?request=${url}` } }],
     ['deleted', { request: { method: 'DELETE', url: `${url}?_cascade=delete` } }],
     ['record', { resource, request: { method: 'PUT', url }, response: { status: '204 No Content' } }],
