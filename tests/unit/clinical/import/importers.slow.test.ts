@@ -402,3 +402,8 @@ describe('the standing of a Bundle entry', () => {
     expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))[0]).toEqual([1, standing]);
   });
 });
+
+it('reads past a malformed Bundle in NDJSON', async () => {
+  const lines = utf8('{"resourceType":"Bundle","entry":null}\n{"resourceType":"Patient"}\n');
+  expect(await all(importNdjson([lines]))).toMatchObject([{ code: 'not-a-resource' }, { kind: 'record' }]);
+});
