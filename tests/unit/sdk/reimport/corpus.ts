@@ -104,6 +104,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['1.95 ms: 58 -6 -13 3'],
   },
   {
+    name: 'DSTU2 XML with two dosages',
+    file: 'order.xml',
+    content: `<MedicationOrder xmlns="http://hl7.org/fhir"><id value="m"/><dateWritten value="${TIME}"/><status value="active"/><medicationCodeableConcept><text value="Prednisolone"/></medicationCodeableConcept><dosageInstruction><text value="40 mg"/></dosageInstruction><dosageInstruction><text value="then 5 mg"/></dosageInstruction></MedicationOrder>`,
+    show: ({ dosageInstruction }) => dosageInstruction && [dosageInstruction].flat().map(({ text }) => text),
+    shown: ['40 mg', 'then 5 mg'],
+  },
+  {
     name: 'a CDA letter',
     file: 'letter.xml',
     content:

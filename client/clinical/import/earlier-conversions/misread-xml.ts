@@ -1,0 +1,31 @@
+import { equalBytes } from '#crypto';
+import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
+import { readAllBytes, type ByteCounter, type ByteSource } from '../../streams/byte-reader.ts';
+import { parseFhirJson } from '../fhir/json-parser.ts';
+import { xmlToJson } from '../fhir/xml-parser.ts';
+import type { ParsedItem } from '../import-item.ts';
+
+/** Parses FHIR XML. A file that releases up to 0.6.0 misread is converted twice, to recognise what they stored. */
+export async function* parseXmlWithEarlierForms(
+  source: ByteSource,
+  counter: ByteCounter,
+): AsyncGenerator<ParsedItem> {
+  const xml = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
+  let corrections = 0;
+  const parse = async (isCorrected: boolean): Promise<AsyncGenerator<ParsedItem, void>> => {
+    const json = await xmlToJson([xml], { bytesRead: 0 }, () => {
+      corrections += 1;
+      return isCorrected;
+    });
+    return parseFhirJson([json], { bytesRead: 0 });
+  };
+  const items = await parse(true);
+  if (corrections === 0) return yield* items;
+  const earlier = await parse(false);
+  for await (const item of items) {
+    const { done, value: old } = await earlier.next();
+    yield !done && item.kind === 'record' && old.kind === 'record' && !equalBytes(item.bytes, old.bytes)
+      ? { ...item, earlierForms: [old.bytes] }
+      : item;
+  }
+}
