@@ -41,3 +41,13 @@ it.each([
   const json = await convertFhirXml([new TextEncoder().encode(encodeFhirXml(resource))]);
   expect(JSON.parse(new TextDecoder().decode(json))).toEqual(resource);
 });
+
+it.each([
+  [
+    '<text><div xmlns="http://www.w3.org/1999/xhtml"><![CDATA[INR < 2]]></div></text>',
+    { text: { div: expect.stringContaining('INR &lt; 2') } },
+  ],
+])('converts the XML %s', async (xml, members) => {
+  const json = await convertFhirXml([new TextEncoder().encode(`<Patient>${xml}</Patient>`)]);
+  expect(JSON.parse(new TextDecoder().decode(json))).toEqual({ resourceType: 'Patient', ...members });
+});
