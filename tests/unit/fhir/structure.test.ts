@@ -47,6 +47,11 @@ it.each([
     '<text><div xmlns="http://www.w3.org/1999/xhtml"><![CDATA[INR < 2]]></div></text>',
     { text: { div: expect.stringContaining('INR &lt; 2') } },
   ],
+  ['<birthDate><extension url="u"/></birthDate>', { _birthDate: { extension: [{ url: 'u' }] } }],
+  [
+    '<name><given><extension url="u"/></given></name>',
+    { name: [{ given: [null], _given: [{ extension: [{ url: 'u' }] }] }] },
+  ],
 ])('converts the XML %s', async (xml, members) => {
   const json = await convertFhirXml([new TextEncoder().encode(`<Patient>${xml}</Patient>`)]);
   expect(JSON.parse(new TextDecoder().decode(json))).toEqual({ resourceType: 'Patient', ...members });
