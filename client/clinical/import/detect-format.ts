@@ -66,6 +66,7 @@ const textOfHead = (head: Uint8Array): string =>
 
 /** Names of the first entries in Office archives. An ordinary archive may contain such files further on. */
 const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|word|ppt)\/)/;
+const IWORK_FIRST = /^(?:(?:Index|Data|Metadata)\/|preview)/;
 
 /**
  * Classifies an archive by its first entries. Each signature is followed by flags (offset 2), compression
@@ -86,7 +87,7 @@ function kindOfArchive(head: Uint8Array): DetectedFormat {
     if (!names.some((name) => /^(?:word|ppt)\//.test(name))) return 'xlsx';
     is = 'a Word or PowerPoint file';
   } else if (first.startsWith('mimetypeapplication/vnd.oasis')) is = `an OpenDocument file: ${AS_CSV}`;
-  else if (names.some((name) => /^Index\/[\w-]+\.iwa/.test(name)))
+  else if (IWORK_FIRST.test(first) && names.some((name) => /^Index\/[\w-]+\.iwa/.test(name)))
     is = 'a file of Numbers or Pages: open it there and choose File, Export To, CSV';
   if (is !== undefined) throw new RecordsError('format-unknown', { is });
   return 'zip';

@@ -116,6 +116,12 @@ describe('importing a whole archive', () => {
     expect(documents[0]).toMatchObject({ name, files: [{ isRestricted: true }] });
   });
 
+  it('opens an archive that contains a Pages file', async () => {
+    const pages = zipSync({ 'Index/Document.iwa': strToU8('x') });
+    const { documents } = await openRecords([zipSync({ 'a.pages': pages }, { level: 0 })], OPTIONS);
+    expect(documents).toMatchObject([{ name: 'a.pages' }]);
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
