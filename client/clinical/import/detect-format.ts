@@ -142,6 +142,7 @@ export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): 
   if (!isText(head)) throw new RecordsError('format-unknown', { is: 'no text file' });
   if (/^(?:MSH|FHS|BHS)(?:\||[^\w\s,;]{5})/.test(text)) return 'hl7';
   if (text.startsWith('<')) return kindOfXml(text);
+  if (/^\[[a-z]/i.test(text) && /\.[ct]sv$/i.test(name)) return 'csv';
   if (/^[[{]/.test(text)) return kindOfJson(text, isWhole, name);
   if (/^(?:```|\/[/*]).*\n\s*[[{]/.test(text))
     throw new RecordsError('format-unknown', {

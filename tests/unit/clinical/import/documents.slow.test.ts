@@ -122,6 +122,11 @@ describe('importing a whole archive', () => {
     expect(documents).toMatchObject([{ name: 'a.pages' }]);
   });
 
+  it('reads a table below a title in brackets', async () => {
+    const table = strToU8('[Readings]\ntime,pulse\n2024-02-03T07:00:00Z,62\n');
+    expect(await overviewOf({ 'a.csv': table })).toMatchObject({ records: 1 });
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
