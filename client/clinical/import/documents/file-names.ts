@@ -76,8 +76,8 @@ export function calendarDay(time: string | undefined): string | undefined {
 
 /** A date in a file's name with the year first, as cameras and scanners write it. Other orders are ambiguous. */
 export function dayInName(path: string): string | undefined {
-  const [, year, , month, day] = /(?<!\d)(\d{4})([-_. ]?)(\d\d)\2(\d\d)(?!\d)/.exec(baseName(path)) ?? [];
-  return calendarDay(`${year}${month}${day}`);
+  const dates = baseName(path).matchAll(/(?<!\d)(\d{4})([-_. ]?)(\d\d)\2(\d\d)(?:\d{6}|\d{9})?(?!\d)/g);
+  return [...dates].flatMap(([, year, , month, day]) => calendarDay(`${year}${month}${day}`) ?? [])[0];
 }
 
 /** The day of a modification time in this device's zone, or today if the time is implausible. */

@@ -127,6 +127,12 @@ describe('importing a whole archive', () => {
     expect(await overviewOf({ 'a.csv': table })).toMatchObject({ records: 1 });
   });
 
+  it.each(['20240412103015.png', '12345678_2024-04-12.png'])('finds the day in the name %s', async (name) => {
+    expect((await overviewOf({ [name]: Uint8Array.of(0x89, 0, 1) })).dated).toEqual([
+      [name, '2024-04-12', true],
+    ]);
+  });
+
   it('opens nested archives, and reports one that is damaged or nested too deeply', async () => {
     const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
     const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
