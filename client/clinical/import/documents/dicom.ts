@@ -21,6 +21,12 @@ const ENCODINGS: Readonly<Record<string, string>> = {
   'ISO_IR 126': 'iso-8859-7',
   'ISO_IR 138': 'iso-8859-8',
   'ISO_IR 148': 'iso-8859-9',
+  'ISO_IR 109': 'iso-8859-3',
+  'ISO_IR 110': 'iso-8859-4',
+  'ISO_IR 203': 'iso-8859-15',
+  'ISO_IR 166': 'tis-620',
+  'ISO_IR 13': 'shift_jis',
+  GBK: 'gbk',
   GB18030: 'gb18030',
 };
 
@@ -46,7 +52,7 @@ export function readDicomStudy(head: Uint8Array): DicomStudy {
       .replaceAll(/[\0^\s]+/g, ' ')
       .trim();
   };
-  const characterSet = text(TAGS.characterSet);
+  const characterSet = text(TAGS.characterSet).replace('ISO 2022 IR', 'ISO_IR');
   const encoding = Object.hasOwn(ENCODINGS, characterSet) ? ENCODINGS[characterSet] : undefined;
   const modality = text(TAGS.modality);
   const description = text(TAGS.studyDescription, encoding) || text(TAGS.bodyPart);

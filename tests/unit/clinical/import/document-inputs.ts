@@ -37,6 +37,7 @@ export function dicomFile({
   day = '20240305',
   description = 'Knee left',
   image = 1,
+  characterSet = '',
 } = {}): Uint8Array {
   const element = (group: number, number: number, type: string, text: string): Buffer => {
     const value = Buffer.from(
@@ -55,6 +56,7 @@ export function dicomFile({
       Buffer.alloc(128),
       Buffer.from('DICM'),
       element(0x02, 0x10, 'UI', '1.2.840.10008.1.2.1'),
+      ...(characterSet === '' ? [] : [element(0x08, 0x05, 'CS', characterSet)]),
       element(0x08, 0x20, 'DA', day),
       element(0x08, 0x60, 'CS', description === '' ? '' : 'MR'),
       element(0x08, 0x10_30, 'LO', description),

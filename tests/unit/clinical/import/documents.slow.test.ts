@@ -210,3 +210,10 @@ it('reads arbitrary ranges of a stream that can be reopened', async () => {
     { numRuns: 20 },
   );
 });
+
+it.each([
+  ['ISO 2022 IR 127', '\u00D5\u00CF\u00D1', 'صدر'],
+  ['GBK', '\u00D0\u00D8', '胸'],
+])('decodes a DICOM title in %s', (characterSet, description, title) => {
+  expect(readDicomStudy(dicomFile({ characterSet, description })).title).toBe(`MR ${title}`);
+});
