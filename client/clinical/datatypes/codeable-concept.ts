@@ -183,7 +183,7 @@ function codeName({ system, code }: JsonObject): Phrase {
   const isWord =
     /^[a-z]{4,}(-[a-z]+)*$/.test(value) ||
     (SELF_DESCRIBING_SYSTEMS.test(url) && /^[a-z][a-z-]+$/.test(value));
-  if (url === '' || isWord) return value.replaceAll('-', ' ');
+  if (url === '' || isWord) return value.replaceAll(/(?<=\p{L})-(?=\p{L})/gu, ' ');
   return `${value} (${url.replace(/^.*[/:](?=[^/:]+$)/, '')})`;
 }
 
