@@ -96,7 +96,7 @@ const OWN_WORDS: readonly (readonly [RegExp, Readonly<Record<string, DisplayMess
   [/loinc\.org$/, PANELS],
   [/^$|ObservationInterpretation|v2[-/]0078/, RESULTS],
   [/^$|consentcategorycodes|consentscope/, DIRECTIVES],
-  [/^$|v3-ActCode$/, VISITS],
+  [/v3-ActCode$/, VISITS],
   [/snomed\.info\/sct$/, SIDES],
 ];
 
@@ -171,8 +171,8 @@ function codeName({ system, code }: JsonObject): Phrase {
   const word = OWN_WORDS.flatMap(([systems, words]) =>
     systems.test(url) ? (lookupOwn(words, value) ?? []) : [],
   )[0];
-  // A single letter without a code system is ambiguous.
-  if (word !== undefined && (url !== '' || value.length > 1)) return keyedPhrase(word);
+  // One or two letters without a code system are ambiguous: ND also means "not done".
+  if (word !== undefined && (url !== '' || value.length > 2)) return keyedPhrase(word);
   const common = commonCodeName(url, value);
   if (common !== undefined) return common;
   const known = SYSTEMS.find(([pattern]) => pattern.test(url));
@@ -213,6 +213,9 @@ export function conceptName(value: unknown, language: string): Phrase {
   const written = isCode ? undefined : text;
   const name = translated ?? written ?? display ?? originalText(concept, codings);
   if (name !== undefined) return stripSemanticTag(name);
+  // An Encounter's class is a bare Coding, which often lacks its system.
+  const visit = concept['system'] === undefined && lookupOwn(VISITS, textOf(concept['code']) ?? '');
+  if (visit) return keyedPhrase(visit);
   if (codings[0] !== undefined) return firstName(preferred);
   // National profiles keep some codes in an extension of an empty concept.
   return (
