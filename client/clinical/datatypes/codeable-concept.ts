@@ -287,7 +287,9 @@ export function bodySitePhrase(value: unknown, language: string): Phrase {
       const side = lookupOwn(SIDES, textOf(code) ?? '');
       return side === undefined || codings.length < 2 ? [] : [keyedPhrase(side)];
     });
-    return joinPhrases([conceptName(site, language), ...sides, lateralityPhrase(site, language)]);
+    const coding = codings.filter(({ code }) => lookupOwn(SIDES, textOf(code) ?? '') === undefined);
+    const organ = isObject(site) && coding.length > 0 ? { ...site, coding } : site;
+    return joinPhrases([conceptName(organ, language), ...sides, lateralityPhrase(site, language)]);
   });
   return joinPhrases(sites);
 }
