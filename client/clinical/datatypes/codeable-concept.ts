@@ -272,7 +272,7 @@ export const conceptExtensions = (concept: unknown, url: RegExp): JsonObject[] =
 /** The laterality given in a concept's extensions. */
 export const lateralityPhrase = (concept: unknown, language: string): Phrase =>
   joinPhrases(
-    conceptExtensions(concept, /lateral|side|seite|BodySite-Qualifier/i).map((extension) => {
+    conceptExtensions(concept, /(?:lateral|side|seite|BodySite-Qualifier)[^/]*$/i).map((extension) => {
       const code = firstConceptCode(extension['valueCoding']);
       const side = lookupOwn(SIDE_LETTERS, code);
       return side === undefined ? extensionText(extension, language) : keyedPhrase(side);
