@@ -244,13 +244,13 @@ function firstName(codings: readonly JsonObject[]): Phrase {
   );
 }
 
-/** Whether a name is only a system and a code, such as `RxNorm 1191`. */
-export const isBareCode = (name: Phrase): boolean =>
+/** Whether a name is only a system and a code, such as `RxNorm 1191`. The source's own `T4 (free)` is not. */
+export const isBareCode = (name: Phrase, source: JsonObject): boolean =>
   typeof name === 'string' &&
   (SYSTEMS.some(
     ([, system]) => name.startsWith(`${system} `) && /^[\w.-]*\d[\w.-]*$/.test(name.slice(system.length + 1)),
   ) ||
-    /^\S*\d\S* \([^ ]+\)$/.test(name));
+    (/^\S*\d\S* \([^ ]+\)$/.test(name) && !JSON.stringify(source).includes(JSON.stringify(name))));
 
 /** The names of all concepts in a list. */
 export const conceptNames = (value: unknown, language: string): Phrase[] =>

@@ -116,9 +116,9 @@ export function displayResource(
   const isUsed =
     !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
-  const isNameless = isEmptyPhrase(draft.statement) || isBareCode(draft.statement);
+  const isNameless = isEmptyPhrase(draft.statement) || isBareCode(draft.statement, json);
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
-  const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
+  const more = isMore(json) || isBareCode(named, json) ? narrativeText(json['text']) : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
   // The display rules for requests render `doNotPerform` themselves; for every other type it is added here.
   const isForbidden =
@@ -127,13 +127,13 @@ export function displayResource(
     (label) => !isEmptyPhrase(label) && !isSaidBy(statement, label),
   );
   // A bare code is meaningless, so name the type too: `Observation (LOINC 48018-6)`.
-  const isAlone = isBareCode(statement) && !labels.some(isKind);
+  const isAlone = isBareCode(statement, json) && !labels.some(isKind);
   const word = draft.kind === 'drug' ? keyedPhrase('medication') : resourceTypeText(json);
   const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
   const unsaid = (text: Phrase = ''): Phrase =>
     typeof text === 'string' && bare(text) === bare(plainOf(statement)) ? '' : text;
   const parts = (draft.parts ?? []).map(({ name, value, flags }) => ({
-    name: unsaid(isBareCode(name) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
+    name: unsaid(isBareCode(name, json) ? [keyedPhrase('unnamed'), ' (', name, ')'] : name),
     value,
     flags: isUsed ? flags : [],
   }));

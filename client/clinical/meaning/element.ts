@@ -164,9 +164,12 @@ export function phrasesAt(
 
 /**
  * Whether a phrase is an unnamed code from a little-known system, such as `GKV (versicherungsart-de-basis)`.
+ * The source must have that code, because `Seizure (febrile)` has the same shape.
  */
-export const isUnknownSystemCode = (text: Phrase): boolean =>
-  typeof text === 'string' && /^\S+ \([\w.:-]+\)$/.test(text);
+export const isUnknownSystemCode = (text: Phrase, source: unknown): boolean =>
+  typeof text === 'string' &&
+  /^\S+ \([\w.:-]+\)$/.test(text) &&
+  JSON.stringify(source).includes(`"code":"${text.slice(0, text.indexOf(' '))}"`);
 
 /** The first non-empty phrase among these paths, preferring readable text to a bare code. */
 export const firstPhraseAt = (
@@ -176,7 +179,9 @@ export const firstPhraseAt = (
 ): Phrase => {
   const found = paths.map((path) => phrasesAt(resource, path, context)).filter((texts) => texts.length > 0);
   return joinPhrases(
-    uniquePhrases(found.find((texts) => !texts.every(isUnknownSystemCode)) ?? found[0] ?? []),
+    uniquePhrases(
+      found.find((texts) => !texts.every((text) => isUnknownSystemCode(text, resource))) ?? found[0] ?? [],
+    ),
   );
 };
 

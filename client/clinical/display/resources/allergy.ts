@@ -30,7 +30,7 @@ export function allergyReactions(allergy: JsonObject, language: string): Phrase[
       const description = plainText(reaction['description']);
       const signs = conceptNames(reaction['manifestation'], language);
       // If the codes have no display names, prefer the free text beside them.
-      const names = signs.every(isBareCode)
+      const names = signs.every((sign) => isBareCode(sign, reaction))
         ? joinPhrases([description, ...signs])
         : joinPhrases([...signs, ...notSaidIn(joinPhrases(signs), [description])]);
       const word = SEVERITY[severity];

@@ -254,7 +254,7 @@ export const genericRule: DisplayRule = (resource, context) => {
   const status = statusFields(resource, lasts);
   const name = firstPhraseAt(resource, split(members.names), context);
   const isNews = (text: Phrase): boolean =>
-    JSON.stringify(text) !== JSON.stringify(name) && !isUnknownSystemCode(text);
+    JSON.stringify(text) !== JSON.stringify(name) && !isUnknownSystemCode(text, resource);
   const rows = rowsAt(resource, split(members.details), context)
     .map((row) => uniquePhrases(row).filter(isNews))
     .filter((row) => row.length > 0);

@@ -126,7 +126,7 @@ function productOf(
   const inside = joinPhrases(ingredientPhrases(medication, given, from, context), ' + ');
   const name = [given, inside, coded].find((one) => !isEmptyPhrase(one)) ?? '';
   const fuller = nameWithStrength([name, inside], [...displaysOf(code), alias]);
-  const forms = conceptNames(form, context.language).filter((one) => !isUnknownSystemCode(one));
+  const forms = conceptNames(form, context.language).filter((one) => !isUnknownSystemCode(one, form));
   return { name, details: notSaidIn(name, [fuller, inside, ...notSaidIn(fuller, forms)]) };
 }
 
