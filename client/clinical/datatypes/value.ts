@@ -44,14 +44,16 @@ const IN_FULL = /\b(per|of|degrees?|percent)\b|(met|lit)(er|re)|gram|mole\b/i;
 export function quantityUnitText(quantity: unknown): string {
   if (!isObject(quantity)) return '';
   const { code } = quantity;
+  const isUcum = /unitsofmeasure/.test(textOf(quantity['system']) ?? '');
   // A numeric unit code, as in "5 415818006", would read as a second number.
   const name =
-    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? conceptName(quantity, 'en') : '';
+    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') && !isUcum
+      ? conceptName(quantity, 'en')
+      : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
   // A code such as `/wk` omits what is counted, so the unit text ("glasses per week") is needed.
   const isPartial = /^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? '');
-  const isCoded =
-    /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && nonEmptyText(code) !== undefined && !isPartial;
+  const isCoded = isUcum && nonEmptyText(code) !== undefined && !isPartial;
   return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
 }
 
