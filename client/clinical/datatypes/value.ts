@@ -65,13 +65,14 @@ const COMPARATORS: Readonly<Record<string, string>> = { '<': '< ', '<=': '≤ ',
 export function quantityText(quantity: unknown): Phrase {
   if (!isObject(quantity)) return typeof quantity === 'number' ? decimalText(quantity) : '';
   const number = decimalOf(quantity['value']);
+  const sign = lookupOwn(COMPARATORS, textOf(quantity['comparator']) ?? '') ?? '';
   if (number === undefined) {
     // Values such as "5,2" and "1+" are not valid decimals, but are still the result.
     const written = nonEmptyText(quantity['value']);
-    return written === undefined ? '' : `${written} ${quantityUnitText(quantity)}`.trim();
+    return written === undefined
+      ? ''
+      : `${/^[<>≤≥]/.test(written) ? '' : sign}${written} ${quantityUnitText(quantity)}`.trim();
   }
-  const comparator = textOf(quantity['comparator']) ?? '';
-  const sign = lookupOwn(COMPARATORS, comparator) ?? '';
   const code = unitOf(quantity) ?? '';
   if (PERIODS.has(code) && Number.isInteger(number))
     return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
@@ -98,7 +99,7 @@ export function ratioText(ratio: JsonObject): Phrase {
   if (isEmptyPhrase(below)) return above;
   const isTitre = [numerator, denominator].every((part) => quantityUnitText(part) === '');
   // A titre is written without digit grouping: 1:20480.
-  if (isTitre) return [above, ':', String(isObject(denominator) ? decimalOf(denominator['value']) : '')];
+  if (isTitre) return [above, ':', textOf(below)?.replaceAll(/,(?=\d{3})/g, '') ?? below];
   const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
   const period = isObject(denominator) ? (unitOf(denominator) ?? '') : '';
   if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', keyedPhrase(`per.${period}` as 'per.d')];
