@@ -52,7 +52,9 @@ export function quantityUnitText(quantity: unknown): string {
       : '';
   const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
   // A code such as `/wk` omits what is counted, so the unit text ("glasses per week") is needed.
-  const isPartial = /^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? '');
+  const isPartial =
+    PERIODS.has(textOf(code) ?? '') ||
+    (/^(1?\/|1$|\{)/.test(textOf(code) ?? '') && !/^per /i.test(textOf(unit) ?? ''));
   const isCoded = isUcum && nonEmptyText(code) !== undefined && !isPartial;
   return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
 }
@@ -74,9 +76,10 @@ export function quantityText(quantity: unknown): Phrase {
       : `${/^[<>≤≥]/.test(written) ? '' : sign}${written} ${quantityUnitText(quantity)}`.trim();
   }
   const code = unitOf(quantity) ?? '';
-  if (PERIODS.has(code) && Number.isInteger(number))
-    return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
   const unit = quantityUnitText(quantity);
+  // A unit of several words, such as "pack-years", says more than its code.
+  if (PERIODS.has(code) && Number.isInteger(number) && !/[ /-]/.test(unit))
+    return [sign, keyedPhrase(`length.${code}` as 'length.d', { count: number })];
   const between = unit === '' || unit.startsWith('/') ? '' : ' ';
   return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
 }
