@@ -147,21 +147,27 @@ function lengthText(repeat: JsonObject, unclear: Unclear): Phrase {
   });
 }
 
+const eventText = (code: string): Phrase =>
+  WHEN.test(code) ? keyedPhrase(`when.${code}` as DisplayMessageKey) : code;
+
 /** The daily event, such as a meal, and the offset before or after it (tim-9). */
 function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
   const codes = conceptCodes(repeat['when']);
-  const says = joinPhrases(
-    codes.map((code) => (WHEN.test(code) ? keyedPhrase(`when.${code}` as DisplayMessageKey) : code)),
-  );
+  const says = joinPhrases(codes.map(eventText));
   const count = decimalOf(repeat['offset'] ?? 0) ?? -1;
   if (count === 0) return says;
   if (count < 0 || codes.length === 0 || codes.some((code) => /^C[MDV]?$/.test(code)))
     return [says, unclear('offset')];
   const length = keyedPhrase('length.min', { count });
   // The offset is before the event in "30 minutes before breakfast", but after it for events such as waking.
-  return codes.every((code) => /^[AP]C/.test(code))
-    ? [length, ' ', says]
-    : [says, ', ', keyedPhrase('later', { length })];
+  return joinPhrases(
+    codes.map((code) => {
+      if (code === 'HS') return [length, ' ', keyedPhrase('before-bedtime')];
+      return /^[AP]C/.test(code)
+        ? [length, ' ', eventText(code)]
+        : [eventText(code), ', ', keyedPhrase('later', { length })];
+    }),
+  );
 }
 
 /** The frequency from the structured members or from the timing code; both if they disagree. */

@@ -271,6 +271,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'day.sun': 'Sunday',
   on: 'on {days}',
   'only-on': 'only on {days}',
+  'before-bedtime': 'before bedtime',
   later: '{length} later',
   'unclear-schedule': 'schedule unclear, written as: {written}',
   at: 'at {time}',

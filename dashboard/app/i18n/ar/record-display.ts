@@ -265,6 +265,7 @@ export const recordDisplayAr: DisplayMessages = {
   'day.sun': 'الأحد',
   on: 'يوم {days}',
   'only-on': 'يوم {days} فقط',
+  'before-bedtime': 'قبل النوم',
   later: 'بعد ذلك بـ {length}',
   'unclear-schedule': 'الجدول غير واضح، وقد كتب: {written}',
   at: 'الساعة {time}',
