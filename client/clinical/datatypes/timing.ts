@@ -90,7 +90,8 @@ function parseFrequency(repeat: JsonObject): Frequency | undefined {
 
 /** Formats a frequency, e.g. `once a week`, `every 8 hours` or `2–3 times a day`. */
 function frequencyText({ times, period, unit }: Frequency): Phrase {
-  if (period.to === 1) return [timesText(times), ' ', keyedPhrase(`per.${unit}` as DisplayMessageKey)];
+  if (period.from === 1 && period.to === 1)
+    return [timesText(times), ' ', keyedPhrase(`per.${unit}` as DisplayMessageKey)];
   const every = keyedPhrase('every', {
     length: keyedPhrase(`length.${unit}` as DisplayMessageKey, { count: numberOf(period) }),
   });
