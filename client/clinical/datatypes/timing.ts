@@ -218,7 +218,7 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
   const days = conceptCodes(repeat['dayOfWeek']).map((day) =>
     DAYS.test(day) ? keyedPhrase(`day.${day}` as DisplayMessageKey) : day,
   );
-  const clocks = conceptCodes(repeat['timeOfDay']).map((clock) => clock.replace(/:00$/, ''));
+  const clocks = conceptCodes(repeat['timeOfDay']).map((clock) => clock.replace(/(?<=:\d\d):00$/, ''));
   const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
   const says = [
     scheduleText(timing, rhythm, language, unclear),
