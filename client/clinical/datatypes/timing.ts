@@ -1,5 +1,5 @@
 import { DAY_MS, HOUR_MS } from '#base';
-import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { at, codingsOf, isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
@@ -26,6 +26,16 @@ const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
 };
 const abbreviated = (code: string): JsonObject | undefined =>
   /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : lookupOwn(ABBREVIATIONS, code);
+
+/** The schedule of a `Timing.code`. A local code that has a name is not interpreted, because its MO may be "morning". */
+function codedSchedule(concept: unknown): JsonObject | undefined {
+  const code = firstConceptCode(concept);
+  const codings = codingsOf(concept).filter((one) => one.code === code);
+  const isStandard = codings.some(({ system }) => /hl7\.org|113883\.5\.1022$/.test(system));
+  return !isStandard && codings.some(({ display = code }) => display !== code)
+    ? undefined
+    : abbreviated(code);
+}
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   s: 1000,
@@ -178,7 +188,7 @@ function scheduleText(
   language: string,
   unclear: Unclear,
 ): Phrase {
-  const short = abbreviated(firstConceptCode(code));
+  const short = codedSchedule(code);
   const coded = short && parseFrequency(short);
   if (rhythm === undefined) {
     const named = coded
@@ -207,7 +217,7 @@ const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
  */
 export function timingPhrases(timing: unknown, language: string): Phrase[] {
   if (!isObject(timing)) return [];
-  const { when } = abbreviated(firstConceptCode(timing['code'])) ?? {};
+  const { when } = codedSchedule(timing['code']) ?? {};
   const repeat: JsonObject = { when, ...objectsOf(timing['repeat'])[0] };
   const rhythm = parseFrequency(repeat);
   const loose: string[] = [];
@@ -248,6 +258,6 @@ export function timingPhrases(timing: unknown, language: string): Phrase[] {
 /** The free-text name of a schedule. It is omitted for abbreviations that are already spelled out. */
 function scheduleName(code: unknown, language: string): Phrase {
   const text = nonEmptyText(at(code, 'text'));
-  if (abbreviated(firstConceptCode(code)) === undefined) return conceptName(code, language);
+  if (codedSchedule(code) === undefined) return conceptName(code, language);
   return text === undefined || abbreviated(text.toUpperCase()) !== undefined ? '' : text;
 }
