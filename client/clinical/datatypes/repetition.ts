@@ -14,6 +14,7 @@ const SPELLINGS: readonly (readonly [RegExp, string])[] = [
   [/\btwo\b/g, '2'],
   [/\bthree\b/g, '3'],
   [/\bfour\b/g, '4'],
+  [/(?<=\d) (time )?(to|or) (?=\d)/g, '-'],
   [/\btime (daily|per day|each day)\b/g, 'time a day'],
   [/\btime (weekly|per week|each week)\b/g, 'time a week'],
   [/(?<=\d (tablet|capsule|mg) )daily\b/g, '1 time a day'],
