@@ -1,35 +1,34 @@
-import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { hasColumns } from '../wording/columns.ts';
 import { nonEmptyText } from './codeable-concept.ts';
 import { narrativeRows } from './html.ts';
 import { rowText } from './narrative-lines.ts';
 
 const LENGTH_MAX = 4_000;
-const ENTITIES: Readonly<Record<string, string>> = {
-  lt: '<',
-  gt: '>',
-  amp: '&',
-  quot: '"',
-  apos: "'",
-  nbsp: ' ',
-};
+const COMMON_TAG = /(<\/?(?:p|br|div|span|b|i|u|strong|em|font|ul|ol|li)(?:\s+[\w-]+=[^<>]*)?\s*\/?>)/i;
 
-function entityText(whole: string, name: string): string {
-  if (!name.startsWith('#')) return lookupOwn(ENTITIES, name) ?? whole;
-  const point = /^#x/i.test(name) ? Number.parseInt(name.slice(2), 16) : Number(name.slice(1));
-  return point > 0 && point <= 0x10_ff_ff ? String.fromCodePoint(point) : whole;
+const markupText = (html: string): string =>
+  narrativeRows(html)
+    .map((row) => rowText(row))
+    .join(' ');
+
+/** Decodes only a whole entity, because HTML also finds one at the start of `&paracetamol;`. */
+function entityText(entity: string): string {
+  const text = markupText(entity) || ' ';
+  return /.;$/.test(text) ? entity : text;
 }
 
 /**
- * Strips the HTML that some editors leave in a note. Only common tags are removed, so "<5 or >10" is
- * preserved.
+ * Reads the HTML that some editors leave in a note. Only common tags count, so "<5 or >10" is preserved.
  */
-export const plainText = (note: unknown): string =>
-  nonEmptyText(
-    textOf(note)
-      ?.replaceAll(/<\/?(?:p|br|div|span|b|i|u|strong|em|font|ul|ol|li)(?:\s+[\w-]+=[^<>]*)?\s*\/?>/gi, ' ')
-      .replaceAll(/&(#?\w+);/g, entityText),
-  ) ?? '';
+export function plainText(note: unknown): string {
+  const written = textOf(note) ?? '';
+  const pieces = written
+    .split(COMMON_TAG)
+    .map((piece, i) => (i % 2 === 1 ? piece : piece.replaceAll('&', '&amp;').replaceAll('<', '&lt;')));
+  const text = pieces.length === 1 ? written : markupText(pieces.join(''));
+  return nonEmptyText(text.replaceAll(/&#?\w+;/g, entityText)) ?? '';
+}
 
 /** A text of several lines keeps its line breaks and spaces, because the column of a table can be all that names a value. */
 export function normalizeLines(text: string): string {
