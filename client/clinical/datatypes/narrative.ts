@@ -65,11 +65,15 @@ export const isMachineNarrative = (div: string): boolean =>
 /** The plain text of an XHTML narrative. Cells and lines stay separate, and no markup survives. */
 export function narrativeText(narrative: unknown): string {
   const div = textOf(at(narrative, 'div')) ?? textOf(narrative) ?? '';
-  const text = narrativeRows(div.slice(0, LENGTH_MAX * 16))
+  // An embedded picture would use up the length that is read.
+  const markup = div.replaceAll(/(?<=src=["'])data:[^"'<>]*/gi, '');
+  const text = narrativeRows(markup.slice(0, LENGTH_MAX * 16))
     .map((row) => rowText(row).replaceAll(/\s+/g, ' ').trim().replace(/;$/, ''))
     .join('; ');
   if (MACHINE_TEXT.test(text)) return '';
-  return text.length > LENGTH_MAX ? `${text.slice(0, LENGTH_MAX)} …` : text;
+  return text.length > LENGTH_MAX || markup.length > LENGTH_MAX * 16
+    ? `${text.slice(0, LENGTH_MAX)} …`
+    : text;
 }
 
 /**

@@ -15,6 +15,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { extractCdaNarrative } from '../../../../client/clinical/cda/narrative.ts';
+import { narrativeText } from '../../../../client/clinical/datatypes/narrative.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const table = (...rows: string[]): string =>
@@ -93,6 +94,12 @@ describe('the reader of markup', () => {
       ['Seen', '(picture, see the original)'],
     ],
   ])('reads %s', (html, lines) => expect(linesOf(html)).toEqual(lines));
+
+  it('quotes the text after a large picture, and marks markup that it has not read', () => {
+    const long = 'A'.repeat(70_000);
+    expect(narrativeText(`<p>CT</p><img src="data:image/png;base64,${long}"/>Embolism`)).toBe('CT; Embolism');
+    expect(narrativeText(`<p>CT</p><style>${long}</style>Embolism`)).toBe('CT …');
+  });
 
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
