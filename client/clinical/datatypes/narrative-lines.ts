@@ -109,9 +109,11 @@ export class NarrativeLines {
       table.cells = [];
     } else if ((name === 'td' || name === 'th') && table) {
       fillFromAbove(table);
-      const span = (attribute: string): number =>
-        Math.min(SPAN_MAX, Math.max(1, Math.trunc(Number(said(attribute))) || 1));
-      this.#cells.push({ lines: [], columns: span('colspan'), rows: span('rowspan') });
+      // Only the first columns may span any number of rows, which bounds the placeholders in each row.
+      const rowsMax = this.#isAsImported || table.cells.length >= SPAN_MAX ? SPAN_MAX : Infinity;
+      const span = (attribute: string, max: number): number =>
+        Math.min(max, Math.max(1, Math.trunc(Number(said(attribute))) || 1));
+      this.#cells.push({ lines: [], columns: span('colspan', SPAN_MAX), rows: span('rowspan', rowsMax) });
     }
   }
 
@@ -142,6 +144,7 @@ export class NarrativeLines {
       this.line('');
     } else if (table && name === 'tr') this.#endRow(table);
     else if (table && isCell) this.#endCell(table, name);
+    else if (table && !this.#isAsImported && /^t(?:head|body|foot)$/.test(name)) table.below.length = 0;
     if (!this.#isAsImported && (LINES.has(name) || name === 'tr' || isCell)) this.#ended = name;
   }
 

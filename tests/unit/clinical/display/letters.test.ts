@@ -101,6 +101,15 @@ describe('the reader of markup', () => {
     expect(narrativeText(`<p>CT</p><style>${long}</style>Embolism`)).toBe('CT …');
   });
 
+  it('spans a cell over all of its rows, but not beyond its group', () => {
+    expect(linesOf(`<table><tr><td rowspan=25>Blood${'<td>Hb<td>9<tr>'.repeat(25)}`)?.at(-1)).toBe(
+      '″ | Hb | 9',
+    );
+    expect(
+      linesOf('<table><thead><tr><th rowspan=2>Drug</th><th>Dose</th></tr></thead><tr><td>A<td>1'),
+    ).toEqual(['Drug | Dose', 'A | 1']);
+  });
+
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
   });
