@@ -1,5 +1,7 @@
 import { textOf } from '../resource.ts';
 
+const BYTE_ORDER_MARKS = { 'utf-8': 'ï»¿', 'utf-16le': 'ÿþ', 'utf-16be': 'þÿ' };
+
 /** Decodes an attached text file; '' for any other file. */
 export function attachedText(contentType: unknown, data: unknown): string {
   const type = textOf(contentType) ?? '';
@@ -18,17 +20,18 @@ export function attachedText(contentType: unknown, data: unknown): string {
 }
 
 /**
- * Decodes a text with the first character set that fits: that of its media type, UTF-8, or the one that the file
- * declares. The last resort is the Windows encoding, because a garbled `µg` could be read as g or mg.
+ * Decodes a text with the first character set that fits: that of its byte order mark or media type, UTF-8, or
+ * the one that the file declares. The last resort is the Windows encoding, because a garbled
+ * `µg` could be read as g or mg.
  */
 export function fileText(contentType: string, bytes: Uint8Array): string {
   const windows = new TextDecoder('windows-1252');
   const start = windows.decode(bytes.subarray(0, 1024));
   const named = (text: string): string | undefined =>
     /(?:charset|encoding)\s*=\s*["']?([\w-]+)/i.exec(text)?.[1];
-  const marked = start.startsWith('ÿþ') ? 'utf-16le' : start.startsWith('þÿ') ? 'utf-16be' : undefined;
+  const marked = Object.entries(BYTE_ORDER_MARKS).find(([, mark]) => start.startsWith(mark))?.[0];
   for (const [charset, fatal] of [
-    [named(contentType) ?? marked, false],
+    [marked ?? named(contentType), false],
     ['utf-8', true],
     [named(start), true],
   ] as const) {

@@ -6,6 +6,7 @@ import {
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   extractResource,
+  fileText,
   lettersWithResults,
   planExtracts,
   quotedEntries,
@@ -108,6 +109,13 @@ describe('the reader of markup', () => {
     expect(
       linesOf('<table><thead><tr><th rowspan=2>Drug</th><th>Dose</th></tr></thead><tr><td>A<td>1'),
     ).toEqual(['Drug | Dose', 'A | 1']);
+  });
+
+  it.each([
+    ['iso-8859-1', Buffer.from('\uFEFF5 µg')],
+    ['utf-16', Buffer.from('\uFEFF5 µg', 'utf16le').swap16()],
+  ])('prefers a byte order mark to the label %s', (charset, bytes) => {
+    expect(fileText(`text/plain; charset=${charset}`, bytes)).toBe('5 µg');
   });
 
   it('keeps all of a long letter whose tags are never closed', () => {
