@@ -1,7 +1,7 @@
 import { DAY_MS } from '#base';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { conceptCodes, firstConceptCode, nonEmptyText } from './codeable-concept.ts';
-import { dayOn, hasPassed, type Clock } from './clock.ts';
+import { dayOn, hasPassed, isAhead, type Clock } from './clock.ts';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 import type { DisplayMessageKey } from '../wording/english.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../wording/phrase.ts';
@@ -40,19 +40,22 @@ export function currentName(person: JsonObject, clock: Clock): JsonObject | unde
   return names.toSorted((a, b) => rank(a) - rank(b)).find((name) => humanName(name) !== '');
 }
 
-const inUse = (elements: unknown): JsonObject[] =>
-  objectsOf(elements).filter(({ use, period }) => use !== 'old' && at(period, 'end') === undefined);
+const inUse = (elements: unknown, clock: Clock = { nowMs: Date.now() }): JsonObject[] =>
+  objectsOf(elements).filter(({ use, period }) => {
+    const [start, end] = [textOf(at(period, 'start')), textOf(at(period, 'end'))];
+    return use !== 'old' && (end === undefined || (isAhead(end, clock) && !isAhead(start, clock)));
+  });
 
 /** The current telephone numbers, or else the other ways to reach the person. */
-export function contactPointsOf(person: JsonObject): JsonObject[] {
-  const all = inUse(person['telecom']).filter(({ value }) => nonEmptyText(value));
+export function contactPointsOf(person: JsonObject, clock?: Clock): JsonObject[] {
+  const all = inUse(person['telecom'], clock).filter(({ value }) => nonEmptyText(value));
   const phones = all.filter(({ system }) => system === 'phone');
   return phones.length > 0 ? phones : all;
 }
 
 /** The current address on one line; '' if there is none. */
-export function addressOf(person: JsonObject): string {
-  const all = inUse(person['address']);
+export function addressOf(person: JsonObject, clock?: Clock): string {
+  const all = inUse(person['address'], clock);
   const { text, line, city, state, postalCode, country } =
     all.find(({ use }) => use === 'home') ?? all[0] ?? {};
   const parts = [line, city, state, postalCode, country].flat().flatMap((part) => nonEmptyText(part) ?? []);

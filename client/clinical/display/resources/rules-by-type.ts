@@ -200,7 +200,10 @@ const patientRule: DisplayRule = (patient, context) => {
     value: joinPhrases([
       ...demographicPhrases(patient, context),
       ...(isStated(patient)
-        ? [...contactPointsOf(patient).map(({ value }) => textOf(value)), addressOf(patient)]
+        ? [
+            ...contactPointsOf(patient, context).map(({ value }) => textOf(value)),
+            addressOf(patient, context),
+          ]
         : []),
     ]),
   };

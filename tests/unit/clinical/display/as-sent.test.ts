@@ -1,6 +1,8 @@
 // The expected outcomes were labelled by a model.
 import { describe, expect, it } from 'vitest';
 import {
+  addressOf,
+  contactPointsOf,
   createRecordContext,
   emergencyViewLines,
   ENGLISH_DISPLAY_MESSAGES,
@@ -233,4 +235,14 @@ describe('a summary', () => {
     for (const view of [emergencyViewLines, patientSummaryLines])
       expect(text(view, ...resources)).toMatch(expected);
   });
+});
+
+it.each([
+  [{ end: '9999-12-31' }, true],
+  [{ end: '2001' }, false],
+  [{ start: '2098', end: '2099' }, false],
+])('contact details with the period %j are current: %s', (period, isCurrent) => {
+  const person = { telecom: [{ value: '555', period }], address: [{ city: 'Graz', period }] };
+  expect(contactPointsOf(person, { nowMs }).length > 0).toBe(isCurrent);
+  expect(addressOf(person, { nowMs }) !== '').toBe(isCurrent);
 });
