@@ -30,10 +30,14 @@ export function parseTimeZone(text: string): ImportTimeZone | undefined {
 
 /** Parses a zone that the user entered, which may be just the city in an IANA name. */
 export function resolveTimeZoneInput(answer: string): ImportTimeZone | undefined {
-  const city = `/${answer.trim().toLowerCase().replaceAll(' ', '_')}`;
+  const city = `/${answer.trim().normalize('NFD').replaceAll(/\p{M}/gu, '').replaceAll(' ', '_')}`;
   return (
     parseTimeZone(answer) ??
-    Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(city))
+    Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(city.toLowerCase())) ??
+    // That list has former names, such as Calcutta for Kolkata.
+    ['Africa', 'America', 'Asia', 'Atlantic', 'Europe', 'Pacific']
+      .map((area) => area + city)
+      .find((zone) => parseTimeZone(zone) !== undefined)
   );
 }
 

@@ -8,6 +8,7 @@ import {
   ENGLISH_DISPLAY_MESSAGES,
   latestValueLines,
   patientSummaryLines,
+  resolveTimeZoneInput,
   resourceListLines,
   SERVER_TAG_SYSTEM,
   trendLines,
@@ -246,3 +247,10 @@ it.each([
   expect(contactPointsOf(person, { nowMs }).length > 0).toBe(isCurrent);
   expect(addressOf(person, { nowMs }) !== '').toBe(isCurrent);
 });
+
+it.each([
+  ['Kolkata', 'Asia/Kolkata'],
+  ['Kyiv', 'Europe/Kyiv'],
+  ['Zürich', 'Europe/Zurich'],
+  ['Atlantis', undefined],
+])('the time zone of %s is %s', (city, zone) => expect(resolveTimeZoneInput(city)).toBe(zone));
