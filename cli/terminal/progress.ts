@@ -1,5 +1,5 @@
 import type { CliIo } from '../command.ts';
-import { CLEAR_LINE } from './text.ts';
+import { CLEAR_LINE, wrapWidth } from './text.ts';
 
 const WIDTH = 24;
 const REDRAW_MS = 100;
@@ -56,7 +56,7 @@ export class ProgressDisplay {
     this.#hasLine = true;
     // Truncate the line, because a wrapped line cannot be redrawn. Some terminals wrap as soon as the last
     // column is written.
-    this.#io.err(`${CLEAR_LINE}${line().slice(0, Math.max(0, columns - 1))}`);
+    this.#io.err(`${CLEAR_LINE}${line().slice(0, (columns || wrapWidth(columns)) - 1)}`);
   }
 
   /** Leaves the terminal on a fresh line. */

@@ -38,14 +38,14 @@ describe('text on a terminal', () => {
 
 describe('the progress line', () => {
   it("never fills the terminal's width, which would prevent redrawing", () => {
-    for (const columns of [1, 20, 80]) {
+    for (const columns of [0, 1, 20, 80]) {
       let drawn = '';
       const io = { err: (text: string) => void (drawn += text), columns } as CliIo;
       const display = new ProgressDisplay(io, false);
       display.show(() =>
         formatProgressLine(99e9, 100e9, `${'9'.repeat(40)} records, 123456 known, 123456 left out`),
       );
-      expect(drawn.replace('\r\u001B[2K', '').length).toBe(columns - 1);
+      expect(drawn.replace('\r\u001B[2K', '').length).toBe((columns || 80) - 1);
       display.end();
       expect(drawn.endsWith('\r\u001B[2K')).toBe(true);
     }
