@@ -35,7 +35,7 @@ export function createProcessIo(stop: AbortController, onOutputError = exitIfRea
 /** In `phr status | head`, the reader may close the pipe early. */
 function exitIfReaderLeft(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
-  process.exit(0);
+  process.exit();
 }
 
 function stateDirectory(): string {

@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { EXIT, type CliIo, type Command } from '../../../cli/command.ts';
 import { allCommands, buildProgram, commandPath, runCommandLine } from '../../../cli/command-line.ts';
 import { phrCommandLine } from '../../../cli/program.ts';
+import { createProcessIo } from '../../../cli/terminal/process-io.ts';
 import { formatProgressLine, ProgressDisplay } from '../../../cli/terminal/progress.ts';
 import { printFinding, wrapLine } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
@@ -53,6 +54,14 @@ describe('the progress line', () => {
 });
 
 describe('a command that ends early', () => {
+  it('keeps its own exit code when the reader closes the pipe', () => {
+    using on = vi.spyOn(process.stdout, 'on').mockReturnThis();
+    using exit = vi.spyOn(process, 'exit').mockReturnThis();
+    createProcessIo(new AbortController());
+    Reflect.apply(on.mock.calls[0][1], undefined, [{ code: 'EPIPE' }]);
+    expect(exit.mock.calls).toEqual([[]]);
+  });
+
   const run = async (work: (signal: AbortSignal) => Promise<never>, columns?: number) => {
     const control = new AbortController();
     let err = '';
