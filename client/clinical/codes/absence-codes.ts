@@ -18,5 +18,5 @@ const SNOMED: Readonly<Record<string, string>> = {
 export const absenceCodesOf = (concept: unknown): string[] =>
   codingsOf(concept).flatMap(({ system, code }) => {
     if (/absent-unknown/.test(system)) return code;
-    return system.endsWith('snomed.info/sct') ? (lookupOwn(SNOMED, code) ?? []) : [];
+    return /(snomed\.info\/sct|113883\.6\.96)$/.test(system) ? (lookupOwn(SNOMED, code) ?? []) : [];
   });
