@@ -16,7 +16,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { extractCdaNarrative } from '../../../../client/clinical/cda/narrative.ts';
-import { narrativeText } from '../../../../client/clinical/datatypes/narrative.ts';
+import { narrativeText, plainText } from '../../../../client/clinical/datatypes/narrative.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const table = (...rows: string[]): string =>
@@ -117,6 +117,11 @@ describe('the reader of markup', () => {
   ])('prefers a byte order mark to the label %s', (charset, bytes) => {
     expect(fileText(`text/plain; charset=${charset}`, bytes)).toBe('5 µg');
   });
+
+  it.each([
+    ['<span style="text-decoration:line-through">10 mg</span> 5 &micro;g', '[struck out: 10 mg] 5 µg'],
+    ['<b>1</b>0&nbsp;days<br>if <5 <ask> tea&paracetamol;', '10 days if <5 <ask> tea&paracetamol;'],
+  ])('reads the note %s', (note, text) => expect(plainText(note)).toBe(text));
 
   it('keeps all of a long letter whose tags are never closed', () => {
     expect(linesOf('<font>word '.repeat(2000))).toEqual(['word '.repeat(2000).trim()]);
