@@ -1,5 +1,17 @@
 import { expect, it } from 'vitest';
-import { HEART_RATE, measure, urgentResults } from '#client/clinical';
+import {
+  createRecordContext,
+  HEART_RATE,
+  measure,
+  screenRecord,
+  urgentResults,
+  withOrigin,
+} from '#client/clinical';
+import { result, RESULT_TIME } from './results.ts';
+
+const potassium = (value: number, ...more: object[]) => result('2823-3', [value, 'mmol/L'], ...more);
+const screened = (resource, ...others) =>
+  screenRecord(resource, createRecordContext([resource, ...others], { nowMs: Date.parse(RESULT_TIME) }));
 
 it('lists the low and the high value of one report as separate alerts', () => {
   const about = { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' };
@@ -10,4 +22,14 @@ it('lists the low and the high value of one report as separate alerts', () => {
   ]);
   expect(results.map(({ resource }) => resource.valueQuantity.value)).toEqual([25, 192]);
   expect(new Set(results.map(({ run }) => run)).size).toBe(2);
+});
+
+it.each([
+  ['Condition', 1],
+  ['RelatedPerson', 0],
+])('resolves a focus on a %s in the same upload', (resourceType, count) => {
+  const focus = withOrigin({ resourceType }, { fullUrl: 'urn:uuid:1' });
+  expect(screened(potassium(7, { focus: [{ reference: 'urn:uuid:1' }] }), focus).findings).toHaveLength(
+    count,
+  );
 });
