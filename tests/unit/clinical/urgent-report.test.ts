@@ -33,3 +33,10 @@ it.each([
     count,
   );
 });
+
+const report = (...contained: object[]) => ({ resourceType: 'DiagnosticReport', status: 'final', contained });
+
+it('raises no alert for the results inside a withdrawn report', () => {
+  expect(screened(report(potassium(7))).findings).toHaveLength(1);
+  expect(screened({ ...report(potassium(7)), status: 'entered-in-error' }).findings).toEqual([]);
+});
