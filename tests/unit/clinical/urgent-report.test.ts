@@ -7,7 +7,7 @@ import {
   urgentResults,
   withOrigin,
 } from '#client/clinical';
-import { result, RESULT_TIME } from './results.ts';
+import { observation, result, RESULT_TIME } from './results.ts';
 
 const potassium = (value: number, ...more: object[]) => result('2823-3', [value, 'mmol/L'], ...more);
 const screened = (resource, ...others) =>
@@ -39,4 +39,9 @@ const report = (...contained: object[]) => ({ resourceType: 'DiagnosticReport', 
 it('raises no alert for the results inside a withdrawn report', () => {
   expect(screened(report(potassium(7))).findings).toHaveLength(1);
   expect(screened({ ...report(potassium(7)), status: 'entered-in-error' }).findings).toEqual([]);
+});
+
+it('lists a comment without a value that a report contains', () => {
+  const film = observation({ code: { text: 'Film' }, note: [{ text: 'Blasts seen' }] });
+  expect(screened(report(potassium(4), film))).toMatchObject({ needsReview: true, unchecked: ['value'] });
 });
