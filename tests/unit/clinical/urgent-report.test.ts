@@ -7,7 +7,7 @@ import {
   urgentResults,
   withOrigin,
 } from '#client/clinical';
-import { observation, result, RESULT_TIME } from './results.ts';
+import { observation, range, result, RESULT_TIME } from './results.ts';
 
 const potassium = (value: number, ...more: object[]) => result('2823-3', [value, 'mmol/L'], ...more);
 const screened = (resource, ...others) =>
@@ -44,4 +44,15 @@ it('raises no alert for the results inside a withdrawn report', () => {
 it('lists a comment without a value that a report contains', () => {
   const film = observation({ code: { text: 'Film' }, note: [{ text: 'Blasts seen' }] });
   expect(screened(report(potassium(4), film))).toMatchObject({ needsReview: true, unchecked: ['value'] });
+});
+
+it.each([
+  [{ status: 'entered-in-error' }, 7],
+  [{ effectiveDateTime: '2025-01-01' }, 7],
+  [{ focus: [{ display: 'Donor' }] }, 7],
+  [range('5-125'), 7],
+  [{}, 9],
+])('shows the value that raised the alert beside a worse one with %j', (more, value) => {
+  const results = urgentResults(report(potassium(9, more), potassium(7)), ['alert:2823-3-high']);
+  expect(results).toMatchObject([{ resource: { valueQuantity: { value } } }]);
 });
