@@ -51,7 +51,8 @@ const listOf = <T extends z.ZodMiniType>(item: T) => z.prefault(z.array(item), [
 
 function yearsOf(age: string): number {
   const [, count, unit] = AGE.exec(age) ?? [];
-  return Number((Number(count) * YEARS[unit as keyof typeof YEARS]).toFixed(4));
+  // Rounding up would put the first day of an age below it.
+  return Math.floor(Number(count) * YEARS[unit as keyof typeof YEARS] * 1e4) / 1e4;
 }
 
 function fileSchema() {

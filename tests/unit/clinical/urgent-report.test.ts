@@ -3,6 +3,8 @@ import {
   createRecordContext,
   HEART_RATE,
   measure,
+  defaultLimits,
+  parseLocalCodes,
   screenRecord,
   urgentResults,
   withOrigin,
@@ -55,4 +57,14 @@ it.each([
 ])('shows the value that raised the alert beside a worse one with %j', (more, value) => {
   const results = urgentResults(report(potassium(9, more), potassium(7)), ['alert:2823-3-high']);
   expect(results).toMatchObject([{ resource: { valueQuantity: { value } } }]);
+});
+
+const localLimits = (...limits: object[]) => parseLocalCodes(JSON.stringify({ version: 1, limits }));
+
+it.each([1, 7, 14, 28, 90])('applies a local limit from the age of exactly %i days', (days) => {
+  const { limits } = localLimits({ loinc: '2823-3', unit: 'mmol/L', high: 5.55, fromAge: `${days} days` });
+  const highAt = (age: number) =>
+    defaultLimits('2026-01-01', Date.UTC(2026, 0, 1 + age), limits)['2823-3'].high;
+  expect(highAt(days)).toBe(5.55);
+  expect(highAt(days - 1)).not.toBe(5.55);
 });
