@@ -125,7 +125,8 @@ export function withLocalCodes(resource: Resource, local: LocalCodes | undefined
     ),
   );
   const own = local.limits.filter(({ test }) => tests.has(test));
-  const meaning: LocalMeaning = { codes, flags, limits: own.length > 0 ? own : (origin.local?.limits ?? []) };
+  const kept = (origin.local?.limits ?? []).filter(({ test }) => !own.some((one) => one.test === test));
+  const meaning: LocalMeaning = { codes, flags, limits: [...own, ...kept] };
   const isEmpty = codes.length + flags.length + meaning.limits.length === 0;
   return isEmpty ? resource : withOrigin(resource, { ...origin, local: meaning });
 }

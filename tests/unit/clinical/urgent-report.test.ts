@@ -7,6 +7,7 @@ import {
   parseLocalCodes,
   screenRecord,
   urgentResults,
+  withLocalCodes,
   withOrigin,
 } from '#client/clinical';
 import { observation, range, result, RESULT_TIME } from './results.ts';
@@ -67,4 +68,13 @@ it.each([1, 7, 14, 28, 90])('applies a local limit from the age of exactly %i da
     defaultLimits('2026-01-01', Date.UTC(2026, 0, 1 + age), limits)['2823-3'].high;
   expect(highAt(days)).toBe(5.55);
   expect(highAt(days - 1)).not.toBe(5.55);
+});
+
+it('keeps the earlier limits of the tests for which a correcting writer has none', () => {
+  const first = withLocalCodes(
+    report(potassium(5.7), result('2951-2', [140, 'mmol/L'])),
+    localLimits({ loinc: '2823-3', unit: 'mmol/L', high: 5.5 }),
+  );
+  const corrected = withLocalCodes(first, localLimits({ loinc: '2951-2', unit: 'mmol/L', high: 155 }));
+  expect(screened(corrected).findings).toEqual([{ code: '2823-3', side: 'high' }]);
 });
