@@ -126,7 +126,12 @@ function labUnit(text: string, test: Test | undefined): string | undefined {
 
 /** The unit of a Quantity, whose code may be local although its text is readable. */
 export function quantityUnit(quantity: unknown, test?: Test): string | undefined {
-  const written = ['code', 'unit'].flatMap((member) => textOf(at(quantity, member)) || []);
+  const [system = UCUM, code, unit] = ['system', 'code', 'unit'].map((member) =>
+    textOf(at(quantity, member)),
+  );
+  // Local lists enumerate their units with letters and numbers, which only look like UCUM's.
+  const isListKey = !/unitsofmeasure|ucum|113883\.6\.8$/i.test(system) && /^(?:[a-z]|\d)$/.test(code ?? '');
+  const written = (isListKey && unit ? [unit] : [code, unit]).flatMap((one) => one || []);
   return written.length === 0 ? '' : written.flatMap((one) => recogniseUnit(one, test) ?? [])[0];
 }
 

@@ -250,6 +250,21 @@ it.each([
     condition({ code: { ...snomed('840544004', 'Suspected COVID-19'), text: 'COVID suspected' } }),
     { doubts: '' },
   ],
+  ...[
+    ['ml', 'mL'],
+    ['Messbecher', ''],
+  ].map(([unit, code]) => [
+    'dosages',
+    order({
+      dosageInstruction: [
+        {
+          asNeededBoolean: true,
+          doseAndRate: [{ doseQuantity: { value: 5, unit, system: 'urn:local', code: 's' } }],
+        },
+      ],
+    }),
+    { dose_unit: code },
+  ]),
   ['conditions', condition({ onsetString: '2015' }), { date: '2015' }],
   ['conditions', condition({ onsetString: '2015 or earlier' }), { date: '' }],
   [
