@@ -265,6 +265,36 @@ it.each([
     }),
     { dose_unit: code },
   ]),
+  [
+    'conditions',
+    condition({
+      code: {
+        text: 'Suspected HTN',
+        coding: [...coded('urn:local', '1', 'Suspected HTN').coding, ...snomed('38341003').coding],
+      },
+    }),
+    { doubts: 'wording' },
+  ],
+  [
+    'measurements',
+    result({ valueCodeableConcept: { ...snomed('38341003'), text: 'Mother: no HTN' } }),
+    { doubts: 'subject wording' },
+  ],
+  ['measurements', result({ valueCodeableConcept: { text: 'Not detected' } }), { doubts: '' }],
+  [
+    'measurements',
+    result({ valueCodeableConcept: { ...snomed('260415000'), text: 'Not detected' } }),
+    { doubts: '' },
+  ],
+  [
+    'measurements',
+    result({
+      component: [
+        { code: { ...loinc('8867-4'), text: 'Fetal pulse' }, valueQuantity: quantity(140, '/min') },
+      ],
+    }),
+    { doubts: 'subject' },
+  ],
   ['conditions', condition({ onsetString: '2015' }), { date: '2015' }],
   ['conditions', condition({ onsetString: '2015 or earlier' }), { date: '' }],
   [
