@@ -155,8 +155,8 @@ function convertPart(
   if (test.codes.some(({ code }) => IDENTIFIERS.has(code))) return 'identifying';
 
   const yearsAgo = new Date(chart.nowMs).getUTCFullYear() - new Date(timeMs ?? chart.nowMs).getUTCFullYear();
-  const agedBy = test.codes.some(({ code }) => AGES.has(code)) ? yearsAgo : undefined;
-  const value = convertResult(one, { observation, dates, agedBy });
+  const isAge = test.codes.some(({ code }) => AGES.has(code));
+  const value = convertResult(one, { observation, dates, isAge, yearsAgo });
   const flags = knownWords(one.standard['interpretation'], FLAGS);
   // A susceptibility may consist of its flag alone.
   const isFlagOnly = flags.length > 0 && (value === 'no-value' || value === 'free-text');
@@ -168,7 +168,7 @@ function convertPart(
       code: fhirConcept(test),
       ...result.members,
       interpretation: flags.map((code) => hl7Concept('v3-ObservationInterpretation', code)),
-      referenceRange: agedBy === undefined ? referenceRanges(one) : [],
+      referenceRange: isAge ? [] : referenceRanges(one),
     },
     rows: result.rows.map((row) => ({ ...cells, ...row, flags: flags.join(' ') })),
   };

@@ -18,8 +18,9 @@ export interface Result {
 export interface ResultContext {
   readonly observation: JsonObject;
   readonly dates: DateRule;
-  /** Set if the value is the participant's age: the years that have passed since. */
-  readonly agedBy: number | undefined;
+  /** Whether the test's code means the participant's age, so that a bare number is in years. */
+  readonly isAge: boolean;
+  readonly yearsAgo: number;
 }
 
 /** The largest bare number of an unknown test. Postal codes and record numbers have more digits. */
@@ -55,14 +56,13 @@ export function convertResult(one: Measurement, context: ResultContext): Result 
   return Object.keys(part).some((name) => /^value(?!Quantity)/.test(name)) ? 'other-value' : 'no-value';
 }
 
-const yearsOf = (amount: Amount, { agedBy }: ResultContext): number =>
-  inYears(amount) ?? (agedBy === undefined ? 0 : amount.value);
+const yearsOf = (amount: Amount, { isAge }: ResultContext): number =>
+  inYears(amount) ?? (isAge ? amount.value : 0);
 
 function mayIdentify(amount: Amount, { test }: Measurement, context: ResultContext): boolean {
   const isBare = test?.unit === undefined && (amount.unit === '' || amount.unit === '1');
-  return (
-    (isBare && amount.value > COUNT_MAX) || yearsOf(amount, context) + (context.agedBy ?? 0) > GROUPED_AGE
-  );
+  const years = yearsOf(amount, context);
+  return (isBare && amount.value > COUNT_MAX) || (years > 0 && years + context.yearsAgo > GROUPED_AGE);
 }
 
 function standardCells({ test }: Measurement, value: number | undefined): Row<'measurements'> {

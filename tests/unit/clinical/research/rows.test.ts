@@ -211,6 +211,7 @@ it.each([
   ['identifying', result({ valueInteger: 10_115 })],
   ['identifying', observation('45401-7', { valueString: '8001' })],
   ['identifying', observation('30525-0', { valueInteger: 85, effectiveDateTime: '2012' })],
+  ['identifying', observation('63932-8', { valueQuantity: quantity(80, 'a'), effectiveDateTime: '2005' })],
   ['absence', { resourceType: 'AllergyIntolerance', code: snomed('716186003') }],
   ['other-type', { resourceType: 'FamilyMemberHistory', condition: [{ code: snomed('38341003') }] }],
 ])('counts an entry as %s', async (reason, resource) => {
