@@ -7,6 +7,7 @@ import { isTargetValue } from '../measurement/interpret.ts';
 import { screenObservation, uncheckedReason, type ScreenedMeasurement } from '../measurement/screen.ts';
 import { at, objectsOf, type JsonObject } from '../resource.ts';
 import { LOINC } from '../codes/vital-sign-codes.ts';
+import { consciousnessIn } from '../vitals/bedside-findings.ts';
 import {
   codeName,
   conceptCells,
@@ -157,7 +158,8 @@ function convertPart(
   const yearsAgo = new Date(chart.nowMs).getUTCFullYear() - new Date(timeMs ?? chart.nowMs).getUTCFullYear();
   const isAge = test.codes.some(({ code }) => AGES.has(code));
   const value = convertResult(one, { observation, dates, isAge, yearsAgo });
-  const flags = knownWords(one.standard['interpretation'], FLAGS);
+  // The chart adds a flag of its own to a level of consciousness.
+  const flags = knownWords((consciousnessIn(one.part) ? one.part : one.standard)['interpretation'], FLAGS);
   // A susceptibility may consist of its flag alone.
   const isFlagOnly = flags.length > 0 && (value === 'no-value' || value === 'free-text');
   const result = isFlagOnly ? { members: {}, rows: [{}], lost: [value] } : value;

@@ -296,6 +296,7 @@ it.each([
     }),
     { doubts: 'subject' },
   ],
+  ['measurements', observation('67775-7', { valueCodeableConcept: loinc('LA17108-4') }), { flags: '' }],
   ['conditions', condition({ onsetString: '2015' }), { date: '2015' }],
   ['conditions', condition({ onsetString: '2015 or earlier' }), { date: '' }],
   [
