@@ -1,7 +1,13 @@
 /** The released function and report of a research export in NDJSON. */
 import { toR4 } from '../fhir-versions/to-r4.ts';
-import { referenceKeyOf, resourceKeyOf, resourceSubject } from '../identity/reference.ts';
-import type { Resource } from '../resource.ts';
+import {
+  parseReference,
+  referenceKeyOf,
+  referenceTextOf,
+  resourceKeyOf,
+  resourceSubject,
+} from '../identity/reference.ts';
+import { at, textOf, type Resource } from '../resource.ts';
 import type { DatasetSummary } from './dataset.ts';
 import type { ResearchDates } from './dates.ts';
 import { loadResearch } from './load.ts';
@@ -45,7 +51,7 @@ export async function exportForResearch(
   const { drugs = [], rest = [] } = Object.groupBy(all, (one) =>
     one.resourceType === 'Medication' ? 'drugs' : 'rest',
   );
-  for (const own of Map.groupBy(rest, personOf).values()) {
+  for (const own of [...Map.groupBy(rest, personOf).values()].flatMap(splitByServer)) {
     const entries = [...own, ...drugs].map((resource, i) => ({ id: String(i), writer: '', resource }));
     await dataset.add({ secret: init.random(32), entries: () => entries });
     for (const line of lines.splice(0)) await init.write(line);
@@ -54,7 +60,20 @@ export async function exportForResearch(
 }
 
 /** `urn:uuid:x` and `Patient/x`, with or without a base URL, are the same person. */
-const personOf = (resource: Resource): string | undefined =>
-  (resource.resourceType === 'Patient' ? resourceKeyOf(resource) : referenceKeyOf(resourceSubject(resource)))
-    ?.split(/[/:]/)
-    .at(-1);
+function personOf(resource: Resource): string | undefined {
+  const key =
+    resource.resourceType === 'Patient' ? resourceKeyOf(resource) : referenceKeyOf(resourceSubject(resource));
+  if (key !== undefined) return key.split(/[/:]/).at(-1);
+  const subject = resource['subject'] ?? resource['patient'];
+  const [system = '', value] = ['system', 'value'].map((name) => textOf(at(subject, 'identifier', name)));
+  return value === undefined ? textOf(at(subject, 'display')) : `${system}|${value}`;
+}
+
+/** Two servers can give the same id to different people. */
+function splitByServer(resources: Resource[]): Resource[][] {
+  const groups = Map.groupBy(
+    resources,
+    (one) => parseReference(referenceTextOf(resourceSubject(one)) ?? '').server,
+  );
+  return [...groups.keys()].filter(Boolean).length > 1 ? [...groups.values()] : [resources];
+}

@@ -168,3 +168,13 @@ describe('a study with shifted dates', () => {
     expect(resources.flatMap((one) => safeHarborFindings(one))).toHaveLength(3);
   });
 });
+
+it.each([
+  [2, { identifier: { value: '1' } }, { identifier: { value: '2' } }],
+  [2, { display: 'Ann' }, { display: 'Bea' }],
+  [2, { reference: 'https://a.example/Patient/1' }, { reference: 'https://b.example/Patient/1' }],
+  [1, { reference: 'https://a.example/Patient/1' }, { reference: 'Patient/1' }],
+])('gives %i pseudonyms to %j and %j', async (count, ...subjects) => {
+  const { resources } = await exported(subjects.map((subject) => ({ ...pulse, subject })));
+  expect(new Set(resources.map(({ subject }) => JSON.stringify(subject))).size).toBe(count);
+});
