@@ -27,6 +27,8 @@ export interface ResearchParticipant extends ParticipantSource {
   readonly enrolledMs?: number;
   /** Whether her record was closed because of her death. */
   readonly hasDied?: boolean;
+  /** Set for resources that name nobody, such as organisations. */
+  readonly hasNoSubject?: boolean;
   readonly categories?: readonly string[];
   /** One reason for each shared entry that is not among `entries`. */
   readonly unopened?: readonly OmissionReason[];
@@ -141,7 +143,8 @@ export class ResearchDataset {
     for (const category of empty) this.#empty.set(category, (this.#empty.get(category) ?? 0) + 1);
     const omitted = [...omissions.values()].reduce((sum, { entries }) => sum + entries, 0);
     const hasDocuments = [...omissions.values()].some(({ type }) => DOCUMENT_TYPES.has(type));
-    const noRows = exported > 0 ? undefined : hasDocuments ? 'documents' : 'unknown';
+    const noRows =
+      exported > 0 || participant.hasNoSubject ? undefined : hasDocuments ? 'documents' : 'unknown';
     if (noRows) this.#counts.withoutRows += 1;
     if (noRows === 'documents') this.#counts.onlyDocuments += 1;
     this.#files.addRow({

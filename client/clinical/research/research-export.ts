@@ -53,7 +53,8 @@ export async function exportForResearch(
   );
   for (const own of [...Map.groupBy(rest, personOf).values()].flatMap(splitByServer)) {
     const entries = [...own, ...drugs].map((resource, i) => ({ id: String(i), writer: '', resource }));
-    await dataset.add({ secret: init.random(32), entries: () => entries });
+    const hasNoSubject = own.every((one) => one.resourceType !== 'Patient' && personOf(one) === undefined);
+    await dataset.add({ secret: init.random(32), entries: () => entries, hasNoSubject });
     for (const line of lines.splice(0)) await init.write(line);
   }
   return researchReport(await dataset.finish());

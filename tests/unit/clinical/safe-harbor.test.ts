@@ -178,3 +178,7 @@ it.each([
   const { resources } = await exported(subjects.map((subject) => ({ ...pulse, subject })));
   expect(new Set(resources.map(({ subject }) => JSON.stringify(subject))).size).toBe(count);
 });
+
+it('does not count an organisation as a participant without rows', async () => {
+  expect((await exported([pulse, { resourceType: 'Organization' }])).report.withoutRows).toBe(0);
+});
