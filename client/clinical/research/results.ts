@@ -79,7 +79,11 @@ function convertNumber(one: Measurement, context: ResultContext): Result | Omiss
   const hasLeadingZero = read.unit === '' && /^0\d{4}/.test(textOf(part['valueString']) ?? '');
   if (hasLeadingZero || (!isOld && mayIdentify(read, one, context))) return 'identifying';
   const amount = isOld ? { value: GROUPED_AGE, unit: 'a', comparator: '>=' } : read;
-  const isCount = !isOld && Number.isInteger(part['valueInteger']) && amount.comparator === undefined;
+  const isCount =
+    !isOld &&
+    Number.isInteger(part['valueInteger']) &&
+    amount.comparator === undefined &&
+    amount.value <= COUNT_MAX;
   return {
     members: isCount ? { valueInteger: amount.value } : { valueQuantity: fhirQuantity(amount) },
     rows: [{ ...amount, ...standardCells(one, numbers[0]?.value) }],

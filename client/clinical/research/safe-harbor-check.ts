@@ -94,6 +94,11 @@ const isOffsets = (name: string, child: unknown, path: readonly string[]): boole
   Array.isArray(child) &&
   child.every((one: unknown) => isObject(one) && isSampleOffsets(one));
 
+const UNKNOWN =
+  '[{"url":"http://hl7.org/fhir/StructureDefinition/data-absent-reason","valueCode":"unknown"}]';
+const isUnknown = (name: string, child: unknown): boolean =>
+  name === 'extension' && JSON.stringify(child) === UNKNOWN;
+
 /**
  * Finds Safe Harbor identifiers in exported data, independently of the code that built it.
  * It recognises fields and patterns, not
@@ -118,7 +123,9 @@ export function safeHarborFindings(
     return [{ path: here, what: 'contact or number' }];
   return objectsOf(value).flatMap((object: JsonObject) =>
     Object.entries(object).flatMap(([name, child]): SafeHarborFinding[] =>
-      isSamples(name, child, path) || (dates === 'times' && isOffsets(name, child, path))
+      isSamples(name, child, path) ||
+      isUnknown(name, child) ||
+      (dates === 'times' && isOffsets(name, child, path))
         ? []
         : IDENTIFYING.has(name)
           ? [{ path: [...path, name].join('.'), what: 'identifying member' }]

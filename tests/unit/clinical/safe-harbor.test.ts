@@ -182,3 +182,13 @@ it.each([
 it('does not count an organisation as a participant without rows', async () => {
   expect((await exported([pulse, { resourceType: 'Organization' }])).report.withoutRows).toBe(0);
 });
+
+it('finds nothing in an exported step count or an undated dose', async () => {
+  const code = { coding: [{ system: 'http://loinc.org', code: '55423-8' }] };
+  const { resources } = await exported([
+    { resourceType: 'Observation', status: 'final', code, valueInteger: 12_000 },
+    { resourceType: 'MedicationAdministration', status: 'completed' },
+  ]);
+  expect(resources).toHaveLength(2);
+  expect(safeHarborFindings(resources)).toEqual([]);
+});
