@@ -5,6 +5,7 @@
 import { isOriginal, originalText } from './codes/hl7-names.ts';
 import { originOf } from './identity/origin.ts';
 import { isXml, readCda } from './cda/attached-cda.ts';
+import { attachmentsIn } from './fhir/attachment.ts';
 import { ALLERGY_NAME } from './meaning/sections.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from './resource.ts';
 
@@ -50,11 +51,7 @@ export function hasRestrictingLabel(resource: JsonObject): boolean {
 }
 
 const holdsRestrictedCda = (resource: JsonObject): boolean =>
-  [
-    resource,
-    ...objectsOf(resource['presentedForm']),
-    ...objectsOf(resource['content']).flatMap(({ attachment }) => objectsOf(attachment)),
-  ].some((file) => isXml(file) && readCda(file)?.isRestricted);
+  [resource, ...attachmentsIn(resource)].some((file) => isXml(file) && readCda(file)?.isRestricted);
 
 /** A resource and those inside it, which cannot be shared separately. */
 function partsOf(resource: JsonObject): JsonObject[] {

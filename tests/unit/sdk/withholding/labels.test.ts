@@ -2,8 +2,16 @@ import { expect, it } from 'vitest';
 import { RESTRICTED_LABEL, withholdingOf } from '#client/clinical';
 
 const labelled = (label: object) => ({ resourceType: 'Condition', meta: { security: [label] } });
+const cda = {
+  contentType: 'application/xml',
+  data: btoa(`<ClinicalDocument xmlns="urn:hl7-org:v3"><confidentialityCode code="R"/><component><structuredBody>
+    <component><section><text>Note</text></section></component></structuredBody></component></ClinicalDocument>`),
+};
 
 it.each([
+  ['the CDA file of a report', { resourceType: 'DiagnosticReport', presentedForm: [cda] }],
+  ['the CDA file of a message', { resourceType: 'Communication', payload: [{ contentAttachment: cda }] }],
+  ['the CDA file of a Media', { resourceType: 'Media', content: cda }],
   ['a very restricted entry', labelled({ ...RESTRICTED_LABEL, code: 'V' })],
   ['a label of STU3', labelled({ system: 'http://hl7.org/fhir/v3/Confidentiality', code: 'R' })],
   ['a label without a system', labelled({ code: 'R' })],
