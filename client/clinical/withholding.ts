@@ -2,7 +2,8 @@
  * Which resources stay out of shares without anybody's asking. It goes only by what a resource is and how its source
  * labelled it, and never guesses sensitivity from words or codes.
  */
-import { isOriginal, originalText } from './codes/hl7-names.ts';
+import { isOriginal, originalBytes } from './codes/hl7-names.ts';
+import { fileText } from './datatypes/attached-text.ts';
 import { originOf } from './identity/origin.ts';
 import { isXml, readCda } from './cda/attached-cda.ts';
 import { attachmentsIn } from './fhir/attachment.ts';
@@ -72,7 +73,7 @@ const isEvidence = (resource: JsonObject): boolean =>
 /** A mention is enough, because it only tells a delegate that his list may be incomplete. */
 function hasUnconvertedAllergy(original: JsonObject): boolean {
   const omitted = /Not added to the record: ([^.]*)/.exec(textOf(original['description']) ?? '')?.[1] ?? '';
-  const text = originalText(original);
+  const text = fileText('', originalBytes(original));
   // Notes are shared only as part of an order or a document, and local segments are never read.
   const [ofPatient = ''] = text.split(/^(?:ORC|OBR|TXA)/m);
   const unread = [

@@ -105,6 +105,7 @@ it.each([
   ['DG1|1||Z88.0^Allergy to penicillin', 'unconverted'],
   ['NTE|1||Anaphylaxis after penicillin', 'unconverted'],
   ['ZAL|Allergic to latex', 'unconverted'],
+  ['NTE|1||Penicillin-Unverträglichkeit', 'unconverted'],
 ])('marks an original with %s as %s', async (line, mark) => {
   const records = await recordsOf(adt(1, 'A08', pid(), line));
   expect(records.flatMap(({ resource }) => withholdingOf(resource) ?? [])).toEqual([mark]);
