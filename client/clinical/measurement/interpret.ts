@@ -19,7 +19,7 @@ import { convertValue, isBloodPressurePanel, onlyUnitOf, type Test } from '../la
 import { labelsOf, type LocalMeaning } from '../laboratory/local-meaning.ts';
 import { testsByShortName } from './short-names.ts';
 import { parseWrittenValue } from './written-value.ts';
-import { consciousnessIn } from '../vitals/bedside-findings.ts';
+import { hasReducedConsciousness } from '../vitals/bedside-findings.ts';
 
 export interface MeasuredNumber {
   /** Infinite for a value outside an instrument's scale, such as a glucose meter's `LO`. */
@@ -187,7 +187,7 @@ function measurementOf(
     (concept: unknown) => withLocalFlag(concept, local),
   );
   // Anything but alert is in NEWS2's outermost band, from which the other urgent limits come.
-  if ((consciousnessIn(part) ?? 'alert') !== 'alert') interpretation.push({ coding: [{ code: 'AA' }] });
+  if (hasReducedConsciousness(part)) interpretation.push({ coding: [{ code: 'AA' }] });
   const offScale = conceptCodes(interpretation).find((code) => code === '<' || code === '>');
   const comparator = quantity?.comparator ?? offScale;
   const loinc = test?.analyte?.codes[0] ?? test?.code;

@@ -1,7 +1,7 @@
 /** The two observations of a ward round that are not numbers: consciousness, and whether the patient is given oxygen. */
-import { conceptCodes } from '../datatypes/codeable-concept.ts';
+import { conceptCodes, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { at, textOf, type JsonObject } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** The question, and then its answers, as SNOMED CT codes with their names. */
 export const BEDSIDE_CODES = {
@@ -23,25 +23,46 @@ export type OxygenTherapy = 'air' | 'oxygen';
 const CONSCIOUSNESS_CODES = new Set([BEDSIDE_CODES.consciousness[0], '67775-7', '80288-4']);
 /** LOINC's answers, in the order of the levels. */
 const LOINC_LEVELS = ['la9340-6', 'la6560-2', 'la17108-4', 'la17107-6', 'la9343-0'];
+const LOINC_NAMES = ['alert', 'confused', 'verbal', 'painful', 'unresponsive'];
+/** Reduced consciousness on other scales, which has no certain level of ACVPU. */
+const REDUCED = /^(?:drowsy|somnolent|lethargic|obtunded|stupor(?:ous)?|coma(?:tose)?|unconscious)$/;
+/** Answers whose initial is not a letter of ACVPU. */
+const OTHER_ANSWER = /^(?:conscious|unknown|unable to assess)$/;
 const [OXYGEN_FLOW, OXYGEN_CONCENTRATION] = ['3151-8', '3150-0'];
 
-/** The codes of an answer, or else its text, in lower case. */
+/** The codes and names of an answer, in lower case. "U - Unresponsive" is both. */
 const answersOf = ({ valueCodeableConcept: concept, valueString }: JsonObject): string[] =>
-  [...conceptCodes(concept), textOf(at(concept, 'text') ?? valueString) ?? ''].map((one) =>
-    one.trim().toLowerCase(),
+  [
+    ...conceptCodes(concept),
+    ...objectsOf(concept)
+      .flatMap(({ coding }) => objectsOf(coding))
+      .map(({ display }) => display),
+    at(concept, 'text') ?? valueString,
+  ].flatMap((one) =>
+    stripSemanticTag(textOf(one) ?? '')
+      .trim()
+      .toLowerCase()
+      .split(/(?<=^\w)\s*[-–=:]\s*(?=[a-z]{4})/),
   );
+
+const consciousnessAnswers = (part: JsonObject): string[] =>
+  conceptCodes(part['code']).some((code) => CONSCIOUSNESS_CODES.has(code)) ? answersOf(part) : [];
 
 /** @param part an Observation or one of its components */
 export function consciousnessIn(part: JsonObject): Consciousness | undefined {
-  if (!conceptCodes(part['code']).some((code) => CONSCIOUSNESS_CODES.has(code))) return undefined;
-  const answers = answersOf(part);
+  const answers = consciousnessAnswers(part);
+  if (answers.length === 0) return undefined;
+  const isLettered = !answers.some((answer) => OTHER_ANSWER.test(answer));
   return CONSCIOUSNESS_LEVELS.findLast((level, i) => {
     const [code, name] = BEDSIDE_CODES[level];
-    return answers.some((answer) =>
-      [code, name.toLowerCase(), LOINC_LEVELS[i], level, level[0]].includes(answer),
-    );
+    const known = [code, name.toLowerCase(), LOINC_LEVELS[i], LOINC_NAMES[i], level];
+    return answers.some((answer) => known.includes(answer) || (isLettered && answer === level[0]));
   });
 }
+
+export const hasReducedConsciousness = (part: JsonObject): boolean =>
+  (consciousnessIn(part) ?? 'alert') !== 'alert' ||
+  consciousnessAnswers(part).some((answer) => REDUCED.test(answer));
 
 /** Reads a coded finding, a flow rate or an inspired concentration. */
 export function oxygenTherapyIn(part: JsonObject): OxygenTherapy | undefined {

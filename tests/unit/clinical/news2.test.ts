@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   createRecordContext,
+  displayResource,
   isKnownPregnant,
   isTooYoungForNews2,
   LOINC,
@@ -80,6 +81,25 @@ describe('NEWS2', () => {
     ['a pressure above 70', measured('8480-6', 70, 'mmHg', '>'), 0],
     ['a withdrawn value', { ...measured('8867-4', 140, '/min'), status: 'entered-in-error' }, 0],
   ])('scores %s', (_, resource, points) => expect(total([resource])).toBe(points));
+
+  it.each([
+    ['4', 'Unresponsive', true, 3],
+    ['4', 'U - Unresponsive', true, 3],
+    ['3', 'Painful', true, 3],
+    ['2', 'Confused', true, 3],
+    ['V', 'Reagiert auf Ansprache', true, 3],
+    ['5', 'Comatose', true, 0],
+    ['1', 'Alert, not confused', false, 0],
+    ['C', 'Conscious', false, 0],
+    ['U', 'Unknown', false, 0],
+  ])('reads the consciousness %s, named %s', (code, display, isUrgent, points) => {
+    const valueCodeableConcept = { coding: [{ system: 'urn:ward', code, display }] };
+    const resource = observation(coded('67775-7'), { valueCodeableConcept });
+    expect([displayResource(resource).flags.includes('critical'), total([resource])]).toEqual([
+      isUrgent,
+      points,
+    ]);
+  });
 
   it('never adds up values that were measured far apart', () => {
     const breathing = (time: string) => ({
