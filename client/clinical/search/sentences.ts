@@ -35,8 +35,9 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
   };
   let left = passages
     .filter((passage) => termsIn(passage).length > 0)
-    .flatMap(splitSentences)
-    .map((sentence) => ({ sentence, found: termsIn(sentence) }))
+    .flatMap((passage, place) =>
+      splitSentences(passage).map((sentence) => ({ sentence, place, found: termsIn(sentence) })),
+    )
     .filter(({ found }) => found.length > 0);
   const [chosen, shown] = [[] as Phrase[], new Set<readonly string[]>()];
   const gain = ({ found }: (typeof left)[number]): number => found.filter((term) => !shown.has(term)).length;
@@ -44,16 +45,20 @@ export function markedSentences(passages: readonly Phrase[], terms: SearchTerms)
     const best = left.reduce((a, b) => (gain(b) > gain(a) ? b : a));
     chosen.push(best.sentence);
     for (const term of best.found) shown.add(term);
-    left = left.filter((one) => one !== best && (gain(one) > 0 || !isRepeat(one.sentence, best.sentence)));
+    left = left.filter(
+      (one) =>
+        one !== best && (gain(one) > 0 || !isRepeat(one.sentence, best.sentence, one.place === best.place)),
+    );
   }
   return chosen.map((sentence) => mapOwnText(sentence, (text) => excerptOf(text, terms.flat())));
 }
 
 /** A list shows the beginning of a file after its description, and the key information quotes its rows. */
-function isRepeat(later: Phrase, chosen: Phrase): boolean {
+function isRepeat(later: Phrase, chosen: Phrase, isSamePassage: boolean): boolean {
   const [one = '', other = ''] = [later, chosen].map((sentence) =>
     ownTextOf(sentence).replaceAll(/[^\p{L}\p{N}]+/gu, ''),
   );
+  if (isSamePassage) return one === other;
   return other.startsWith(one) || other.endsWith(one) || one.endsWith(other);
 }
 

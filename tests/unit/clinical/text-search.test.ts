@@ -98,6 +98,15 @@ describe('the sentence of a match', () => {
     expect(shown(letter(text), 'stroke')).toEqual([sentence]);
   });
 
+  it.each([
+    ['No *DVT*', '*DVT*'],
+    ['*DVT*', 'No *DVT*'],
+    ['*DVT* in her mother', '*DVT*'],
+  ])('shows both “%s” and “%s”', (...sentences) => {
+    const texts = sentences.map((one) => one.replaceAll('*', ''));
+    expect(sentencesIn([texts.join('\n\n')], 'DVT')).toEqual(sentences);
+  });
+
   it('is found beyond the part of a letter or a narrative that is displayed', () => {
     const long = 'Nothing happened. '.repeat(400);
     const div = `<div><p>${long}</p><p>No <b>stroke</b></p></div>`;
