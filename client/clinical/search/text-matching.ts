@@ -67,7 +67,13 @@ export function untaggableTerms(query: string): string[][] {
 }
 
 function* occurrences(folded: string, keyword: string): Generator<TextSpan> {
-  const word = fold(keyword).replace(ARABIC_ARTICLE, '');
+  const word = fold(keyword);
+  // The letters of the article may also belong to the word itself.
+  yield* wordOccurrences(folded, word);
+  if (ARABIC_ARTICLE.test(word)) yield* wordOccurrences(folded, word.replace(ARABIC_ARTICLE, ''));
+}
+
+function* wordOccurrences(folded: string, word: string): Generator<TextSpan> {
   if (word === '') return;
   const continues = (edge: string, beside: string): boolean => {
     if (UNSPACED.test(edge) || UNSPACED.test(beside)) return false;
