@@ -8,6 +8,7 @@ import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject
 import { wordsOf } from '../wording/tokenizer.ts';
 import { isUnreadColumns, rowKeywordOf } from '../fhir/unread-columns.ts';
 import { addresseeKeywords } from './addressees.ts';
+import { CLINICAL } from './code-systems.ts';
 
 /**
  * Maximum keywords per record. Each becomes a search tag, and an anchor allows 64 tags per record
@@ -21,21 +22,6 @@ export const KEYWORDS_MAX = 64;
 export const INDEXED_KEYWORD = 'index:1';
 const DEPTH_MAX = 16;
 const WORDS_BESIDE_SAMPLES = 8;
-
-/** Code systems for clinical facts. Billing, status and format codes are not searchable. */
-const CLINICAL: Readonly<Record<string, string>> = {
-  'http://loinc.org': 'loinc',
-  'http://snomed.info/sct': 'snomed',
-  'http://www.nlm.nih.gov/research/umls/rxnorm': 'rxnorm',
-  'http://hl7.org/fhir/sid/cvx': 'cvx',
-  'http://hl7.org/fhir/sid/icd-10': 'icd-10',
-  'http://hl7.org/fhir/sid/icd-10-cm': 'icd-10-cm',
-  'http://hl7.org/fhir/sid/icd-10-gm': 'icd-10-gm',
-  'http://fhir.de/CodeSystem/bfarm/icd-10-gm': 'icd-10-gm',
-  'http://fhir.de/CodeSystem/bfarm/atc': 'atc',
-  'http://www.whocc.no/atc': 'atc',
-  'http://dicom.nema.org/resources/ontology/DCM': 'dcm',
-};
 
 /** Members that hold CodeableConcepts, which may have only a text. */
 const CONCEPTS = new Set([

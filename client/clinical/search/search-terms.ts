@@ -1,4 +1,5 @@
 import { analyteByName } from '../laboratory/analytes.ts';
+import { codeKeywords } from './code-systems.ts';
 import { synonymKeywords } from './synonyms.ts';
 import { rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
@@ -29,6 +30,7 @@ export function searchTermsOf(query: string): string[][] {
     if (isQueryDate(first)) return [[`month:${first.slice(0, 7)}`]];
     const range = rangeKeywordsOf(first);
     if (range) return [range];
+    if (first.includes('|')) return [[first, ...codeKeywords(first)]];
     // The first keyword of each term is a word that was typed.
     return expandPhrase(phrase).map((term) => [...term, ...synonymKeywords(term[0] ?? '')]);
   });

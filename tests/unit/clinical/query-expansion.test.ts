@@ -59,3 +59,8 @@ describe('a search for a clinical term', () => {
     expect(['af', 'tavi'].flatMap((typed) => similarWords(typed, ['after', 'taking', 'taxi']))).toEqual([]);
   });
 });
+
+it.each([
+  ['http://www.whocc.no/atc|B01AF02', 'atc:b01af02'],
+  ['http://fhir.de/CodeSystem/bfarm/icd-10-gm|I10', 'icd-10-gm:i10'],
+])('searches for %s as %s', (query, keyword) => expect(searchTermsOf(query)[0]).toContain(keyword));
