@@ -3,6 +3,10 @@ import { wordsOf } from '../wording/tokenizer.ts';
 import { BLOOD_PRESSURE_PANEL, MEASURED, SYSTOLIC } from '../codes/vital-sign-codes.ts';
 import { anyValueKeywords } from './numeric-buckets.ts';
 
+const DEVICES = 'device devices implant implants جهاز أجهزة';
+const MEDICINES = 'medication medications medicine medicines drug drugs دواء أدوية';
+const PRESCRIPTIONS = `prescription prescriptions prescribed وصفة وصفات ${MEDICINES}`;
+
 /** Words that people use to find all records of a kind, although the records do not contain them. */
 const WORDS: Readonly<Record<string, string>> = {
   AllergyIntolerance: 'allergy allergies حساسية الحساسية',
@@ -11,7 +15,8 @@ const WORDS: Readonly<Record<string, string>> = {
   Claim: 'claim claims bill bills billing invoice invoices فاتورة فواتير',
   Communication: 'message messages رسالة رسائل',
   Condition: 'condition conditions diagnosis diagnoses problem problems تشخيص',
-  Device: 'device devices implant implants جهاز أجهزة',
+  Device: DEVICES,
+  DeviceUseStatement: DEVICES,
   DiagnosticReport: 'report reports finding findings تقرير تقارير',
   DocumentReference: 'document documents letter letters وثيقة وثائق مستند مستندات',
   Encounter: 'visit visits encounter encounters زيارة زيارات',
@@ -21,10 +26,11 @@ const WORDS: Readonly<Record<string, string>> = {
   Immunization:
     'immunization immunizations immunisation immunisations vaccination vaccinations vaccine vaccines تطعيم تطعيمات لقاح لقاحات',
   Media: 'image images photo photos picture pictures صورة صور',
-  MedicationAdministration: 'medication medications medicine medicines drug drugs دواء أدوية',
-  MedicationRequest:
-    'prescription prescriptions prescribed medication medications medicine medicines drug drugs دواء أدوية وصفة وصفات',
-  MedicationStatement: 'medication medications medicine medicines drug drugs دواء أدوية',
+  MedicationAdministration: MEDICINES,
+  MedicationDispense: MEDICINES,
+  MedicationOrder: PRESCRIPTIONS,
+  MedicationRequest: PRESCRIPTIONS,
+  MedicationStatement: MEDICINES,
   Observation: 'observation observations measurement measurements result results قياس قياسات نتيجة نتائج',
   Organization: 'organization organizations organisation organisations hospital hospitals مستشفى',
   Practitioner: 'practitioner practitioners doctor doctors طبيب أطباء',

@@ -63,4 +63,7 @@ describe('a search for a clinical term', () => {
 it.each([
   ['http://www.whocc.no/atc|B01AF02', 'atc:b01af02'],
   ['http://fhir.de/CodeSystem/bfarm/icd-10-gm|I10', 'icd-10-gm:i10'],
+  ['medications', 'type:medicationdispense'],
+  ['prescriptions', 'type:medicationorder'],
+  ['implants', 'type:deviceusestatement'],
 ])('searches for %s as %s', (query, keyword) => expect(searchTermsOf(query)[0]).toContain(keyword));
