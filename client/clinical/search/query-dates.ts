@@ -14,7 +14,8 @@ const MONTHS = [
 ].map((names) => names.split(' '));
 
 /** A date with a month name, such as `12-Dec-2026` or `December 2026`. */
-const NAMED = /(?<!\S)(?:(\d\d?)\.?[ -])?(\p{L}+)[ -](\d{4})(?!\S)/gu;
+const NAMED = /(?<!\S)(?:(0?[1-9]|[12]\d|3[01])(?:\.|st|nd|rd|th)?[ -])?(\p{L}+)[.,]?[ -](\d{4})(?!\S)/gu;
+const MONTH_FIRST = /(?<!\S)(\p{L}+)\.? (\d\d?)(?:st|nd|rd|th)?,? (\d{4})(?!\S)/gu;
 const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
 /** With slashes, the day can be identified only if a number is above 12. */
 const SLASHED = /(?<!\S)(\d\d?)\/(\d\d?)\/(\d{4})(?!\S)/g;
@@ -48,6 +49,9 @@ export const splitQuery = (query: string): string[] =>
       const [month, day] = Number(one) > 12 ? [other, one] : [one, other];
       return Number(day) > 12 || Number(day) === Number(month) ? dateOf(year, month, day) : whole;
     })
+    .replaceAll(MONTH_FIRST, (whole, name: string, day: string, year: string) =>
+      monthOf(name) === 0 ? whole : `${day} ${name} ${year}`,
+    )
     .replaceAll(NAMED, (whole, day: string | undefined, name: string, year: string) => {
       const month = monthOf(name);
       return month === 0 ? whole : dateOf(year, String(month), day);

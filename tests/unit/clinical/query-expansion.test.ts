@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { addedSearchNames, searchTermsOf, similarWords, splitQueryWords, wordsOf } from '#client/clinical';
+import {
+  addedSearchNames,
+  parseLooseQuery,
+  searchTermsOf,
+  similarWords,
+  splitQueryWords,
+  wordsOf,
+} from '#client/clinical';
 import { EQUIVALENT_TERMS, WIDER_TERMS } from '../../../client/clinical/codes/clinical-terms.ts';
 
 /** Whether a query finds a record that has only these words and codes, indexed as in the first release. */
@@ -67,3 +74,10 @@ it.each([
   ['prescriptions', 'type:medicationorder'],
   ['implants', 'type:deviceusestatement'],
 ])('searches for %s as %s', (query, keyword) => expect(searchTermsOf(query)[0]).toContain(keyword));
+
+it.each([
+  ['furosemide 40 March 2026', '2026-03'],
+  ['12th March 2026', '2026-03-12'],
+  ['March 12, 2026', '2026-03-12'],
+  ['INR Mar 2nd 2026', '2026-03-02'],
+])('reads the date in "%s"', (query, date) => expect(parseLooseQuery(query).required).toEqual([date]));
