@@ -43,7 +43,8 @@ export interface LooseQuery {
   readonly hasNegation: boolean;
 }
 
-const WEIGHTS = { filler: 0, flag: 1, kind: 2, subject: 3 };
+const WEIGHTS = { filler: 0, flag: 1, kind: 2, subject: 3, code: 4 };
+const OR = /^(?:or|أو)$/i;
 
 const FILLERS = new Set(
   wordsOf(`all any current daily date dosage dose doses dosing function her his history last latest left level levels
@@ -110,11 +111,15 @@ export function parseLooseQuery(query: string): LooseQuery {
   for (let token = tokens.shift(); token !== undefined; token = tokens.shift()) {
     const typed = tokens[0] && meaningsOf(token + tokens[0]) ? `${token} ${tokens.shift()}` : token;
     const meanings = meaningsOf(isLetterAlone && /^k$/i.test(typed) ? 'k+' : typed);
-    if (meanings || /^(?:or|أو)$/i.test(typed)) {
+    const isAlternative = OR.test(tokens[0] ?? '') || (run.length === 0 && found.at(-1) === 'or');
+    if (meanings || OR.test(typed)) {
       endRun();
       found.push(meanings ? shorthandPart(typed, meanings) : 'or');
       read.spelledOut.push(...(meanings ?? []).filter((name) => !name.includes(':')));
-    } else if (isRequired(typed)) read.required.push(typed);
+    } else if (isAlternative && isCode(typed) && !isDateOrRange(typed)) {
+      endRun();
+      found.push({ ...wordPart(typed, []), weight: WEIGHTS.code });
+    } else if (isDateOrRange(typed) || isCode(typed)) read.required.push(typed);
     else if (wordsOf(typed).length > 0) run.push(...wordsOf(typed));
     else if (/[\p{L}\p{N}]/u.test(typed) && !/\p{L}{2}/u.test(typed)) read.ignored.push(typed);
   }
@@ -142,10 +147,10 @@ export function namesVitalSign({ keywords, anyOf = [] }: QueryLookup): boolean {
   );
 }
 
-const isRequired = (token: string): boolean =>
-  isQueryDate(token) ||
-  (rangeKeywordsOf(token) ?? rangeFaultOf(token)) !== undefined ||
-  searchKeywordsOf(token).some((keyword) => /[:*]/.test(keyword));
+const isDateOrRange = (token: string): boolean =>
+  isQueryDate(token) || (rangeKeywordsOf(token) ?? rangeFaultOf(token)) !== undefined;
+
+const isCode = (token: string): boolean => searchKeywordsOf(token).some((keyword) => /[:*]/.test(keyword));
 
 function meaningsOf(typed: string): string[] | undefined {
   const key = typed

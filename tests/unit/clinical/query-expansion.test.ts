@@ -81,3 +81,10 @@ it.each([
   ['March 12, 2026', '2026-03-12'],
   ['INR Mar 2nd 2026', '2026-03-02'],
 ])('reads the date in "%s"', (query, date) => expect(parseLooseQuery(query).required).toEqual([date]));
+
+it('searches for either of two codes', () => {
+  expect(parseLooseQuery('icd-10:I10 or icd-10:I11')).toMatchObject({
+    required: [],
+    parts: [{ lookups: [{ keywords: ['icd-10:I10'] }, { keywords: ['icd-10:I11'] }] }],
+  });
+});
