@@ -120,8 +120,10 @@ export function parseLooseQuery(query: string): LooseQuery {
       endRun();
       found.push({ ...wordPart(typed, []), weight: WEIGHTS.code });
     } else if (isDateOrRange(typed) || isCode(typed)) read.required.push(typed);
-    else if (wordsOf(typed).length > 0) run.push(...wordsOf(typed));
-    else if (/[\p{L}\p{N}]/u.test(typed) && !/\p{L}{2}/u.test(typed)) read.ignored.push(typed);
+    else if (wordsOf(typed).length > 0) {
+      run.push(...wordsOf(typed));
+      read.ignored.push(...(typed.match(/[<>=≤≥]+-?\d[\d.,]*/g) ?? []));
+    } else if (/[\p{L}\p{N}]/u.test(typed) && !/\p{L}{2}/u.test(typed)) read.ignored.push(typed);
   }
   endRun();
   return { ...read, parts: joinAlternatives(found) };

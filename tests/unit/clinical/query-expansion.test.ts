@@ -88,3 +88,9 @@ it('searches for either of two codes', () => {
     parts: [{ lookups: [{ keywords: ['icd-10:I10'] }, { keywords: ['icd-10:I11'] }] }],
   });
 });
+
+it('names a comparison that it cannot search for', () => {
+  expect(['potassium>6', 'COVID-19', '8867-4>100'].flatMap((one) => parseLooseQuery(one).ignored)).toEqual([
+    '>6',
+  ]);
+});
