@@ -131,7 +131,7 @@ function convertSamples(one: Measurement, { observation, dates }: ResultContext)
   const [sampled = {}] = objectsOf(one.part['valueSampledData']);
   const unit = quantityUnit(sampled['origin'], test);
   if (unit === undefined) return 'unknown-unit';
-  const tokens = (textOf(sampled['data']) ?? '').split(' ');
+  const tokens = (textOf(sampled['data']) ?? '').trim().split(/\s+/);
   const expected = tokens.filter((token) => token !== 'E' && token !== '').length;
   if (expected === 0) return 'no-value';
   const decoded = tokens.every((token) => SAMPLE.test(token)) ? decodeSamples(0, sampled) : [];

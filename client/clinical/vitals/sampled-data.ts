@@ -72,7 +72,7 @@ export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] 
   const period = numberOf(sampled['period']);
   const data = textOf(sampled['data']);
   if (period === undefined || !(period > 0) || data === undefined) return [];
-  const parts = data.split(' ', SAMPLES_MAX + 1);
+  const parts = data.trim().split(/\s+/, SAMPLES_MAX + 1);
   if (parts.length > SAMPLES_MAX) return [];
   const factor = numberOf(sampled['factor']) ?? 1;
   const origin = isObject(sampled['origin']) ? (numberOf(sampled['origin']['value']) ?? 0) : 0;
@@ -95,7 +95,7 @@ export function decodeSamples(startMs: number, sampled: unknown): TimedSample[] 
 
 function offsetsOf(sampled: Readonly<Record<string, unknown>>): number[] | undefined {
   const found = objectsOf(sampled['extension']).find(({ url }) => url === OFFSETS);
-  return textOf(found?.['valueCode'])?.split(' ', SAMPLES_MAX).map(Number);
+  return textOf(found?.['valueCode'])?.trim().split(/\s+/, SAMPLES_MAX).map(Number);
 }
 
 function greatestCommonDivisor(a: number, b: number): number {

@@ -47,6 +47,12 @@ describe('SampledData', () => {
     );
   });
 
+  it.each(['70\n180 72', ' 70  180 72 '])('reads the wrapped or padded samples %j', (data) => {
+    expect(decodeSamples(0, { dimensions: 1, period: 1, data })).toEqual(
+      [70, 180, 72].map((value, timeMs) => ({ timeMs, value })),
+    );
+  });
+
   it('puts per-second samples with gaps on a grid, and takes at most 0.4 MB per day', () => {
     const times = Array.from({ length: 86_400 }, (_, i) => START_MS + i * 1000).filter((_, i) => i % 100 > 3);
     const encoded = encodeSamples(
