@@ -37,7 +37,7 @@ export async function* readByteLines(
     held += chunk.length - from;
     // Bytes over the limit are counted but not kept.
     if (held > bytesMax) parts = [];
-    else if (from < chunk.length) parts.push(chunk.slice(from));
+    else if (from < chunk.length) parts.push(new Uint8Array(chunk.subarray(from)));
   }
   if (held > 0) yield finish();
 }

@@ -19,7 +19,7 @@ export async function readAllBytes(
   for await (const part of source) {
     counter.bytesRead += part.length;
     if (counter.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
-    parts.push(part.slice());
+    parts.push(new Uint8Array(part));
   }
   return joinBytes(parts);
 }

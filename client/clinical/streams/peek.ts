@@ -20,7 +20,7 @@ export async function peek(source: ByteSource): Promise<Peeked> {
     const next = await iterator.next();
     isWhole = next.done === true;
     if (next.done === true) break;
-    parts.push(next.value.slice());
+    parts.push(new Uint8Array(next.value));
     length += next.value.length;
   }
   const head = joinBytes(parts);

@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseBundle, RecordsError } from '#client/clinical';
+import { readByteLines } from '../../../client/clinical/streams/byte-lines.ts';
+import { readAllBytes } from '../../../client/clinical/streams/byte-reader.ts';
+import { peek } from '../../../client/clinical/streams/peek.ts';
 import { SYNTHEA_BUNDLES } from './synthea.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -110,4 +113,16 @@ describe('parseBundle', () => {
       expect(shown).not.toContain(secret);
     }
   });
+});
+
+function* reusedBuffer() {
+  const buffer = Buffer.alloc(1);
+  for (const byte of [1, 2, 3]) yield buffer.fill(byte);
+}
+
+it('reads a source that reuses its Buffer', async () => {
+  const bytes = Uint8Array.of(1, 2, 3);
+  expect((await peek(reusedBuffer())).head).toEqual(bytes);
+  expect(await readAllBytes(reusedBuffer(), { bytesRead: 0 }, 3)).toEqual(bytes);
+  expect((await readByteLines(reusedBuffer(), { bytesRead: 0 }, 3).next()).value).toEqual({ line: 1, bytes });
 });
