@@ -174,8 +174,13 @@ export const areNamesakes = (a: Resource, b: Resource): boolean =>
 const shortNames = (person: Resource): string[] =>
   objectsOf(person['name']).flatMap(({ given, family, text }) => {
     const parts = [given, family].flat().flatMap((part) => textOf(part) ?? []);
-    const words = foldText(parts.join(' ') || (textOf(text) ?? '')).match(/[\p{L}\p{N}]+/gu);
-    return words === null ? [] : `${words[0]} ${words.at(-1)}`;
+    const whole = parts.join(' ') || (textOf(text) ?? '');
+    // A comma precedes either the given names or a title.
+    const [before = '', after = ''] = whole.split(',');
+    return [whole, before, `${after} ${before}`].flatMap((name) => {
+      const words = foldText(name).match(/[\p{L}\p{N}]+/gu);
+      return words === null || (words.length === 1 && name !== whole) ? [] : `${words[0]} ${words.at(-1)}`;
+    });
   });
 
 /**

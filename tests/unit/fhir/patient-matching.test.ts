@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import { areNamesakes } from '../../../client/fhir/account/patient-matching.ts';
 import { toHex } from '#crypto';
 import { registerAndApprove } from '../sdk/support/clinic.ts';
 import {
@@ -156,4 +157,13 @@ describe('deletions through the FHIR server', () => {
     expect((await fixture.call('GET', address)).status).toBe(200);
     expect((await catchFhirError(transaction(remove, remove))).issues[0]?.code).toBe('duplicate');
   });
+});
+
+it.each([
+  ['Lee, Ann Marie', true],
+  ['Ann Lee, PhD', true],
+  ['Lee, Ben', false],
+])('takes "%s" for a namesake of Ann Lee: %s', (text, expected) => {
+  const stored = { resourceType: 'Patient', name: [{ given: ['Ann'], family: 'Lee' }] };
+  expect(areNamesakes({ resourceType: 'Patient', name: [{ text }] }, stored)).toBe(expected);
 });
