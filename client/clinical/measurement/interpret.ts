@@ -2,10 +2,11 @@
  * Interprets each value of an Observation once: its test, specimen, quantity and time, or the reason why it cannot be
  * compared with limits. Trends, marks and alerts all start here, so they cannot disagree about what a value is.
  */
+import { categoryOf } from '../category.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { interpretationFlags } from './flags.ts';
+import { interpretationFlags, sourceFlags } from './flags.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { identifyTest, localMeaningOf, type IdentifiedTest } from '../meaning/test-identity.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
@@ -99,15 +100,20 @@ export const effectiveOf = (resource: JsonObject): string | undefined =>
       at(resource, 'effectivePeriod', 'end'),
   );
 
+const TARGET = /\b(target(?! cell)|goal|ideal|desired|zielgewicht|sollgewicht)\b/i;
+/** A remark that gives the target's own number, as in "INR (target 2-3)". The value is then the result. */
+const STATED_TARGET = /[([,;:–-] ?(\w+ )?(target|goal|ideal|desired)\b[^\d(),]{0,20}\d/gi;
+
 /**
  * Whether a value is a target rather than a measurement. For example, "Target weight after dialysis" has the
  * code of a weight.
  */
 export function isTargetValue(part: JsonObject): boolean {
   const name = conceptName(part['code'], 'en');
-  return (
-    typeof name === 'string' && /\b(target(?! cell)|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name)
-  );
+  if (typeof name !== 'string' || !TARGET.test(name.replaceAll(STATED_TARGET, ''))) return false;
+  // A laboratory also calls the gene that it looks for a target.
+  const isFinding = categoryOf(part) === 'laboratory' && /^\D+$/.test(valueTextOf(part) ?? '');
+  return !isFinding && (sourceFlags(part) ?? []).length === 0;
 }
 
 const hasResult = (part: JsonObject): boolean =>

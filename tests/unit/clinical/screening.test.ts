@@ -407,6 +407,16 @@ describe("an institution's local codes", () => {
   });
 });
 
+it.each([
+  [result(coded('http://loinc.org', '6301-6', 'INR (target 2-3)'), [9]), 'urgent'],
+  [result(coded('http://loinc.org', '6301-6', 'INR, goal 2.5'), [9]), 'urgent'],
+  [result('Vancomycin goal trough', [60, 'mg/L'], flag('HH')), 'urgent'],
+  [result('SARS-CoV-2 Target 1', 'Detected'), 'test, review'],
+  [result(coded('http://loinc.org', '6301-6', 'INR (target)'), [9], flag('N')), 'fine'],
+])('tells a result from a target: $code.text', (resource, expected) => {
+  expect(outcome(resource)).toBe(expected);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
