@@ -417,6 +417,15 @@ it.each([
   expect(outcome(resource)).toBe(expected);
 });
 
+it.each([
+  ['Above upper panic limits', 'urgent'],
+  ['Low (critical)', 'urgent'],
+  ['Abnormal, critical', 'urgent'],
+  ['High, not critical', 'test, review'],
+])('reads the written flag "%s"', (text, expected) => {
+  expect(outcome(result('Amikacin', [60, 'mg/L'], { interpretation: [{ text }] }))).toBe(expected);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
