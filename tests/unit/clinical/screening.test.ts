@@ -426,6 +426,16 @@ it.each([
   expect(outcome(result('Amikacin', [60, 'mg/L'], { interpretation: [{ text }] }))).toBe(expected);
 });
 
+it.each([
+  { text: 'Normal sinus rhythm with ST elevation' },
+  { text: 'Low grade squamous intraepithelial lesion' },
+  { text: 'Acute infarction', coding: [{ code: 'A' }] },
+])('shows the interpretation $text and has it reviewed', (concept) => {
+  const resource = result('Report', 'see below', { interpretation: [concept] });
+  expect(JSON.stringify(displayResource(resource, contextOf([resource])).value)).toContain(concept.text);
+  expect(outcome(resource)).toBe('test, review');
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
