@@ -135,11 +135,9 @@ const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|encein
  * dialysis) is not used, because it may be meant for other patients.
  */
 function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
-  const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];
   // "Up to 17 years" ends with the eighteenth birthday.
-  const isWhole = to !== undefined && Number.isInteger(to);
-  if (years !== undefined && from !== undefined && years < from) return false;
-  if (years !== undefined && to !== undefined && years > (isWhole ? to + 1 : to)) return false;
+  const [from = 0, to = Infinity] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'), 1)];
+  if (years !== undefined && !(years >= from && years < to)) return false;
   return objectsOf(range['appliesTo']).every((concept) => {
     const name = conceptName(concept, 'en');
     const names = [...conceptCodes(concept), ...(typeof name === 'string' ? [name] : [])];
@@ -150,14 +148,18 @@ function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics
   });
 }
 
-const YEARS: Readonly<Record<string, number>> = {
-  a: 1,
-  mo: 1 / 12,
-  wk: 7 / 365.25,
-  d: 1 / 365.25,
-  h: 1 / 8766,
-};
-function yearsOf(age: unknown): number | undefined {
+/** The units of an age, as UCUM codes or words, with their lengths in years. */
+const AGE_UNITS: readonly (readonly [RegExp, number])[] = [
+  [/^(a|y|ja|j$)/i, 1],
+  [/^(mo|mes|mth|maand)/i, 1 / 12],
+  [/^(w|sem)/i, 7 / 365.25],
+  [/^(d|tag|jour)/i, 1 / 365.25],
+  [/^h/i, 1 / 8766],
+];
+
+/** An age in years, with `extra` units added to a whole number. NaN if the unit is unknown. */
+function yearsOf(age: unknown, extra = 0): number | undefined {
   const value = decimalOf(at(age, 'value'));
-  return value === undefined ? undefined : value * (YEARS[unitOf(age) ?? 'a'] ?? 1);
+  const length = AGE_UNITS.find(([pattern]) => pattern.test(unitOf(age) ?? 'a'))?.[1] ?? Number.NaN;
+  return value === undefined ? undefined : (Number.isInteger(value) ? value + extra : value) * length;
 }

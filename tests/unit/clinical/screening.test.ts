@@ -436,6 +436,17 @@ it.each([
   expect(outcome(resource)).toBe('test, review');
 });
 
+it.each([
+  [28, 'days', '2004-01-01', 'urgent'],
+  [28, 'Tage', '2004-01-01', 'urgent'],
+  [12, 'mo', '2025-02-01', 'urgent'],
+  [28, 'days', NEWBORN, 'range'],
+  [6, 'months', INFANT, 'range'],
+])('applies a range for up to %d %s by the birth date %s', (value, unit, born, expected) => {
+  const referenceRange = [{ low: { value: 3.7 }, high: { value: 9 }, age: { high: { value, unit } } }];
+  expect(outcome(result('2823-3', [8.5, 'mmol/L'], { referenceRange }), born)).toBe(expected);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
