@@ -64,7 +64,8 @@ function inValueUnit(
 
 const NUMBER = String.raw`[-+]?\d+(?:[.,'’]\d+| \d{3}(?!\d))*`;
 const RANGE_TEXT = new RegExp(
-  String.raw`^(?:(${NUMBER}) ?(?:[-–—]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
+  String.raw`^(?:(${NUMBER}) ?(?:[-–—~]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
+  'i',
 );
 /** Words that stand for `<` and `>` in English, German, French, Spanish, Italian and Dutch. */
 const UP_TO =
@@ -74,6 +75,8 @@ const AT_LEAST =
 /** In "bis 12 Jahre" or "over 18 years" the number is an age. */
 const AGE =
   /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
+/** A unit that follows both bounds, as in `4% - 6%`. */
+const REPEATED_UNIT = /^([\d.,]+) ?([\p{L}%]\S*)( ?(?:[-–—]|to) ?[\d.,]+ ?\2)$/u;
 const RANGE_TEXT_LENGTH_MAX = 200;
 
 /**
@@ -86,6 +89,11 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
     .replaceAll(/\s+/g, ' ')
     .replaceAll('−', '-')
     .trim()
+    .replace(/^(normal|ref(erence|\.)?)( range)?:? /i, '')
+    .replace(/^[([] ?([^()[\]]+?) ?[)\]]/, '$1')
+    .replace(/^([<>]) ?or ?=/i, '$1')
+    .replaceAll(/(?<=^|[ <>=≤≥–-])\.(?=\d)/g, '0.')
+    .replace(REPEATED_UNIT, '$1$3')
     .replace(UP_TO, '<')
     .replace(AT_LEAST, '>');
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];

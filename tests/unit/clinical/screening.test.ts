@@ -447,6 +447,21 @@ it.each([
   expect(outcome(result('2823-3', [8.5, 'mmol/L'], { referenceRange }), born)).toBe(expected);
 });
 
+it.each([
+  '(3.5-5.0)',
+  '[3.5 - 5.0] mmol/L',
+  '3.5 mmol/L - 5.0 mmol/L',
+  '3.5 TO 5.0',
+  '< OR = 5.0',
+  '.5-5.0',
+  '3.5~5.0',
+  'Normal: 3.5-5.0',
+  'max.5',
+])('flags a value by the range %s', (text) => {
+  const results = [4, 5.6].map((value) => result('2823-3', [value, 'mmol/L'], range(text)));
+  expect(results.map((one) => displayResource(one, contextOf([one])).flags)).toEqual([[], ['high']]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
