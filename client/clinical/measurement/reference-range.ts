@@ -77,6 +77,8 @@ const AGE =
   /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
 /** A unit that follows both bounds, as in `4% - 6%`. */
 const REPEATED_UNIT = /^([\d.,]+) ?([\p{L}%]\S*)( ?(?:[-–—]|to) ?[\d.,]+ ?\2)$/u;
+/** In ">20 toxic" the range is that of the abnormal values. */
+const ABNORMAL = /(?<!\bno[nt]?[ -])\b(toxi|critical|panic|abnormal|deficien|positi[vf])/i;
 const RANGE_TEXT_LENGTH_MAX = 200;
 
 /**
@@ -100,6 +102,7 @@ function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
   const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
   // Further numbers mean that the text holds more than one range.
   if (unit === undefined && /\d/.test(rest)) return [];
+  if (ABNORMAL.test(rest)) return [];
   if (AGE.test(rest) && rest !== textOf(at(part, 'valueQuantity', 'unit'))) return [];
   const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
   const readings = (['.', ','] as const).flatMap((mark): ReferenceRange[] => {

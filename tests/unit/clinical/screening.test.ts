@@ -462,6 +462,15 @@ it.each([
   expect(results.map((one) => displayResource(one, contextOf([one])).flags)).toEqual([[], ['high']]);
 });
 
+it('does not clear a value by a range of abnormal values', () => {
+  const level = (text: string) => outcome(result('Amikacin', [30, 'mg/L'], range(text)));
+  expect(['>20 toxic', '>20 mg/L (positive)', '<35 non-toxic'].map(level)).toEqual([
+    'test, review',
+    'test, review',
+    'test',
+  ]);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
