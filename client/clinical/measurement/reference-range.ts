@@ -154,7 +154,7 @@ function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics
     const names = [...conceptCodes(concept), ...(typeof name === 'string' ? [name] : [])];
     if (names.some((one) => STATES.test(one))) return false;
     const found = Object.keys(SEXES).find((one) => names.some((own) => SEXES[one]?.test(own)));
-    if (found !== undefined) return sex === undefined || found === sex;
+    if (found !== undefined) return !Object.hasOwn(SEXES, sex ?? '') || found === sex;
     return (years === undefined || years >= 18) && names.some((one) => /^(adult|erwachsen)/i.test(one));
   });
 }

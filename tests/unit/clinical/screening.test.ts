@@ -471,6 +471,17 @@ it('does not clear a value by a range of abnormal values', () => {
   ]);
 });
 
+it.each(['unknown', 'other'])('flags a value below the ranges of both sexes for the gender %s', (gender) => {
+  const referenceRange = ['female', 'male'].map((text, i) => ({
+    low: { value: 12 + i },
+    appliesTo: [{ text }],
+  }));
+  const resource = result('718-7', [9, 'g/dL'], { referenceRange });
+  expect(displayResource(resource, contextOf([{ resourceType: 'Patient', gender }, resource])).flags).toEqual(
+    ['low'],
+  );
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
