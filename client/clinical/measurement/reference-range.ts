@@ -21,6 +21,14 @@ const RANGE_TYPES = {
   therapeutic: /^(therap|treatment|pre$|post$)/,
 } as const;
 
+/** The first of a range type's codes and name that we know, or '' for another type. */
+function typeOf({ type }: JsonObject): string {
+  const codes = conceptCodes(type);
+  if (codes.length === 0) return 'normal';
+  const labels = [...codes, textOf(conceptName(type, 'en')) ?? ''].map((label) => label.toLowerCase());
+  return labels.find((label) => Object.values(RANGE_TYPES).some((known) => known.test(label))) ?? '';
+}
+
 /**
  * The ranges of one type that may apply, in the unit of the value. There are several if the patient's sex or age is unknown,
  * or if a separator in a range's text can be read in two ways.
@@ -31,7 +39,7 @@ export function referenceRanges(
   type: keyof typeof RANGE_TYPES = 'normal',
 ): ReferenceRange[] {
   return objectsOf(part['referenceRange'])
-    .filter((range) => RANGE_TYPES[type].test(conceptCodes(range['type'])[0]?.toLowerCase() ?? 'normal'))
+    .filter((range) => RANGE_TYPES[type].test(typeOf(range)))
     .filter((range) => appliesToPatient(range, patient))
     .flatMap((range): ReferenceRange[] => {
       if (range['low'] === undefined && range['high'] === undefined)

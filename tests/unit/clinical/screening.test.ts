@@ -482,6 +482,12 @@ it.each(['unknown', 'other'])('flags a value below the ranges of both sexes for 
   );
 });
 
+it('flags a value by a normal range with another code', () => {
+  const type = coded('http://snomed.info/sct', '260395002', 'Normal range');
+  const resource = result('2823-3', [5.6, 'mmol/L'], { referenceRange: [{ high: { value: 5 }, type }] });
+  expect(displayResource(resource, contextOf([resource])).flags).toEqual(['high']);
+});
+
 /** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
 function isSnomedCode(code: string): boolean {
   const multiply = (a: number, b: number): number =>
