@@ -3,7 +3,7 @@
  * Consent, `doNotPerform`, a code or a category. Free text can only add matches, and is given the least
  * weight in findings, which report past events.
  */
-import { at, objectsOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, codingsOf, objectsOf, type JsonObject, type Resource } from '../resource.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { isDoNotPerform } from './status.ts';
 
@@ -18,13 +18,15 @@ export const DIRECTIVE_CODES: readonly string[] = [
   ...'11341000146107 11291000146105'.split(' '),
 ];
 /** `DIRECTIVE_CODES` plus FHIR's consent and flag categories and ICD-10-CM's "do not resuscitate". */
-const CODES = [...DIRECTIVE_CODES, 'dnr', 'hcd', 'acd', 'adr', 'polst', 'advance-directive', 'z66'];
+const CODES = [...DIRECTIVE_CODES, 'dnr', 'polst', 'advance-directive', 'z66'];
+/** FHIR's codes for a directive. Elsewhere they are other abbreviations, such as "adverse drug reaction". */
+const CONSENT_CODES = ['hcd', 'acd', 'adr'];
 /** Scopes and categories of consents about data or studies. */
 const NOT_TREATMENT = ['patient-privacy', 'research', '57016-8', 'idscl', 'infa', 'npp'];
 const PROVISION_DEPTH_MAX = 8;
 
 export const DIRECTIVE_NAME =
-  /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|\blata\b|limitation .*th[ée]rapeuti/i;
+  /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|(?<!(fasciae?|[ck]ond[iy]lom\w{1,3})[ -])\blata\b|limitation .*th[ée]rapeuti/i;
 /** Matches wording that is clearly an instruction, as opposed to a report such as "not intubated". */
 const INSTRUCTION =
   /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do not|don['’]t|not for|not to be) (\w+ )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
@@ -40,6 +42,12 @@ const CODE_STATUS = /\b(code|resuscitation|cpr) status\b|reanimationsstatus|rean
 
 export const isCoded = (concept: unknown, codes: readonly string[]): boolean =>
   conceptCodes(concept).some((code) => codes.includes(code.toLowerCase()));
+
+const hasDirectiveCode = (concepts: unknown): boolean =>
+  isCoded(concepts, CODES) ||
+  codingsOf(concepts).some(
+    ({ system, code }) => /consent/i.test(system) && CONSENT_CODES.includes(code.toLowerCase()),
+  );
 
 const namesOf = (concepts: readonly unknown[]): string[] =>
   concepts
@@ -85,24 +93,24 @@ export function isDirective(resource: Resource): boolean {
     case 'Consent':
       return (
         refusesTreatment(resource) ||
-        isCoded([scope, category].flat(), CODES) ||
+        isCoded([scope, category].flat(), [...CODES, ...CONSENT_CODES]) ||
         statesWish([category, at(provision, 'code')])
       );
     case 'ServiceRequest':
     case 'Flag':
-      return isDoNotPerform(resource) || isCoded([code, category].flat(), CODES) || statesWish([code]);
+      return isDoNotPerform(resource) || hasDirectiveCode([code, category].flat()) || statesWish([code]);
     case 'DocumentReference':
-      return isCoded([type, category].flat(), CODES) || statesWish([type]);
+      return hasDirectiveCode([type, category].flat()) || statesWish([type]);
     case 'CarePlan':
       return (
-        isCoded(category, CODES) ||
+        hasDirectiveCode(category) ||
         isNamed([category, resource['title'], resource['description']], DIRECTIVE_NAME, INSTRUCTION)
       );
     case 'Condition':
-      return isCoded(code, CODES) || isNamed([code], DIRECTIVE_NAME, INSTRUCTION, REFUSAL);
+      return hasDirectiveCode(code) || isNamed([code], DIRECTIVE_NAME, INSTRUCTION, REFUSAL);
     case 'Observation':
       return (
-        isCoded([code, valueCodeableConcept], CODES) ||
+        hasDirectiveCode([code, valueCodeableConcept]) ||
         isNamed([code], CODE_STATUS) ||
         isNamed([code, valueCodeableConcept], DIRECTIVE_NAME, INSTRUCTION)
       );

@@ -7,12 +7,27 @@ import {
   sharingCategoryOf,
 } from '#client/clinical';
 import { ADDED_BY_TYPE } from '../../../client/clinical/category.ts';
+import { keyInformationSectionFor } from '../../../client/clinical/meaning/sections.ts';
 import { SHAREABLE_CATEGORIES } from '../../../dashboard/app/pages/sharing/share-values.ts';
 
 const nowMs = Date.parse('2026-11-22T12:00:00Z');
 const coded = (code, system = 'http://loinc.org') => ({ coding: [{ system, code }] });
 const of = (resourceType, more = {}) => ({ resourceType, ...more });
 const result = (code, more = {}) => of('Observation', { code, valueString: 'x', ...more });
+
+it.each([
+  [of('Consent', { scope: coded('adr', '') }), 'directives'],
+  [of('Flag', { code: { text: 'Penicillin allergy' }, category: [coded('ADR', 'urn:local')] }), 'alerts'],
+  [
+    of('Flag', { code: coded('acd', 'http://terminology.hl7.org/CodeSystem/consentcategorycodes') }),
+    'directives',
+  ],
+  [of('Condition', { code: { text: 'ACD' } }), 'conditions'],
+  [of('Condition', { code: { text: 'Tensor fascia lata syndrome' } }), 'conditions'],
+  [of('Flag', { code: { text: 'Décision de LATA' } }), 'directives'],
+])('lists %j under %s', (resource, section) => {
+  expect(keyInformationSectionFor(resource)).toBe(section);
+});
 
 describe('the category by which a resource is shared', () => {
   it.each([
