@@ -17,8 +17,8 @@ export const DIRECTIVE_CODES: readonly string[] = [
   // Dutch categories: advance directive, treatment directive.
   ...'11341000146107 11291000146105'.split(' '),
 ];
-/** `DIRECTIVE_CODES` plus FHIR's consent and flag categories and ICD-10-CM's "do not resuscitate". */
-const CODES = [...DIRECTIVE_CODES, 'dnr', 'polst', 'advance-directive', 'z66'];
+/** `DIRECTIVE_CODES` plus FHIR's consent and flag categories, ICD-10-CM's DNR and SNOMED CT's "for resuscitation". */
+const CODES = [...DIRECTIVE_CODES, 'dnr', 'polst', 'advance-directive', 'z66', '304252001'];
 /** FHIR's codes for a directive. Elsewhere they are other abbreviations, such as "adverse drug reaction". */
 const CONSENT_CODES = ['hcd', 'acd', 'adr'];
 /** Scopes and categories of consents about data or studies. */
@@ -29,7 +29,7 @@ export const DIRECTIVE_NAME =
   /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|(?<!(fasciae?|[ck]ond[iy]lom\w{1,3})[ -])\blata\b|limitation .*th[ée]rapeuti/i;
 /** Matches wording that is clearly an instruction, as opposed to a report such as "not intubated". */
 const INSTRUCTION =
-  /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do not|don['’]t|not for|not to be) (\w+ )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
+  /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do[ -]not|don['’]t|not[ -]for|not to be)[ -](\w+[ -])?(cardio-?pulmonary )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
 const REFUSAL =
   /\b(no|keine?|geen|pas d.) ?(cpr|hlw|resuscitation|r[ée]animati|wiederbelebung|intubation)|(refus|declin)\w* (\w+ ){0,2}(transfusion|blood products)|transfusion (\w+ ){0,3}(refused|declined)/i;
 const RESUSCITATION = /resuscit|r[ée]anim|\bcpr\b|\bhlw\b|wiederbelebung/i;

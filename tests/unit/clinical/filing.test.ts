@@ -17,6 +17,12 @@ const result = (code, more = {}) => of('Observation', { code, valueString: 'x', 
 
 it.each([
   [of('Consent', { scope: coded('adr', '') }), 'directives'],
+  [
+    of('Observation', { valueCodeableConcept: { text: 'Do not attempt cardiopulmonary resuscitation' } }),
+    'directives',
+  ],
+  [of('Condition', { code: { text: 'Do-not-resuscitate status' } }), 'directives'],
+  [of('Condition', { code: coded('304252001', 'http://snomed.info/sct') }), 'directives'],
   [of('Flag', { code: { text: 'Penicillin allergy' }, category: [coded('ADR', 'urn:local')] }), 'alerts'],
   [
     of('Flag', { code: coded('acd', 'http://terminology.hl7.org/CodeSystem/consentcategorycodes') }),
