@@ -2,7 +2,7 @@ import type { JsonObject } from '../resource.ts';
 import { conceptCodes, conceptName, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 
 const NAMED =
-  /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^(antibod(y|ies)|ab) (screen|identif|id\b)|\brai\b|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
+  /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^(antibod(y|ies)|ab) (screen|identif|id\b)|\brai\b(?![ -](sta[gd]|class|score|uptake|therap|dose))|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
 /** Antibodies named by their target antigen, e.g. `Anti-K` or `anti-Fy(a)`. */
 const BY_GROUP = /^anti[- ](D|C|Cw|E|K|Kell|Duffy|Kidd|(Fy|Jk|Le|Lu|Kp|Js)\s?\(?[ab]\)?|M|N)(?![\w-])/i;
 /** The LOINC names of these antibodies: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */

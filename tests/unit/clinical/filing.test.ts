@@ -17,6 +17,8 @@ const result = (code, more = {}) => of('Observation', { code, valueString: 'x', 
 
 it.each([
   [of('Consent', { scope: coded('adr', '') }), 'directives'],
+  [result({ text: 'Rai stage' }), undefined],
+  [result({ text: 'RAI' }), 'blood-group'],
   ...['Antibody ID', 'Ab screen', 'Anti-Kp(a)'].map((text) => [result({ text }), 'blood-group']),
   [
     of('Observation', { valueCodeableConcept: { text: 'Do not attempt cardiopulmonary resuscitation' } }),
