@@ -1,10 +1,11 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../resource.ts';
 import { absenceCodesOf } from '../codes/absence-codes.ts';
-import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
+import { conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../wording/english.ts';
 import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../wording/phrase.ts';
 import { codedAllergens } from './allergy-match.ts';
+import { codedStatus } from './status.ts';
 
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 
@@ -110,6 +111,7 @@ export function writtenAbsence(written: string, section: string): AbsenceStateme
   return ONE_DENIED.test(text) ? { kind: 'none', section, isWhole: false, text } : undefined;
 }
 
+const ENDED = ['refuted', 'inactive', 'resolved', 'stopped'];
 const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'type'] as const;
 /** The resource types whose free text can state an absence. */
 const SECTIONS: Readonly<Record<string, Section | 'alerts'>> = {
@@ -146,11 +148,11 @@ const hidesAllergen = (concept: unknown, name: Phrase): boolean =>
  * resource has other content too.
  */
 export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
-  // "No known allergies" is not an absence if it was refuted or is no longer active.
-  const states = conceptCodes([resource['verificationStatus'], resource['clinicalStatus']]);
-  if (states.some((state) => /^(refuted|inactive|resolved)$/i.test(state))) return undefined;
   const type = resourceTypeOf(resource).replace(/^Medication.*/, 'Medication');
   const section = lookupOwn(SECTIONS, type);
+  // "No known allergies" is not an absence if it was refuted or is no longer active.
+  const states = section === undefined ? [] : ['verificationStatus', 'clinicalStatus', 'status'];
+  if (states.some((one) => ENDED.includes(codedStatus(resource[one], ENDED, 'en').code))) return undefined;
   for (const member of CONCEPTS) {
     const concept = resource[member];
     const coded = codedAbsence(concept);

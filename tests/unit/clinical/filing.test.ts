@@ -8,6 +8,7 @@ import {
 } from '#client/clinical';
 import { ADDED_BY_TYPE } from '../../../client/clinical/category.ts';
 import { keyInformationSectionFor } from '../../../client/clinical/meaning/sections.ts';
+import { absenceStatement } from '../../../client/clinical/meaning/absence.ts';
 import { SHAREABLE_CATEGORIES } from '../../../dashboard/app/pages/sharing/share-values.ts';
 
 const nowMs = Date.parse('2026-11-22T12:00:00Z');
@@ -36,6 +37,17 @@ it.each([
   [of('Flag', { code: { text: 'Décision de LATA' } }), 'directives'],
 ])('lists %j under %s', (resource, section) => {
   expect(keyInformationSectionFor(resource)).toBe(section);
+});
+
+it.each([
+  of('AllergyIntolerance', {
+    code: { text: 'NKA' },
+    clinicalStatus: coded('73425007', 'http://snomed.info/sct'),
+  }),
+  of('Flag', { code: { text: 'No known allergies' }, status: 'inactive' }),
+  of('MedicationStatement', { medicationCodeableConcept: { text: 'No medications' }, status: 'stopped' }),
+])('an ended $resourceType states no absence', (resource) => {
+  expect(absenceStatement(resource)).toBeUndefined();
 });
 
 describe('the category by which a resource is shared', () => {
