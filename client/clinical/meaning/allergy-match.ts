@@ -45,7 +45,9 @@ export function allergenNames(resource: Resource): string[] {
   return concepts
     .flatMap((concept) => [
       at(concept, 'text'),
-      ...objectsOf(objectsOf(concept)[0]?.['coding']).map(({ display }) => display),
+      ...objectsOf(objectsOf(concept)[0]?.['coding']).map(
+        ({ system, code, display }) => display ?? commonCodeName(textOf(system) ?? '', textOf(code) ?? ''),
+      ),
     ])
     .flatMap((name) => textOf(name) ?? []);
 }

@@ -9,6 +9,7 @@ import {
 import { ADDED_BY_TYPE } from '../../../client/clinical/category.ts';
 import { keyInformationSectionFor } from '../../../client/clinical/meaning/sections.ts';
 import { absenceStatement } from '../../../client/clinical/meaning/absence.ts';
+import { allergenNames } from '../../../client/clinical/meaning/allergy-match.ts';
 import { SHAREABLE_CATEGORIES } from '../../../dashboard/app/pages/sharing/share-values.ts';
 
 const nowMs = Date.parse('2026-11-22T12:00:00Z');
@@ -48,6 +49,11 @@ it.each([
   of('MedicationStatement', { medicationCodeableConcept: { text: 'No medications' }, status: 'stopped' }),
 ])('an ended $resourceType states no absence', (resource) => {
   expect(absenceStatement(resource)).toBeUndefined();
+});
+
+it('names an allergen by a code without a display', () => {
+  const code = { ...coded('91936005', 'http://snomed.info/sct'), text: 'Antibiotic' };
+  expect(allergenNames(of('AllergyIntolerance', { code })).join()).toMatch(/penicillin/i);
 });
 
 describe('the category by which a resource is shared', () => {
