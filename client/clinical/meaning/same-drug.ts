@@ -1,8 +1,9 @@
 /** Compares the names of medicines. It knows only common brands, so a match may add a warning and nothing more. */
 import { MEDICINE_NAMES } from '../codes/clinical-terms.ts';
 
-/** First words that many different medicines share. */
-const FAMILIES = /^(?:vitamin|insulin|sodium|potassium|calcium|magnesium|oral|tablets?|actuat|فيتامين)$/;
+/** Words that many different medicines share. */
+const FAMILIES =
+  /^(?:vitamin|insulin|sodium|potassium|calcium|magnesium|chloride|oral|tablets?|actuat|فيتامين)$/;
 
 const spaced = (name: string): string =>
   ` ${name
@@ -24,11 +25,12 @@ export function substancesIn(name: string): Map<number, string[]> {
 export function isSameDrug(one: string, other: string): boolean {
   const known = substancesIn(other);
   if ([...substancesIn(one).keys()].some((substance) => known.has(substance))) return true;
-  const [first, second] = [one, other].map(
-    (name) =>
-      spaced(name)
-        .split(' ')
-        .find((word) => word.length > 3 && !FAMILIES.test(word)) ?? spaced(name),
-  );
-  return first === second;
+  return drugKey(one) === drugKey(other);
+}
+
+/** The first distinctive word before the strength, or else all the words there. Only B vitamins differ by number. */
+function drugKey(name: string): string {
+  const [head = ''] = name.toLowerCase().split(/(?<=\p{L}{4}.{0,40}) \d/u);
+  const words: string[] = head.match(/\bb\d+|[\p{L}\p{M}]+/gu) ?? [];
+  return words.find((word) => word.length > 3 && !FAMILIES.test(word)) ?? words.join(' ');
 }

@@ -100,6 +100,12 @@ it('warns on both lines of one drug under two names, unless one has ended', () =
 it.each([
   ['COUMADIN 2mg', 'warfarin sodium 5 MG Oral Tablet', true],
   ['Ramipril 5 mg', 'ramipril', true],
+  ['Vitamin K 10 mg', 'Vitamin K', true],
+  ['Calcium 500 mg', 'Calcium', true],
+  ['Vitamin B1', 'Vitamin B6', false],
+  ['Sodium chloride', 'Potassium chloride', false],
+  ['Sodium valproate', 'Valproate', true],
+  ['Vitamin D3', 'Vitamin D', true],
   ['Vitamin D', 'Vitamin B12', false],
   ['Insulin aspart', 'Insulin glargine', false],
   ['Omeprazole', 'Esomeprazole', false],
