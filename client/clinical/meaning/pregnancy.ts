@@ -1,7 +1,7 @@
 /** Decides whether a record says that the patient is pregnant. This switches a score off, so only a plain statement counts. */
 import { DAY_MS } from '#base';
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { at, codingsOf, textOf, type Resource } from '../resource.ts';
 import { isCoded, isNamed } from './directive.ts';
 import { resourceSubject, type RecordContext } from './record-context.ts';
@@ -24,7 +24,13 @@ export function isKnownPregnant(context: RecordContext): boolean {
       !context.isSuperseded(resource) && !context.isSomebodyElse(resourceSubject(resource), resource);
     const isPregnant = isHers ? statementIn(resource, context.nowMs) : undefined;
     const timeMs = timeOf(resource) ?? 0;
-    return isPregnant === undefined || context.nowMs - timeMs >= PREGNANCY_MS ? [] : { isPregnant, timeMs };
+    if (isPregnant === undefined || context.nowMs - timeMs >= PREGNANCY_MS) return [];
+    // An end outranks the other statements of its day.
+    const endMs =
+      standingOf(resource, context.nowMs) === 'ended'
+        ? fhirDateEndMs(textOf(resource['abatementDateTime'] ?? resource['recordedDate']) ?? '')
+        : undefined;
+    return { isPregnant, timeMs: endMs ?? timeMs };
   });
   const newestMs = Math.max(...statements.map(({ timeMs }) => timeMs));
   return (

@@ -133,6 +133,22 @@ it.each([
   ['a later "not pregnant"', [condition('Pregnancy'), status('60001007')], false],
   ['a resolved condition', [condition('Pregnancy', { clinicalStatus: coded('resolved') })], false],
   ['one of last year', [condition('Pregnancy', { onsetDateTime: '2025-08-01' })], false],
+  [
+    'a birth later that day',
+    [
+      { ...status('77386006'), effectiveDateTime: '2026-11-01T03:00:00Z' },
+      condition('Pregnancy', { abatementDateTime: '2026-11-01' }),
+    ],
+    false,
+  ],
+  [
+    'an end without a date',
+    [
+      { ...status('77386006'), effectiveDateTime: '2026-06-01' },
+      condition('Pregnancy', { onsetDateTime: '2026-03-01', clinicalStatus: coded('resolved') }),
+    ],
+    false,
+  ],
   ['a mere mention', [condition('History of ectopic pregnancy'), condition('Not pregnant')], false],
 ])('knows whether %s means a pregnancy now', (_, resources, expected) => {
   expect(isKnownPregnant(createRecordContext(resources, { nowMs }))).toBe(expected);
