@@ -2,8 +2,9 @@
 import { DAY_MS } from '#base';
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
-import { at, codingsOf, textOf, type Resource } from '../resource.ts';
+import { codingsOf, textOf, type Resource } from '../resource.ts';
 import { isCoded, isNamed } from './directive.ts';
+import { displayTimeAt } from './element.ts';
 import { resourceSubject, type RecordContext } from './record-context.ts';
 import { keyInformationSectionFor, PREGNANCY_MS, PREGNANT } from './sections.ts';
 import { standingOf } from './standing.ts';
@@ -15,7 +16,7 @@ const PREGNANT_NAME =
 const STATUS_CODES = ['82810-3', '11449-6'];
 const DUE_DATE_CODES = ['11778-8', '11779-6', '11780-4'];
 const OVERDUE_MS_MAX = 14 * DAY_MS;
-const DATE_MEMBERS = ['abatementDateTime', 'effectiveDateTime', 'onsetDateTime', 'recordedDate', 'issued'];
+const DATE_MEMBERS = ['abatement', 'effective', 'onset', 'recordedDate', 'issued'];
 
 /** Whether the newest statement about a pregnancy, within the time that one can last, affirms it. */
 export function isKnownPregnant(context: RecordContext): boolean {
@@ -58,7 +59,7 @@ export function isSamePregnancy(known: Resource, entry: Resource, nowMs: number)
 }
 
 function timeOf(resource: Resource): number | undefined {
-  const dates = [...DATE_MEMBERS.map((name) => resource[name]), at(resource, 'effectivePeriod', 'start')];
+  const dates = DATE_MEMBERS.map((name) => displayTimeAt(resource, [name], 'en')?.start);
   return fhirDateStartMs(textOf(dates.find(Boolean)));
 }
 

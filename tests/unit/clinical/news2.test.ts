@@ -149,6 +149,7 @@ it.each([
     ],
     false,
   ],
+  ['an old period', [condition('Pregnancy', { onsetPeriod: { start: '2015-01-01' } })], false],
   ['a mere mention', [condition('History of ectopic pregnancy'), condition('Not pregnant')], false],
 ])('knows whether %s means a pregnancy now', (_, resources, expected) => {
   expect(isKnownPregnant(createRecordContext(resources, { nowMs }))).toBe(expected);
