@@ -13,7 +13,7 @@ type ReadTable = (name: string) => Promise<ParsedItem[]>;
 
 /** Reasons that overrule the table reader. */
 const NOT_MEASURED: readonly RejectCode[] = ['not-a-reading', 'column-summary'];
-const OTHER_PEOPLE: readonly RejectCode[] = ['person-missing', 'other-person'];
+const OTHER_PEOPLE: readonly RejectCode[] = ['person-missing', 'other-person', 'owner-unknown'];
 /** The line of a list's first entry. A table's heading is line 1. */
 const FIRST_LINE = 2;
 

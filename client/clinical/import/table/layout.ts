@@ -50,8 +50,6 @@ export interface TableLayout {
   readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
   /** Whether every named row is a laboratory result, even if its test is unknown. */
   readonly isLaboratory: boolean;
-  /** The people whom the rows or columns are about, if the table names them. */
-  readonly people: readonly string[];
   readonly mark: DecimalMark | undefined;
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
@@ -118,12 +116,6 @@ export function inferTableLayout(
       event: columns.find(({ words }) => words === (format?.events ?? format?.days)?.heading),
     },
     isLaboratory: name !== undefined && isLaboratoryTable(name, columns, rows),
-    people: [
-      ...new Set([
-        ...sampleCells(rows, person?.index ?? -1),
-        ...values.flatMap((column) => column.person ?? []),
-      ]),
-    ],
     mark,
     zone: resolveTimeZoneInput(hints.zone ?? ''),
     order,

@@ -20,6 +20,7 @@ import {
   type SpreadsheetEpoch,
 } from './serial-date.ts';
 import { shiftedRowTest } from './shifted-row.ts';
+import { personColumns, personIn, TablePeople } from './table-people.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import { plainText, TableRow, type SourceRow } from './table-row.ts';
 import type { TimeGroup } from './time-columns.ts';
@@ -65,6 +66,8 @@ export class RowReader {
   readonly #line: number;
   readonly #options: TableImportOptions;
   readonly #layout: TableLayout;
+  readonly #personColumns: readonly ImportColumn[];
+  readonly #people: TablePeople;
   readonly #timeIndexes: readonly number[];
   readonly #daysSince: SpreadsheetEpoch | undefined;
   readonly #times: readonly RowTimeReader[];
@@ -88,6 +91,7 @@ export class RowReader {
     { line, columns, day, caption = '' }: TableHeader,
     sample: readonly SourceRow[],
     options: TableImportOptions,
+    hasMoreRows: boolean,
   ) {
     const nowMs = options.nowMs ?? Date.now();
     this.#line = line;
@@ -99,6 +103,10 @@ export class RowReader {
     const rows = sample.map(({ fields }) => this.#cellsOf(fields ?? []));
     const layout = inferTableLayout(columns, rows, options);
     this.#layout = layout;
+    this.#personColumns = personColumns(layout.columns, rows, hasMoreRows);
+    this.#people = options.tablePeople ?? new TablePeople();
+    for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
+    for (const { person = '' } of layout.values) this.#people.add(person);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
     this.#misdated = layout.groups.map(
       (group) => group.fallback?.date && new MisdatedRows(group, layout, options, nowMs),
@@ -133,7 +141,7 @@ export class RowReader {
       this.#caption = alone === row.peek(at.name) && alone.includes(' ') ? '' : alone;
     const times = this.#times.map((reader) => reader.read(row, isMeasured));
     for (const rows of this.#misdated) rows?.push(row, isMeasured);
-    const series = `${row.peek(at.person)}|${row.peek(at.name)}|${row.peek(at.event)}`;
+    const series = `${personIn(cells, this.#personColumns)}|${row.peek(at.name)}|${row.peek(at.event)}`;
     for (const ready of this.#repeatedHour.push({ source, row, times, series })) yield* this.#read(ready);
   }
 
@@ -187,12 +195,12 @@ export class RowReader {
     const [time, reader] = [times[group.time], this.#times[group.time]];
     if (time === undefined || reader === undefined) return true;
     reader.take(row);
-    const named = row.take(at.person);
-    const person = group.person ?? (isBlankCell(named) ? '' : named);
+    row.take(at.person);
+    const person = group.person ?? personIn(row.cells, this.#personColumns);
     const isWanted = this.#isWanted(
       row.line,
       person,
-      group.person === undefined ? at.person : group.columns[0],
+      group.person === undefined ? this.#personColumns[0] : group.columns[0],
     );
     if (!isWanted || 'fault' in time) {
       if (isWanted && 'fault' in time) yield* this.#reportTime(row, reader.group, time.fault);
@@ -305,13 +313,14 @@ export class RowReader {
    * that is.
    */
   #isWanted(line: number, person: string, column: ImportColumn | undefined): boolean {
-    const { people } = this.#layout;
-    if (person === '') return true;
+    this.#people.add(person);
+    const people = this.#people.names;
+    if (person === '' && (column === undefined || people.length < 2)) return true;
     const about = { column: column?.text ?? '' };
     const wanted = this.#options.people ?? (people.length > 1 ? undefined : people);
     if (wanted?.includes(person)) return true;
     if (wanted === undefined) this.#warnings.add('person-missing', this.#line, { ...about, choices: people });
-    else this.#warnings.add('other-person', line, about);
+    else this.#warnings.add(person === '' ? 'owner-unknown' : 'other-person', line, about);
     return false;
   }
 }

@@ -55,9 +55,10 @@ export class TableSection {
   *#begin(): Generator<ParsedItem, RowReader> {
     const sample = this.#sample;
     this.#sample = [];
+    const hasMoreRows = sample.length >= SAMPLE_ROWS;
     const columns = withUnitsBelow(this.header.columns, sample[0]?.fields ?? []);
     if (columns !== this.header.columns) sample.shift();
-    const rows = new RowReader({ ...this.header, columns }, sample, this.#options);
+    const rows = new RowReader({ ...this.header, columns }, sample, this.#options, hasMoreRows);
     this.#rows = rows;
     for (const row of sample) yield* rows.push(row);
     return rows;

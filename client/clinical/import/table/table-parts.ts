@@ -6,6 +6,7 @@ import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isFillerWord } from './column-names.ts';
 import { isMonthName } from './parse-time.ts';
 import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
+import { TablePeople } from './table-people.ts';
 import { TableReader, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
@@ -38,8 +39,9 @@ export const isUnreadable = (error: unknown): error is RecordsError =>
 /** @throws RecordsError as `TableReader`, when no part is a table of readings */
 export async function* readParts(
   parts: readonly TablePart[],
-  options: TableImportOptions,
+  given: TableImportOptions,
 ): AsyncGenerator<ParsedItem> {
+  const options = { ...given, tablePeople: new TablePeople() };
   const [only] = parts;
   if (only && parts.length === 1) return yield* readPart(only, options);
   const measured = parts.filter(({ name }) => !isPlanned(name));

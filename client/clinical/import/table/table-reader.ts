@@ -21,6 +21,7 @@ import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
+import { TablePeople } from './table-people.ts';
 import { plainText, type SourceRow } from './table-row.ts';
 
 export type TableImportOptions = ImportOptions &
@@ -35,6 +36,8 @@ export type TableImportOptions = ImportOptions &
     readonly nowMs?: number;
     /** Shared by all files that are imported together. */
     readonly stepDays?: StepSourceByDay;
+    /** Shared by the tables of one file. @internal */
+    readonly tablePeople?: TablePeople;
   };
 
 /** The first heading row must be among this many rows. */
@@ -60,7 +63,7 @@ export class TableReader {
   #unrelated: TableHeader | undefined;
 
   constructor(options: TableImportOptions) {
-    this.#options = options;
+    this.#options = { tablePeople: new TablePeople(), ...options };
   }
 
   /** The number of columns under the current heading. */

@@ -25,6 +25,16 @@ export interface TimeGroup {
 export const sampleCells = (rows: SampleRows, index: number): string[] =>
   rows.map((row) => row[index] ?? '').filter((cell) => !isBlankCell(cell));
 
+/** Whether a column differs between rows that agree in the other columns. */
+export const subdivides = (
+  column: ImportColumn,
+  others: readonly ImportColumn[],
+  rows: SampleRows,
+): boolean =>
+  [...Map.groupBy(rows, (row) => others.map(({ index }) => row[index]).join('\0')).values()].some(
+    (same) => new Set(sampleCells(same, column.index)).size > 1,
+  );
+
 const isMidnight = ({ clock }: TimeCell): boolean =>
   clock !== undefined && clock.hour + clock.minute + clock.second === 0;
 

@@ -6,6 +6,7 @@ import {
   importCsv,
   importNdjson,
   openRecords,
+  previewResource,
   RecordsError,
   type ByteSource,
   type ImportItem,
@@ -406,4 +407,26 @@ describe('the standing of a Bundle entry', () => {
 it('reads past a malformed Bundle in NDJSON', async () => {
   const lines = utf8('{"resourceType":"Bundle","entry":null}\n{"resourceType":"Patient"}\n');
   expect(await all(importNdjson([lines]))).toMatchObject([{ code: 'not-a-resource' }, { kind: 'record' }]);
+});
+
+describe('misleading tables', () => {
+  const D = '2024-03-13';
+  // prettier-ignore
+  it.each<[string, string, string[], object?]>([
+    ['patient numbers', `Patient ID,Date,Pulse\n1,${D},60\n2,${D},70`, ['person-missing|1|2']],
+    ['one patient number', `MRN,Date,Pulse\n1,${D},60\n,${D},70`, ['Heart rate 60', 'Heart rate 70'], { people: ['p'] }],
+    ['one family name', `Name,Vorname,Date,Pulse\nLund,Ida,${D},60\nLund,Bo,${D},70`, ['Heart rate 70', 'other-person'], { people: ['Lund Bo'] }],
+    ['a row without a name', `Name,Date,Pulse\nIda,${D},60\nBo,${D},70\n,${D},71`, ['Heart rate 60', 'other-person', 'owner-unknown'], { people: ['Ida'] }],
+    ['a section for each person', `Name,Date,Pulse\nIda,${D},60\n\nName,Date,Pulse\nBo,${D},70`, ['Heart rate 60', 'person-missing|Ida|Bo']],
+    ['a late second person', `MRN,Date,Pulse\n${`1,${D},\n`.repeat(2000)}2,${D},70`, ['person-missing|1|2']],
+  ])('reads a table with %s', async (_, table, expected, answers = {}) => {
+    const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
+    const shown = items.flatMap((item) => {
+      if (item.kind === 'duplicate') return [];
+      if (item.kind === 'reject') return item.code === 'column-unknown' ? [] : [item.code, ...(item.about?.choices ?? [])].join('|');
+      const { what, value, time } = previewResource(item.resource);
+      return `${what} ${value}${time === D ? '' : ` ${time}`}`;
+    });
+    expect(shown).toEqual(expected);
+  });
 });

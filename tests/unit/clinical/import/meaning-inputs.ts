@@ -142,6 +142,7 @@ const CELLS_AND_PEOPLE: readonly ImportTestCase[] = [
   table('two people side by side', COUPLE, [], ['Maria SYS person-missing', 'Jonas SYS person-missing', NOTHING]),
   table('one of them by name', COUPLE, ['148/96'], ['Maria SYS other-person'], { answers: ['--about', 'Jonas'] }),
   table('two names in brackets', 'Date,Pulse (Maria),Pulse (Jonas) | 2026-03-13,66,80', ['66'], ['Pulse (Jonas) other-person'], { answers: ['--about', 'Maria'] }),
+  file('sheets that each name another person', 'family.xlsx', workbook({ Sheet1: [['Name', 'Date', 'Pulse'], ['Ida', '2026-03-13', '60']], Sheet2: [['Name', 'Date', 'Pulse'], ['Bo', '2026-03-14', '70']] }), [], ['Name person-missing', 'Name person-missing', NOTHING]),
   file('a sheet for each person', 'family.xlsx', SHEETS, [], ['Maria person-missing', 'Jonas person-missing', NOTHING]),
   file('the sheet of one of them', 'family.xlsx', SHEETS, ['121/79'], ['Jonas other-person'], ['--about', 'Maria']),
   file('a sheet for each month', 'diary.xlsx', workbook({ March: pressures('2026-03-13', '121'), April: pressures('2026-04-13', '148') }), ['121/79', '148/79']),
