@@ -27,7 +27,8 @@ export class MisreadContext {
   readonly #values: ValueReader;
   readonly #affectsEveryRow: boolean;
 
-  constructor(layout: TableLayout, options: TableImportOptions) {
+  /** @param hasPanel whether `layout` names each test after its panel, as those releases did */
+  constructor(layout: TableLayout, options: TableImportOptions, hasPanel: boolean) {
     this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
     const repeated = [
@@ -35,7 +36,9 @@ export class MisreadContext {
       ...Map.groupBy(others, ({ role, index }) => role ?? index).values(),
     ];
     this.#affectsEveryRow =
-      mayNameSpecimen(options.part ?? '') || repeated.some((same) => CONTEXT_RULES.precede(same, layout));
+      hasPanel ||
+      mayNameSpecimen(options.part ?? '') ||
+      repeated.some((same) => CONTEXT_RULES.precede(same, layout));
   }
 
   /** Returns the items of a row's values, with the forms in which they may be stored. */

@@ -20,6 +20,7 @@ import type { TableContext } from './qualifiers.ts';
 import {
   describeTimeColumn,
   sampleCells,
+  subdivides,
   timeGroups,
   type SampleRows,
   type TimeGroup,
@@ -47,7 +48,9 @@ export interface TableLayout {
    * Columns that apply to the whole row. `name` names the row's measure, and `event` is the device's event
    * type.
    */
-  readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
+  readonly at: Readonly<
+    Record<'zone' | 'name' | 'panel' | 'event' | 'person' | 'control', ImportColumn | undefined>
+  >;
   /** Whether every named row is a laboratory result, even if its test is unknown. */
   readonly isLaboratory: boolean;
   readonly mark: DecimalMark | undefined;
@@ -111,6 +114,7 @@ export function inferTableLayout(
     at: {
       zone: find('zone'),
       name,
+      panel: undefined,
       person,
       control: find('control'),
       event: columns.find(({ words }) => words === (format?.events ?? format?.days)?.heading),
@@ -123,6 +127,31 @@ export function inferTableLayout(
     isNewestFirst: isDescending(dates, order),
     namesDaysOnce:
       hints.source !== 'json' && (name !== undefined || (undated > 1 && undated * 3 >= filled.length)),
+  };
+}
+
+/** Takes the names of tests from a column such as "Component", if the "Test" column only names their panel. */
+export function withPanel(layout: TableLayout, rows: SampleRows): TableLayout {
+  const { columns, at, values } = layout;
+  const { name: first } = at;
+  if (first?.role !== 'test') return layout;
+  const analytesIn = ({ index }: ImportColumn): number =>
+    [...new Set(sampleCells(rows, index))].filter((cell) => analyteByName(cell) !== undefined).length;
+  const inner = columns.find(
+    (column) =>
+      (column.role === 'test' || column.role === 'kind') &&
+      values.every(({ index }) => index > column.index) &&
+      subdivides(column, [first], rows) &&
+      analytesIn(column) > analytesIn(first),
+  );
+  if (inner === undefined) return layout;
+  const name: ImportColumn = { ...inner, role: 'test' };
+  const panel: ImportColumn = { ...first, role: undefined, words: 'panel' };
+  return {
+    ...layout,
+    columns: columns.with(name.index, name).with(panel.index, panel),
+    at: { ...at, name, panel },
+    isLaboratory: true,
   };
 }
 

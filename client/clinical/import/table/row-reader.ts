@@ -3,7 +3,7 @@ import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } 
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import type { ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
-import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
+import { inferTableLayout, withPanel, type TableLayout, type ValueColumn } from './layout.ts';
 import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
 import { MisreadContext } from '../earlier-conversions/misread-context.ts';
 import type { TimeCell } from './parse-time.ts';
@@ -101,7 +101,8 @@ export class RowReader {
     const days = this.#timeIndexes.flatMap((index) => sample.map(({ fields }) => fields?.[index] ?? ''));
     this.#daysSince = options.daysSince ?? inferSpreadsheetEpoch(days, nowMs);
     const rows = sample.map(({ fields }) => this.#cellsOf(fields ?? []));
-    const layout = inferTableLayout(columns, rows, options);
+    const withoutPanel = inferTableLayout(columns, rows, options);
+    const layout = withPanel(withoutPanel, rows);
     this.#layout = layout;
     this.#personColumns = personColumns(layout.columns, rows, hasMoreRows);
     this.#people = options.tablePeople ?? new TablePeople();
@@ -109,7 +110,7 @@ export class RowReader {
     for (const { person = '' } of layout.values) this.#people.add(person);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
     this.#misdated = layout.groups.map(
-      (group) => group.fallback?.date && new MisdatedRows(group, layout, options, nowMs),
+      (group) => group.fallback?.date && new MisdatedRows(group, withoutPanel, options, nowMs),
     );
     this.#groups = layout.groups.flatMap(({ values }, time) => {
       const own = layout.values.filter((column) => values.some(({ index }) => index === column.index));
@@ -120,7 +121,7 @@ export class RowReader {
       }));
     });
     this.#values = new ValueReader(layout, options, this.#warnings, line);
-    this.#misread = new MisreadContext(layout, options);
+    this.#misread = new MisreadContext(withoutPanel, options, layout !== withoutPanel);
     this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
   }
 

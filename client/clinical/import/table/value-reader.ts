@@ -246,7 +246,7 @@ export class ValueReader {
   *#named(cell: ValueCell): Generator<ParsedItem> {
     const { row, column } = cell;
     const { at, context, format, isLaboratory } = this.#layout;
-    const name = this.#nameOf(row.take(at.name));
+    const name = this.#nameOf(row.take(at.name) || row.take(at.panel));
     const { role } = name;
     const unitColumn = this.#companion(column, 'unit');
     const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';

@@ -52,6 +52,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Potassium'],
   },
   {
+    name: 'a table with a panel before its tests',
+    file: 'results.csv',
+    content: `Date,Test,Component,Result,Unit\n${TIME},BMP,Potassium,7.1,mmol/L\n${TIME},BMP,Sodium,140,mmol/L\n`,
+    show: ({ code, valueQuantity }) => valueQuantity && code.text,
+    shown: ['Potassium', 'Sodium'],
+  },
+  {
     name: 'a table with notes before their values',
     file: 'diary.csv',
     content: `Date,Note,Pulse,Note,Pulse\n${TIME},resting,61,running,140\n`,
