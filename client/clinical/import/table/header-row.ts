@@ -2,6 +2,7 @@
 import { analyteByName } from '../../laboratory/analytes.ts';
 import { convertUnit, knownUnit } from '../../codes/units.ts';
 import {
+  DIASTOLIC,
   GLUCOSE,
   HEART_RATE,
   STEPS,
@@ -79,7 +80,16 @@ export function parseHeaderRow(row: readonly string[], hints: TableHints): Impor
         : contextQualifier(role, normalizeHeading(name), index, context);
     return qualifier === undefined ? column : { ...column, role: undefined, qualified: { role, qualifier } };
   });
-  return withUnnamedTime(withAnswers(inContext, hints));
+  return withUnnamedTime(withAnswers(withoutDayColumn(inContext), hints));
+}
+
+/** A "Día" before complete blood pressures is the day in Spanish or Portuguese. */
+function withoutDayColumn(columns: readonly ImportColumn[]): readonly ImportColumn[] {
+  const [first, ...halves] = columns.filter(({ role }) => role === SYSTOLIC || role === DIASTOLIC);
+  const pairs = halves.filter(({ role }) => role === SYSTOLIC).length;
+  return first?.words === 'dia' && pairs > 0 && halves.length === 2 * pairs
+    ? columns.with(first.index, { ...first, role: undefined })
+    : columns;
 }
 
 /**

@@ -67,6 +67,13 @@ const NUTRIENT =
 const SUGAR = /^(?:sugars?|zucker|azucar|sucre|cukier)(?: |$)/;
 const OF_THE_BODY = /body|korper|corpor|lichaam|kropp|ciala|core|oral|ear|forehead|rectal|axillary/;
 
+/** Headings with a second meaning, and the neighbours that show it: a systolic pressure, an ECG interval and a waist. */
+const HOMONYMS = new Map([
+  ['pas', /^pad\b/],
+  ['pr', /^(?:qrs|qtc?)\b/],
+  ['taille', /^(?:datum|gewicht|hufte|heup|hanches?)\b/],
+]);
+
 /** A column's context, as normalised words. */
 export interface TableContext {
   readonly headings: readonly string[];
@@ -89,6 +96,9 @@ export function contextQualifier(
 ): string | undefined {
   const { headings, title } = context;
   const beside = (pattern: RegExp): string | undefined => headings.find((other) => pattern.test(other));
+  const neighbours = HOMONYMS.get(words.split(' ')[0] ?? '');
+  const neighbour = neighbours && beside(neighbours);
+  if (neighbour !== undefined) return neighbour;
   if (role === GLUCOSE) return SUGAR.test(words) && isFoodDiary(context) ? beside(NUTRIENT) : undefined;
   if (OF_THE_BODY.test(words)) return undefined;
   if (role === WEIGHT)

@@ -420,6 +420,10 @@ describe('misleading tables', () => {
     ['a section for each person', `Name,Date,Pulse\nIda,${D},60\n\nName,Date,Pulse\nBo,${D},70`, ['Heart rate 60', 'person-missing|Ida|Bo']],
     ['a late second person', `MRN,Date,Pulse\n${`1,${D},\n`.repeat(2000)}2,${D},70`, ['person-missing|1|2']],
     ['panels and their tests', `Date,Test,Component,Result,Unit\n${D},BMP,Potassium,7.1,mmol/L\n${D},BMP,Urea,7.1,mmol/L\n${D},Urine panel,Sodium,40,mmol/L\n${D},TSH,,2,mU/L`, ['Potassium 7.1', 'Urea 7.1', 'Sodium (Urine panel) 40', 'TSH 2']],
+    ['a French blood pressure', `Date,PAS,PAD,Pouls\n${D},190,120,60`, ['Heart rate 60', 'column-qualified']],
+    ['a PR interval', `Date,HR,PR,QRS\n${D},60,180,90`, ['Heart rate 60', 'column-qualified']],
+    ['a German waist', `Datum,Gewicht (kg),Taille (cm)\n${D},80,102`, ['Body weight 80', 'column-qualified']],
+    ['a Spanish day', `Fecha,Día,SYS,DIA\n${D},45,121,81`, ['Blood pressure 121/81']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
