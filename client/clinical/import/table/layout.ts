@@ -56,6 +56,8 @@ export interface TableLayout {
   readonly mark: DecimalMark | undefined;
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
+  /** Whether the user must give the order, because the number that looks like the day may be the year. */
+  readonly needsOrder: boolean;
   /** The order of the dates in a group's `fallback`. */
   readonly fallbackOrder: DateOrder | undefined;
   readonly isNewestFirst: boolean;
@@ -123,6 +125,8 @@ export function inferTableLayout(
     mark,
     zone: resolveTimeZoneInput(hints.zone ?? ''),
     order,
+    needsOrder:
+      hints.dateOrder === undefined && order === 'dmy' && mayStartWithYear(dates, dateColumn?.order),
     fallbackOrder: hints.dateOrder ?? dateOrderOf(fallbacks.flatMap(({ times }) => times)) ?? order,
     isNewestFirst: isDescending(dates, order),
     namesDaysOnce:
@@ -287,6 +291,14 @@ function decimalMarkOf(columns: readonly ImportColumn[], rows: SampleRows): Deci
 function dateOrderOf(dates: readonly TimeCell[]): DateOrder | undefined {
   const shown = new Set(dates.flatMap((time) => inferDateOrder(time) ?? []));
   return shown.size === 1 ? [...shown][0] : undefined;
+}
+
+/** Days change more often than years, so 26/03/21 and 26/03/22 may both be in 2026. */
+function mayStartWithYear(times: readonly TimeCell[], stated: DateOrder | undefined): boolean {
+  const dates = times.flatMap(({ date, isOpen }) => (date && isOpen ? [date] : []));
+  if (dates.some(([first, , last]) => first <= 12 || last > 31)) return false;
+  const distinct = (at: number): number => new Set(dates.map((date) => date[at])).size;
+  return stated === undefined ? distinct(2) > distinct(0) : stated === 'ymd';
 }
 
 function isDescending(times: readonly TimeCell[], order: DateOrder | undefined): boolean {

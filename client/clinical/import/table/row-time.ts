@@ -53,6 +53,7 @@ export class RowTimeReader {
     this.#source = this.#sourceOf(row) ?? this.#source;
     const written = this.group.heading ?? this.#written(row, hasValue);
     if (written === undefined) return BAD_TIME;
+    if (written.isOpen && this.#layout.needsOrder) return { fault: 'date-order-missing' };
     const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
     const { zone } = this.#layout;
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;

@@ -424,6 +424,9 @@ describe('misleading tables', () => {
     ['a PR interval', `Date,HR,PR,QRS\n${D},60,180,90`, ['Heart rate 60', 'column-qualified']],
     ['a German waist', `Datum,Gewicht (kg),Taille (cm)\n${D},80,102`, ['Body weight 80', 'column-qualified']],
     ['a Spanish day', `Fecha,Día,SYS,DIA\n${D},45,121,81`, ['Blood pressure 121/81']],
+    ['a short year first', 'Date,Pulse\n26/03/21,60\n26/03/25,61', ['date-order-missing']],
+    ['a heading against the guessed order', 'Date (YY/MM/DD),Pulse\n26/03/21,60', ['date-order-missing']],
+    ['a confirmed short year first', 'Date,Pulse\n26/03/21,60\n26/03/25,61', ['Heart rate 60 2026-03-21', 'Heart rate 61 2026-03-25'], { dateOrder: 'ymd' }],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
