@@ -24,10 +24,7 @@ export class CsvRowReader {
   #endsInReturn = false;
   /** Set while skipping an overlong line. */
   #isSkipping = false;
-  /**
-   * The number of heading columns. A multi-line row with a different number of cells is assumed to have a
-   * stray quote.
-   */
+  /** The number of heading columns. */
   width: number | undefined;
 
   constructor(separator: string, firstLine = 1) {
@@ -54,15 +51,17 @@ export class CsvRowReader {
   *#rows(isLast: boolean): Generator<SourceRow> {
     while (this.#text !== '') {
       const parser = new Papa.Parser({ delimiter: this.#separator, newline: '\n' });
-      const { data, meta } = parser.parse(this.#text, 0, true) as {
+      const { data, errors, meta } = parser.parse(this.#text, 0, true) as {
         data: string[][];
+        errors: { row: number }[];
         meta: { cursor: number };
       };
       let lines = 0;
       let isBroken = false;
-      for (const fields of data) {
+      const misquoted = new Set(errors.map(({ row }) => row));
+      for (const [row, fields] of data.entries()) {
         const spanned = linesIn(fields);
-        isBroken = spanned > 1 && this.width !== undefined && fields.length !== this.width;
+        isBroken = spanned > 1 && this.#hasStrayQuote(fields, misquoted.has(row));
         if (isBroken) break;
         yield { line: this.#line + lines, fields };
         lines += spanned;
@@ -75,6 +74,15 @@ export class CsvRowReader {
       yield { line: this.#line, fields: null };
       this.#skip();
     }
+  }
+
+  /** Whether a row of several lines is malformed, and may have swallowed other rows. */
+  #hasStrayQuote(fields: readonly string[], isMisquoted: boolean): boolean {
+    const { width } = this;
+    if (width === undefined) return false;
+    const holds = (cells: number): boolean =>
+      fields.some((field) => field.includes('\n') && field.split(this.#separator).length >= cells);
+    return fields.length === width ? isMisquoted && holds(width) : fields.length > width || holds(2);
   }
 
   #skip(): void {

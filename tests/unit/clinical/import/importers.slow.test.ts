@@ -427,6 +427,8 @@ describe('misleading tables', () => {
     ['a short year first', 'Date,Pulse\n26/03/21,60\n26/03/25,61', ['date-order-missing']],
     ['a heading against the guessed order', 'Date (YY/MM/DD),Pulse\n26/03/21,60', ['date-order-missing']],
     ['a confirmed short year first', 'Date,Pulse\n26/03/21,60\n26/03/25,61', ['Heart rate 60 2026-03-21', 'Heart rate 61 2026-03-25'], { dateOrder: 'ymd' }],
+    ['a note that starts with a quotation', `Date,Pulse,Note\n${D},60,"big" meal\n${D},61,\n${D},62,"x"`, ['bad-row', 'Heart rate 61', 'Heart rate 62']],
+    ['a short row of two lines', `Date,Pulse,Note,Mood\n${D},60,"a\nb"`, ['Heart rate 60']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
