@@ -148,7 +148,7 @@ export async function printPreviewJson(
       count.add(item);
       const part = item.kind !== 'duplicate' && item.part !== undefined ? { part: item.part } : {};
       if (item.kind === 'record') {
-        const about = subjectPatientId(item.resource);
+        const about = subjectPatientId(item.resource, item.origin?.fullUrl);
         const who = item.person ?? (about === undefined || about === own ? own : count.people.label(about));
         print({ ...previewResource(item.resource), about: who, line: item.line, ...part });
       } else if (item.kind === 'reject') {

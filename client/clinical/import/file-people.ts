@@ -48,10 +48,11 @@ const namedBy = (patient: JsonObject, id: string | undefined): Named | undefined
 
 /**
  * The subject of a resource, identified by its id in the file, or by name if the Patient is contained or has
- * no id.
+ * neither an id nor a full URL.
  */
-function subjectOf(resource: Resource): Named | undefined {
-  if (resource.resourceType === 'Patient') return namedBy(resource, textOf(resource['id']));
+function subjectOf(resource: Resource, fullUrl = ''): Named | undefined {
+  if (resource.resourceType === 'Patient')
+    return namedBy(resource, textOf(resource['id']) ?? placeOf(fullUrl).id);
   for (const member of SUBJECT_MEMBERS) {
     const [reference, display] = [
       textOf(at(resource, member, 'reference')),
@@ -115,14 +116,15 @@ function placeOf(reference: string): { type: string; id?: string } {
   return { type, ...(id === undefined ? {} : { id }) };
 }
 
-export const subjectPatientId = (resource: Resource): string | undefined => subjectOf(resource)?.id;
+export const subjectPatientId = (resource: Resource, fullUrl?: string): string | undefined =>
+  subjectOf(resource, fullUrl)?.id;
 
 /**
  * The ids of an item's subject: with its source if that is known, and then bare. Two sources may use one id for
  * different people, and two people who are known only by name may differ by their birth dates.
  */
 export function subjectIdsOf(item: Pick<ImportRecord, 'resource' | 'origin'>): string[] {
-  const person = subjectOf(item.resource);
+  const person = subjectOf(item.resource, item.origin?.fullUrl);
   if (person === undefined) return [];
   const { id, patient } = person;
   const reference = referenceTextOf(resourceSubject(item.resource) ?? soleParticipant(item.resource)) ?? '';
@@ -197,7 +199,7 @@ export class FilePeople {
       this.#called.set(called, (this.#called.get(called) ?? 0) + 1);
       return;
     }
-    const person = subjectOf(resource);
+    const person = subjectOf(resource, item.origin?.fullUrl);
     const [key] = subjectIdsOf(item);
     if (person === undefined || key === undefined) {
       const number = subjectNumberOf(resource);

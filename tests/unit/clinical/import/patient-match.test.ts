@@ -90,3 +90,20 @@ it('does not take a twin for a patient who also has a maiden name', async () => 
   const known = { ...maria, name: [...maria.name, { use: 'maiden', family: 'Müller' }] };
   expect(await takenOf([named('a', 'Ana María', '1971-03-14')], [known])).toEqual([]);
 });
+
+it.each([[maria.name], [undefined]])(
+  'tells Patients without ids apart if both are named %j',
+  async (name) => {
+    const entry = ['1943-01-02', maria.birthDate].flatMap((birthDate, i) => [
+      { fullUrl: `urn:uuid:${i}`, resource: { ...maria, name, birthDate } },
+      { resource: { resourceType: 'Condition', subject: { reference: `urn:uuid:${i}` } } },
+    ]);
+    const bytes = Buffer.from(JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry }));
+    const opened = await openRecords([bytes], { name: 'r.json', subject: 'Patient/me' });
+    const { people } = await buildImportOverview(opened, 'Patient/me', { knownOf: async () => [maria] });
+    expect(people).toMatchObject([
+      { records: 2, isOther: true },
+      { records: 2, isTaken: true },
+    ]);
+  },
+);
