@@ -167,7 +167,9 @@ const inUsualOrder = (text: string): string =>
 /** Maximum length of a time cell, which exceeds every known format. */
 const TIME_LENGTH_MAX = 100;
 
-const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
+/** Two figures from 71 mean the last century. 70 stays invalid, because a clock that was never set shows it. */
+const yearOf = (figures: number): number =>
+  figures >= 100 ? figures : figures + (figures > 70 ? 1900 : 2000);
 
 /** Parses a cell into date, time of day and zone, or a Unix timestamp. Undefined if it holds no time. */
 export function parseTimeCell(cell: string): TimeCell | undefined {
@@ -182,7 +184,7 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   const found = CLOCK.exec(text);
   // 13.03.26 is a date. On its own, a dotted value is a time only if it has two parts.
   const match = found && (found.index > 0 || found[0].includes(':') || found[3] === undefined) ? found : null;
-  const before = (match ? text.slice(0, match.index) : text).replace(/,$/, '').trim();
+  const before = (match ? text.slice(0, match.index) : text).replace(/,$|,? (?:at|um|à|[-–@])$/, '').trim();
   const date = before === '' ? undefined : dateOf(before);
   if ((before !== '' && date === undefined) || (!match && date === undefined)) return undefined;
   if (!match) return date;

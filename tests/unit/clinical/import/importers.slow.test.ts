@@ -429,6 +429,8 @@ describe('misleading tables', () => {
     ['a confirmed short year first', 'Date,Pulse\n26/03/21,60\n26/03/25,61', ['Heart rate 60 2026-03-21', 'Heart rate 61 2026-03-25'], { dateOrder: 'ymd' }],
     ['a note that starts with a quotation', `Date,Pulse,Note\n${D},60,"big" meal\n${D},61,\n${D},62,"x"`, ['bad-row', 'Heart rate 61', 'Heart rate 62']],
     ['a short row of two lines', `Date,Pulse,Note,Mood\n${D},60,"a\nb"`, ['Heart rate 60']],
+    ['years of the last century', 'Date,Pulse\n13/03/98,60\n13-Mar-99,61', ['Heart rate 60 1998-03-13', 'Heart rate 61 1999-03-13']],
+    ['words before the time', 'Date,Pulse\n3/13/2024 at 8:00 AM,60\n2024-03-13 - 09:00,61', ['Heart rate 60 2024-03-13T08:00:00Z', 'Heart rate 61 2024-03-13T09:00:00Z']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
