@@ -175,7 +175,14 @@ function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: S
   if (column.words !== 'rr' && column.words !== 'name') return column;
   const cells = sampleCells(rows, column.index);
   // "RR" is a blood pressure in German and a respiratory rate in English.
-  if (column.role === 'pressure' && cells.length > 0 && cells.every((cell) => Number(cell) <= BREATHS_MAX))
+  const numbers = cells.filter((cell) => /^\d/.test(cell)).map(Number);
+  const breaths = numbers.filter((one) => one <= BREATHS_MAX).length;
+  if (
+    column.role === 'pressure' &&
+    breaths > 0 &&
+    2 * breaths >= numbers.length &&
+    !numbers.some(Number.isNaN)
+  )
     return { ...column, role: RESPIRATION };
   // "Name" may mean a person's name or a test's name.
   const hasValue = columns.some(({ role }) => role === 'value');
