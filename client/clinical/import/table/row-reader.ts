@@ -28,7 +28,8 @@ import { hasValue, ValueReader } from './value-reader.ts';
 
 /** Values that mean that a row's flag is not set. */
 const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
-const NOT_MEASURED = /^(?:cancell?ed|entered.in.error|storniert|control solution|kontrolllösung)$/i;
+const NOT_MEASURED =
+  /^(?:cancell?ed(?: by .*| ?[-:(].*)?|deleted|entered.in.error|storniert|control solution|kontrolllösung)$/i;
 
 export interface TableHeader {
   readonly line: number;
@@ -227,7 +228,9 @@ export class RowReader {
    */
   #notReadingColumn(row: TableRow): ImportColumn | undefined {
     const { at, format, columns } = this.#layout;
-    const [event, control] = [row.take(at.event), row.take(at.control)];
+    // A clotting time is reported beside the time of a normal sample.
+    const isControlTime = this.#layout.isLaboratory && /^\d\d(?!\d)/.test(row.peek(at.control));
+    const [event, control] = [row.take(at.event), isControlTime ? '' : row.take(at.control)];
     if (format?.events && !format.events.readings.includes(event.toLowerCase())) return at.event;
     if (!isBlankCell(control) && !NO.test(control)) return at.control;
     return columns.find((column) => {

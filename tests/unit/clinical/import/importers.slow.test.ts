@@ -432,6 +432,8 @@ describe('misleading tables', () => {
     ['years of the last century', 'Date,Pulse\n13/03/98,60\n13-Mar-99,61', ['Heart rate 60 1998-03-13', 'Heart rate 61 1999-03-13']],
     ['words before the time', 'Date,Pulse\n3/13/2024 at 8:00 AM,60\n2024-03-13 - 09:00,61', ['Heart rate 60 2024-03-13T08:00:00Z', 'Heart rate 61 2024-03-13T09:00:00Z']],
     ['one fast respiratory rate', `Date,RR\n${D},45\n${D},68\n${D},asleep`, ['Respiratory rate 45', 'Respiratory rate 68', 'bad-value']],
+    ['a control time', `Date,Test name,Result,Unit,Control\n${D},Clotting,45,s,12.1`, ['Clotting 45']],
+    ['a reason for a cancellation', `Date,Test,Result,Unit,Status\n${D},Potassium,7.1,mmol/L,Cancelled by lab`, ['not-a-reading']],
   ])('reads a table with %s', async (_, table, expected, answers = {}) => {
     const items = await all(importCsv([utf8(table)], { subject, zone: 'UTC', nowMs: Date.UTC(2026, 5), ...answers }));
     const shown = items.flatMap((item) => {
