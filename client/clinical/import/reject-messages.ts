@@ -79,9 +79,6 @@ export function rejectText(
     .replace('{unit}', () => unitName(unit))
     .replace('{qualifier}', () => qualifier)
     .replace('{choices}', () =>
-      choices
-        .map(unitName)
-        .join(', ')
-        .replace(/, (?=[^,]+$)/, ' or '),
+      new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices.map(unitName)),
     );
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { buildImportOverview, openRecords } from '#client/clinical';
+import { buildImportOverview, openRecords, rejectText } from '#client/clinical';
 import { pid, potassium } from '../../hl7/messages.ts';
 
 const maria = {
@@ -107,3 +107,9 @@ it.each([[maria.name], [undefined]])(
     ]);
   },
 );
+
+it('keeps the commas inside the names that it offers', () => {
+  expect(rejectText('person-missing', { choices: ['Lund, Ida', 'Berg, Bo'] })).toContain(
+    'Lund, Ida or Berg, Bo',
+  );
+});
