@@ -91,7 +91,9 @@ export class ImportOverviewBuilder {
     else if (item.kind === 'reject') {
       if (item.code !== 'document-alone') this.#leftOutCount += item.about?.count ?? 1;
       this.people.addSkipped(item);
-      if (this.#leftOut.length < LEFT_OUT_MAX) this.#leftOut.push(leftOutOf(item));
+      // Questions come at the end of a table, so each reason is listed at least once.
+      if (this.#leftOut.length < LEFT_OUT_MAX || !this.#leftOut.some(({ code }) => code === item.code))
+        this.#leftOut.push(leftOutOf(item));
     } else {
       this.#records += 1;
       this.people.add(item);

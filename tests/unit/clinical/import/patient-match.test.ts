@@ -113,3 +113,9 @@ it('keeps the commas inside the names that it offers', () => {
     'Lund, Ida or Berg, Bo',
   );
 });
+
+it('keeps the question about people after many invalid rows', async () => {
+  const table = `Name,Date,Pulse,Control\n${'Ida,2024-03-13,60,yes\n'.repeat(200)}Bo,2024-03-13,70,\n`;
+  const opened = await openRecords([Buffer.from(table)], { name: 'r.csv', subject: 'Patient/me' });
+  expect((await buildImportOverview(opened, 'Patient/me')).leftOut.at(-1)?.code).toBe('person-missing');
+});
