@@ -92,7 +92,7 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
     case 'date-number':
       return `--days-since 1900 for ${choices[0]}, or 1904 for ${choices[1]}`;
     case 'date-order-missing':
-      return '--date-order dmy for day first, mdy for month first';
+      return '--date-order dmy for day first, mdy for month first, ymd for year first';
     default:
       return undefined;
   }

@@ -1,13 +1,13 @@
 import {
   buildImportOverview,
   COLUMN_MEANINGS,
+  DATE_ORDERS,
   isColumnMeaning,
   RecordsError,
   resolveTimeZoneInput,
   selectPeople,
   SPREADSHEET_EPOCHS,
   unitName,
-  type DateOrder,
   type FilePerson,
   type ImportOverview,
   type SkippedImportItem,
@@ -117,8 +117,8 @@ async function applyAnswer(
     if (resolveTimeZoneInput(reply) !== undefined) return { ...init, zone: reply };
   }
   if (has('date-order-missing') && init.dateOrder === undefined) {
-    const reply = await ask('Does the day or the month come first in these dates? [day/month] ');
-    const order: DateOrder | undefined = /^d/i.test(reply) ? 'dmy' : /^m/i.test(reply) ? 'mdy' : undefined;
+    const reply = await ask('Which comes first in these dates? [day/month/year] ');
+    const order = DATE_ORDERS.find((one) => one[0] === reply.trim().toLowerCase()[0]);
     if (order) return { ...init, dateOrder: order };
   }
   const dates = has('date-number')?.about?.choices ?? [];

@@ -38,7 +38,7 @@ export const REJECT_TEXTS = {
   'no-rows': 'is a heading without rows',
   'unit-missing': 'names no unit, and it could be {choices}',
   'zone-missing': 'has times without a time zone',
-  'date-order-missing': 'has dates in which day and month could be either',
+  'date-order-missing': 'has dates in which the order of day, month and year is unclear',
   'person-missing': 'may be about several people: {choices}',
   'column-unknown': 'is a column that is not read as a measurement',
   'column-summary': 'is an average, a minimum or a maximum, not a single reading',

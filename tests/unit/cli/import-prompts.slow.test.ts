@@ -173,3 +173,10 @@ it("a doctor's import matches the file against the record when the patient's app
     ],
   });
 });
+
+it('accepts that the year comes first', async () => {
+  const { asked } = await importing(clinic.maria, 'Date,Pulse\n24/03/21,60\n24/03/22,61\n', {
+    reply: 'year',
+  });
+  expect(asked.at(-1)).toMatch(/^Store/);
+});

@@ -205,6 +205,7 @@ function DateQuestions({
           choices={[
             { value: 'dmy', label: t('patient.import.ask.order.day') },
             { value: 'mdy', label: t('patient.import.ask.order.month') },
+            { value: 'ymd', label: t('patient.import.ask.order.year') },
           ]}
         />
       ) : null}
