@@ -118,9 +118,7 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
   }));
   const entries: BundleEntry[] = [];
   for (const entry of parseEntries(context, requests).slice(1))
-    entries.push(
-      entry.call.method === 'PUT' && entry.call.query.size > 0 ? await asUpdate(context, entry) : entry,
-    );
+    entries.push(isPartial(entry) ? await asUpdate(context, entry, event !== undefined) : entry);
   // Atomicity is not required, because a sender cannot split a large message and retries until it gets a
   // response.
   const answers = await runTransaction(context, entries, { isAtomic: false });
@@ -141,7 +139,9 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     parseEntries(context, [{ resource, request: { method: 'PUT', url: `MessageHeader/${id}` } }]),
   );
   return respond(
-    event === undefined ? 'stored; only an ADT event changes a known Patient or Encounter' : 'stored',
+    event === undefined
+      ? 'stored; only an ADT event changes a known Patient, or an Encounter with an identifier'
+      : 'stored',
   );
 }
 
@@ -167,14 +167,30 @@ function requestFor(resource: Resource, numbers: PatientNumbers, isAdt: boolean)
     : { method: 'POST', url: type, ifNoneExist: condition };
 }
 
+/** Whether an entry updates a patient or a numbered visit, by a condition or by its UUID. */
+function isPartial({ call, value }: BundleEntry): boolean {
+  const [type, id = ''] = call.path.split('/');
+  const isVisit = type === 'Encounter' && at(value, 'identifier') !== undefined;
+  return call.method === 'PUT' && (call.query.size > 0 || (UUID.test(id) && (isVisit || type === 'Patient')));
+}
+
 /**
  * A message has only the data that its sender knows, so an update keeps other elements and other systems'
  * identifiers.
  */
-async function asUpdate({ records }: BundleContext, entry: BundleEntry): Promise<BundleEntry> {
-  const { type, condition } = parseWriteEntry(entry);
+async function asUpdate(
+  { records }: BundleContext,
+  entry: BundleEntry,
+  isAdt: boolean,
+): Promise<BundleEntry> {
+  const { type, condition, id: uuid } = parseWriteEntry(entry);
   const { id, ...sent } = objectsOf(entry.value)[0] ?? {};
   let [match] = condition === undefined ? [] : await conditionMatches(records, condition);
+  if (uuid !== undefined) {
+    match = await records.find(type, uuid);
+    if (match === undefined || match.isDeleted) return entry;
+    if (!isAdt && type === 'Encounter') return { ...entry, value: match.resource };
+  }
   if (type === 'Patient')
     match ??= await new PatientDrafts(records).byDeskNumber({ ...sent, resourceType: type }, entry.place);
   const choices = [...(elementsOf(type) ?? [])].flatMap(([name, element]) =>
@@ -192,6 +208,7 @@ async function asUpdate({ records }: BundleContext, entry: BundleEntry): Promise
     value: {
       ...Object.fromEntries(kept),
       ...sent,
+      ...(uuid !== undefined && { id }),
       ...(others.length > 0 && { identifier: [...own, ...others] }),
     },
     fullUrls: typeof id === 'string' ? [...entry.fullUrls, `${type}/${id}`] : entry.fullUrls,

@@ -190,6 +190,26 @@ describe('messages', () => {
     ]);
   });
 
+  it('updates a visit whose number has no system only from ADT events', async () => {
+    const id = '0d9f6c1e-2222-4222-8333-444455556666';
+    const visit = {
+      resourceType: 'Encounter',
+      id,
+      identifier: [{ value: '5' }],
+      class: { code: 'IMP' },
+      subject: to(ward.a),
+    };
+    const reasonCode = [{ text: 'Asthma' }];
+    await send(header('u1', 'A01'), { ...visit, status: 'in-progress', reasonCode });
+    await send(header('u2', 'A03'), { ...visit, status: 'finished' });
+    expect((await send(header('u3'), { ...visit, status: 'unknown' })).status).toBe(200);
+    expect((await ward.get(`Encounter/${id}`)).body).toMatchObject({
+      status: 'finished',
+      reasonCode,
+      meta: { versionId: '2' },
+    });
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
