@@ -175,8 +175,8 @@ function isPartial({ call, value }: BundleEntry): boolean {
 }
 
 /**
- * A message has only the data that its sender knows, so an update keeps other elements and other systems'
- * identifiers.
+ * A message has only the data that its sender knows, so an update keeps other elements and extensions, and other
+ * systems' identifiers.
  */
 async function asUpdate(
   { records }: BundleContext,
@@ -199,17 +199,21 @@ async function asUpdate(
   const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
   const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
   const kept = Object.entries(match?.resource ?? {}).filter(([name]) => !replaced.has(elementOf(name)));
-  const own = objectsOf(sent['identifier']);
-  const others = objectsOf(match?.resource['identifier']).filter(
-    ({ system }) => !own.some((one) => one['system'] === system),
-  );
+  const merged = (list: string, key: string): JsonObject => {
+    const own = objectsOf(sent[list]);
+    const others = objectsOf(match?.resource[list]).filter(
+      (other) => !own.some((one) => one[key] === other[key]),
+    );
+    return others.length === 0 ? {} : { [list]: [...own, ...others] };
+  };
   return {
     ...entry,
     value: {
       ...Object.fromEntries(kept),
       ...sent,
       ...(uuid !== undefined && { id }),
-      ...(others.length > 0 && { identifier: [...own, ...others] }),
+      ...merged('identifier', 'system'),
+      ...merged('extension', 'url'),
     },
     fullUrls: typeof id === 'string' ? [...entry.fullUrls, `${type}/${id}`] : entry.fullUrls,
   };

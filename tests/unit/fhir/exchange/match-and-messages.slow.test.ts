@@ -210,6 +210,24 @@ describe('messages', () => {
     });
   });
 
+  it('keeps the labels and extensions that an ADT message does not mention', async () => {
+    const security = [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }];
+    const [a, b] = ['urn:a', 'urn:b'].map((url) => ({ url, valueBoolean: true }));
+    const visit = {
+      resourceType: 'Encounter',
+      identifier: [{ system: 'urn:visit', value: '6' }],
+      status: 'finished',
+      class: { code: 'IMP' },
+      subject: to(ward.a),
+    };
+    const key = await ward.create({ ...visit, meta: { security }, extension: [a] });
+    await send(header('l1', 'A08'), { ...visit, meta: { source: 'urn:desk' }, extension: [b] });
+    expect((await ward.get(key)).body).toMatchObject({
+      meta: { security, source: 'urn:desk' },
+      extension: [b, a],
+    });
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
