@@ -105,8 +105,8 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     );
 
   const id = `message-${hash('sha256', canonicalJson(sent.map(resourceOf))).slice(0, 40)}`;
-  const respond = (note: string): Resource =>
-    responseMessage(header, textOf(header['id']) ?? id, request.publicBase, note);
+  const sentId = textOf(header['id']) ?? /^urn:uuid:(.+)/.exec(textOf(at(sent[0], 'fullUrl')) ?? '')?.[1];
+  const respond = (note: string): Resource => responseMessage(header, sentId ?? id, request.publicBase, note);
   // A replayed feed must not undo the corrections that followed this message.
   if ((await records.find('MessageHeader', id)) !== undefined)
     return respond('this message was processed before');

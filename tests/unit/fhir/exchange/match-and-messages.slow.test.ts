@@ -228,6 +228,12 @@ describe('messages', () => {
     });
   });
 
+  it('acknowledges a header that has its id only in fullUrl', async () => {
+    const { id: _, ...bare } = header('');
+    const [response] = responseResources(await send(bare, result(ward.a, 'Cl')));
+    expect(at(response, 'response', 'identifier')).toMatch(/^[0-9a-f-]{36}$/);
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
