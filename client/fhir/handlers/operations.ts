@@ -1,4 +1,4 @@
-import { isObject, isSelfReported, objectsOf, textOf, type JsonObject } from '#client/clinical';
+import { isNullCoding, isObject, isSelfReported, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
@@ -169,7 +169,9 @@ function newestOf(group: readonly ResourceView[], max: number): ResourceView[] {
  */
 function groupByCode(views: readonly ResourceView[]): ResourceView[][] {
   const namesOf = ({ resource, patient, key }: ResourceView): string[] => {
-    const tokens = tokenValues(resource['code']);
+    const tokens = tokenValues(resource['code']).filter(
+      ({ system, code }) => !isNullCoding({ system, code }),
+    );
     const codes = tokens.flatMap(({ system, code }) => (code === undefined ? [] : `${system}|${code}`));
     return (codes.length > 0 ? codes : [tokens.at(-1)?.texts[0] ?? key]).map((name) => `${patient} ${name}`);
   };

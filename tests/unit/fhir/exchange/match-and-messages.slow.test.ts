@@ -234,6 +234,16 @@ describe('messages', () => {
     expect(at(response, 'response', 'identifier')).toMatch(/^[0-9a-f-]{36}$/);
   });
 
+  it('keeps converted tests that share only a null flavour apart in $lastn', async () => {
+    const coding = [{ system: 'http://terminology.hl7.org/CodeSystem/v3-NullFlavor', code: 'UNK' }];
+    await ward.transaction(
+      ...['Urea', 'Lactate'].map((text) =>
+        putEntry(result(ward.a, '', { id: text, code: { coding, text } })),
+      ),
+    );
+    expect(await ward.total(`Observation/$lastn?patient=${ward.a}&code=UNK`)).toBe(2);
+  });
+
   it('stores nothing from a merge, or from a message about several patients or an unknown patient', async () => {
     const before = await ward.total('_history');
     for (const message of [
