@@ -3,7 +3,7 @@ import { parseObjectBody, requireValidResource } from '../write/resource-draft.t
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
-import { tokenValues } from '../search/element-values.ts';
+import { parseDateSpan, tokenValues } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
 import { coversIncludes, includedBy, searchCharts, stablePage } from '../search/search.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
@@ -78,7 +78,7 @@ export async function everythingOperation(
   const paging = parsePagingQuery(asked, ['_type', '_since', 'start', 'end', '_elements', '_summary']);
   const query = asked.has('_count') ? paging : { ...paging, count: Number.MAX_SAFE_INTEGER };
   const sinceMs = parseSince(asked);
-  const isCared = caredBetween(singleValue(asked, 'start'), singleValue(asked, 'end'));
+  const isCared = caredBetween(asked);
   const isAsked = (view: ResourceView): boolean =>
     (isRecordOwner(view) || access.allows(view.resource.resourceType, interaction)) &&
     (types?.includes(view.resource.resourceType) ?? true) &&
@@ -119,8 +119,13 @@ export async function summaryOperation(
 }
 
 /** Filters by each type's date search parameter. Resources without one always match. */
-function caredBetween(start: string | undefined, end: string | undefined): (view: ResourceView) => boolean {
-  const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
+function caredBetween(parameters: URLSearchParams): (view: ResourceView) => boolean {
+  const bounds = Object.entries({ start: 'ge', end: 'le' }).flatMap(([name, prefix]) => {
+    const text = singleValue(parameters, name)?.replace(' ', '+');
+    if (text && parseDateSpan(text) === undefined)
+      throw fhirError(400, 'value', `${name} must be a date such as 2026-12-11`, name);
+    return text ? prefix + text : [];
+  });
   return ({ resource }) => {
     const date = searchParametersFor(resource.resourceType).get('date');
     if (date?.kind !== 'date' || !matchesAnyValue(resource, date, () => true)) return true;

@@ -132,6 +132,13 @@ describe('searches', () => {
     expect(ids(await ward.call('POST', lastn, { body }))).toBe('r3 r2 r1');
   });
 
+  it('names an unreadable bound of $everything, and ignores an empty one', async () => {
+    expect((await ward.get(`${ward.a}/$everything?end=1.1.2026`)).text).toBe(
+      'end must be a date such as 2026-12-11',
+    );
+    expect((await ward.get(`${ward.a}/$everything?start=`)).status).toBe(200);
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
