@@ -13,7 +13,13 @@ import {
 import type { RecordSet } from '../account/record-set.ts';
 import { ClientError } from '#client/sdk';
 import { FhirError, fhirError, operationOutcome, toFhirError } from '../fhir-error.ts';
-import { etagOf, shouldReturnResource, type FhirRequest, type FhirResponse } from '../request-response.ts';
+import {
+  etagOf,
+  prefersLenient,
+  shouldReturnResource,
+  type FhirRequest,
+  type FhirResponse,
+} from '../request-response.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { splitUrl } from '../search/query-parser.ts';
 import { parseJsonBody, parseObjectBody } from '../write/resource-draft.ts';
@@ -85,6 +91,7 @@ export function parseEntries({ records, request }: BundleContext, sent: readonly
       'if-match': ifMatch,
       'if-none-match': ifNoneMatch,
       'if-none-exist': ifNoneExist,
+      prefer: prefersLenient(request) ? 'handling=lenient' : undefined,
     };
     const header = (name: string): string | undefined => textOf(headers[name]);
     const call = {

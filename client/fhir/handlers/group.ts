@@ -3,7 +3,7 @@ import type { Resource } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
-import type { FhirRequest, FhirResponse } from '../request-response.ts';
+import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { createMatcher, matchesAnyValue, splitEscaped } from '../search/matchers.ts';
 import type { SearchParameter } from '../search/parameters.ts';
 import { SUBSETTED } from '../write/meta-tags.ts';
@@ -50,12 +50,18 @@ export async function requireTeam(records: RecordSet, id: string): Promise<Team>
 }
 
 /** Omits the members, so that looking up a Group's id discloses no patients. */
-async function searchGroups(records: RecordSet, { access, query, base }: FhirRequest): Promise<FhirResponse> {
+async function searchGroups(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
+  const { access, query, base } = request;
   access.require('Group', 's');
   let groups = (await records.teams()).map(groupOf);
+  const ignored: string[] = [];
   for (const [name, text] of query) {
     if (IGNORED.has(name)) continue;
     const parameter = GROUP_PARAMETERS.find((one) => one.name === name);
+    if (parameter === undefined && prefersLenient(request)) {
+      ignored.push(name);
+      continue;
+    }
     if (parameter === undefined)
       throw fhirError(
         400,
@@ -71,6 +77,7 @@ async function searchGroups(records: RecordSet, { access, query, base }: FhirReq
       fullUrl: `${base}/Group/${group.id}`,
       resource: { ...group, meta: { tag: [SUBSETTED] } },
     })),
+    ignored,
   );
 }
 

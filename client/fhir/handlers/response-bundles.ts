@@ -29,6 +29,16 @@ const entryOf = (base: string, { key }: ResourceView, resource: Resource, mode: 
   search: { mode },
 });
 
+const ignoredNote = (name: string): OutcomeIssue => ({
+  severity: 'warning',
+  code: 'not-supported',
+  diagnostics: `the search parameter ${name.slice(0, 64)} was ignored`,
+  expression: name,
+});
+
+const outcomeEntries = (notes: OutcomeIssue[]): object[] =>
+  notes.length === 0 ? [] : [{ resource: operationOutcome(notes), search: { mode: 'outcome' } }];
+
 /** Builds a search response: http://hl7.org/fhir/R4/bundle.html#searchset */
 export function searchBundle(
   place: Place,
@@ -36,12 +46,7 @@ export function searchBundle(
   found: SearchMatches,
   charts: readonly ChartView[],
 ): Resource {
-  const notes: OutcomeIssue[] = query.ignored.map((name) => ({
-    severity: 'warning',
-    code: 'not-supported',
-    diagnostics: `the search parameter ${name.slice(0, 64)} was ignored`,
-    expression: name,
-  }));
+  const notes = query.ignored.map(ignoredNote);
   if (charts.some(({ unavailable }) => unavailable))
     notes.push({
       severity: 'warning',
@@ -58,7 +63,7 @@ export function searchBundle(
   const entry = [
     ...found.matches.map((view) => entryOf(base, view, subsetResource(view.resource, query), 'match')),
     ...found.included.map((view) => entryOf(base, view, view.resource, 'include')),
-    ...(notes.length === 0 ? [] : [{ resource: operationOutcome(notes), search: { mode: 'outcome' } }]),
+    ...outcomeEntries(notes),
   ];
   return {
     resourceType: 'Bundle',
@@ -72,14 +77,20 @@ export function searchBundle(
 }
 
 /** A complete search response for resources that are not part of any record. */
-export function searchset(matches: readonly { fullUrl: string; resource: Resource }[]): FhirResponse {
-  const entry = matches.map((match) => ({ ...match, search: { mode: 'match' } }));
+export function searchset(
+  matches: readonly { fullUrl: string; resource: Resource }[],
+  ignored: readonly string[] = [],
+): FhirResponse {
+  const entry = [
+    ...matches.map((match) => ({ ...match, search: { mode: 'match' } })),
+    ...outcomeEntries(ignored.map(ignoredNote)),
+  ];
   return {
     status: 200,
     resource: {
       resourceType: 'Bundle',
       type: 'searchset',
-      total: entry.length,
+      total: matches.length,
       ...(entry.length > 0 && { entry }),
     },
   };

@@ -139,6 +139,15 @@ describe('searches', () => {
     expect((await ward.get(`${ward.a}/$everything?start=`)).status).toBe(200);
   });
 
+  it.each(['Group', 'Patient'])('searches %s leniently in a batch, with a warning', async (type) => {
+    const entry = [{ request: { method: 'GET', url: `${type}?_id=none&colour=red` } }];
+    const answer = await ward.call('POST', '', {
+      body: { resourceType: 'Bundle', type: 'batch', entry },
+      headers: { prefer: 'handling=lenient' },
+    });
+    expect(JSON.stringify(answer.body)).toContain('colour was ignored');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
