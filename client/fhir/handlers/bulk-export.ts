@@ -273,6 +273,7 @@ function manifestOf(job: ExportJob, files: readonly ExportFile[], address: strin
 /** @throws FhirError that names the parameter */
 async function parseExportParameters(records: RecordSet, request: FhirRequest): Promise<ExportParameters> {
   const parameters = operationParameters(request);
+  for (const name of ['_format', '_pretty']) parameters.delete(name);
   const refuse = (name: string, diagnostics: string): never => {
     throw fhirError(400, 'not-supported', diagnostics, name);
   };

@@ -148,6 +148,13 @@ describe('searches', () => {
     expect(JSON.stringify(answer.body)).toContain('colour was ignored');
   });
 
+  it('starts an export for a client that adds _format to every request', async () => {
+    const headers = { prefer: 'respond-async' };
+    const started = await ward.call('GET', '$export?_type=Flag&_format=json&_pretty=true', { headers });
+    expect(started.status).toBe(202);
+    await ward.call('DELETE', started.headers['content-location']!);
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
