@@ -24,8 +24,10 @@ export function parseResourceBody({ body, header, path }: FhirRequest, type: str
 }
 
 /** Whether the caller wants a Binary's content rather than the resource. */
-export const wantsRawBinary = ({ header }: FhirRequest, type: string): boolean =>
-  type === 'Binary' && !/json|fhir/i.test(header('accept') ?? 'json');
+export const wantsRawBinary = ({ header, query }: FhirRequest, type: string): boolean =>
+  type === 'Binary' &&
+  !/json|xml/i.test(query.get('_format') ?? '') &&
+  !/json|fhir/i.test(header('accept') ?? 'json');
 
 /** Prevent script execution and content sniffing. */
 export const DOWNLOAD_HEADERS = {

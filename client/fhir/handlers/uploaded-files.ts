@@ -35,7 +35,11 @@ export async function readUploadedFile(
   if (view === undefined || file === undefined) return undefined;
   const isRaw = wantsRawBinary(request, 'Binary');
   if (!isRaw && file.size > INLINE_BYTES_MAX)
-    throw fhirError(406, 'too-long', 'this file is too large for a resource: ask for it with Accept: */*');
+    throw fhirError(
+      406,
+      'too-long',
+      'this file is too large for a resource: ask for it with Accept: */* and no _format',
+    );
   await disclose(records, { sent: [view] });
   if (isRaw) return { status: 200, headers: DOWNLOAD_HEADERS, file };
   const { versionId, lastUpdated, security } = at(view.resource, 'meta') as JsonObject;

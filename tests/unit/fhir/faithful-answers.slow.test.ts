@@ -155,6 +155,12 @@ describe('searches', () => {
     await ward.call('DELETE', started.headers['content-location']!);
   });
 
+  it('serves a Binary as _format asks', async () => {
+    await ward.put({ resourceType: 'Binary', id: 'note', contentType: 'text/plain', data: 'aGk=' });
+    const { body } = await ward.call('GET', 'Binary/note?_format=json', { headers: { accept: '*/*' } });
+    expect(body).toMatchObject({ data: 'aGk=' });
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
