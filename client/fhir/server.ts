@@ -162,6 +162,10 @@ function checkFormat(accepted: string): void {
     );
 }
 
+/** A stored media type can have characters that a header cannot. */
+const contentTypeOf = (mediaType: string): string =>
+  /^[ -~]+$/.test(mediaType) ? mediaType : 'application/octet-stream';
+
 function send(response: ServerResponse, answer: FhirResponse & { readonly isXml: boolean }): void {
   const { resource, isXml } = answer;
   const { mediaType, content: text } = answer.text ?? {
@@ -171,7 +175,7 @@ function send(response: ServerResponse, answer: FhirResponse & { readonly isXml:
   response.writeHead(answer.status, {
     ...CROSS_ORIGIN,
     'cache-control': 'no-store',
-    ...(text === '' ? {} : { 'content-type': mediaType }),
+    ...(text === '' ? {} : { 'content-type': contentTypeOf(mediaType) }),
     ...(answer.status === 304 ? {} : { 'content-length': Buffer.byteLength(text) }),
     ...answer.headers,
   });
@@ -187,7 +191,7 @@ async function sendFile(
   response.writeHead(status, {
     ...CROSS_ORIGIN,
     'cache-control': 'no-store',
-    'content-type': /^[ -~]+$/.test(file.mediaType) ? file.mediaType : 'application/octet-stream',
+    'content-type': contentTypeOf(file.mediaType),
     'content-length': file.size,
     ...headers,
   });

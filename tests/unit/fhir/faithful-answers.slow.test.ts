@@ -161,6 +161,17 @@ describe('searches', () => {
     expect(body).toMatchObject({ data: 'aGk=' });
   });
 
+  it('serves a Binary whose media type is not ASCII', async () => {
+    await ward.put({
+      resourceType: 'Binary',
+      id: 'named',
+      contentType: 'text/plain; name="تقرير"',
+      data: 'aGk=',
+    });
+    const response = await fetch(`${base}/Binary/named`, { headers: { authorization: `Bearer ${TOKEN}` } });
+    expect(await response.text()).toBe('hi');
+  });
+
   it('keeps pages stable when their resources change, and reports an erased resource', async () => {
     await ward.transaction(
       ...Array.from({ length: 6 }, () => postEntry(result(maria, 'paged', { status: 'preliminary' }))),
