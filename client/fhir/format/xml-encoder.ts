@@ -1,16 +1,17 @@
 import { SaxesParser } from 'saxes';
 import { elementsOf, escapeMarkup, isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
 
-const FIRST = [
-  'id',
-  'meta',
-  'implicitRules',
-  'language',
-  'text',
-  'contained',
-  'extension',
-  'modifierExtension',
-];
+/** The inherited elements, which come first, and their types. */
+const INHERITED = new Map([
+  ['id', 'id'],
+  ['meta', 'Meta'],
+  ['implicitRules', 'uri'],
+  ['language', 'code'],
+  ['text', 'Narrative'],
+  ['contained', 'Resource'],
+  ['extension', 'Extension'],
+  ['modifierExtension', 'Extension'],
+]);
 const XHTML = 'http://www.w3.org/1999/xhtml';
 
 /** Encodes a resource for clients that do not accept JSON: http://hl7.org/fhir/R4/xml.html */
@@ -25,18 +26,21 @@ function resourceXml({ resourceType, ...members }: Resource, attributes = ''): s
 /** Writes members in the order of the definition, which XML parsers may require. */
 function membersXml(object: JsonObject, type = ''): string {
   const parts = elementsOf(type);
-  const order = [...FIRST, ...(parts?.keys() ?? [])];
+  // A data type can have a `text` or `language` of its own.
+  const inherited = [...INHERITED.keys()].filter((name) => !parts?.has(name));
+  const order = [...inherited, ...(parts?.keys() ?? [])];
   const rankOf = (name: string): number => (order.includes(name) ? order.indexOf(name) : order.length);
   const names = [...new Set(Object.keys(object).map((name) => name.replace(/^_/, '')))];
   return names
+    .filter((name) => name !== 'fhir_comments')
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .map((name) => {
+      const memberType = parts?.get(name)?.type ?? INHERITED.get(name);
       const [value, rest] = [object[name], object[`_${name}`]];
-      if (!Array.isArray(value) && !Array.isArray(rest))
-        return elementXml(name, value, rest, parts?.get(name)?.type);
+      if (!Array.isArray(value) && !Array.isArray(rest)) return elementXml(name, value, rest, memberType);
       const [values, rests] = [[value ?? []].flat(), [rest ?? []].flat()];
       return Array.from({ length: Math.max(values.length, rests.length) }, (_, i) =>
-        elementXml(name, values[i], rests[i], parts?.get(name)?.type),
+        elementXml(name, values[i], rests[i], memberType),
       ).join('');
     })
     .join('');

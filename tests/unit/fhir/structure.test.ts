@@ -56,3 +56,17 @@ it.each([
   const json = await convertFhirXml([new TextEncoder().encode(`<Patient>${xml}</Patient>`)]);
   expect(JSON.parse(new TextDecoder().decode(json))).toEqual({ resourceType: 'Patient', ...members });
 });
+
+it.each([
+  [{ code: { text: 'K', coding: [{ code: '1' }] } }, 'code coding code text'],
+  [{ meta: { profile: ['urn:a'], versionId: '1' } }, 'meta versionId profile'],
+  [{ status: 'final', text: { div: '<div>K</div>', status: 'generated' } }, 'text status div status'],
+  [
+    { extension: [{ url: 'u', valueCoding: { code: '1', system: 's' } }] },
+    'extension valueCoding system code',
+  ],
+  [{ fhir_comments: ['checked'], status: 'final' }, 'status'],
+])('writes %j in the order of the XML schema', (members, names) => {
+  const xml = encodeFhirXml({ resourceType: 'Observation', ...members });
+  expect(xml.match(/(?<=<)\w+/g)?.join(' ')).toBe(`Observation ${names}`);
+});
