@@ -71,10 +71,11 @@ const attributeOf = (text: string): string =>
   escapeMarkup(text).replaceAll(/[\n\r\t]/g, (found) => `&#${found.codePointAt(0)};`);
 
 /**
- * Returns a narrative unchanged. Malformed XML would break the whole response, so it is included as plain
- * text.
+ * Returns a narrative without its prolog. Malformed XML would break the whole response, so it is included as
+ * plain text.
  */
-function markupOf(div: string): string {
+function markupOf(narrative: string): string {
+  const div = narrative.replace(/^(?:\s*<(?:\?xml|!DOCTYPE)[^>]*>)*\s*/, '');
   const whole = div.includes('xmlns') ? div : div.replace(/^<div/, `<div xmlns="${XHTML}"`);
   try {
     const parser = new SaxesParser({ xmlns: true });

@@ -70,3 +70,8 @@ it.each([
   const xml = encodeFhirXml({ resourceType: 'Observation', ...members });
   expect(xml.match(/(?<=<)\w+/g)?.join(' ')).toBe(`Observation ${names}`);
 });
+
+it.each(['<?xml version="1.0"?>\n', '<!DOCTYPE html>'])('drops %j before a narrative', (prolog) => {
+  const xml = encodeFhirXml({ resourceType: 'Patient', text: { div: `${prolog}<div>Ann</div>` } });
+  expect(xml).toContain('<text><div xmlns="http://www.w3.org/1999/xhtml">Ann</div></text>');
+});
