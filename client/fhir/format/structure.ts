@@ -134,7 +134,7 @@ function primitiveError(type: string, value: unknown): string | undefined {
 }
 
 function isTime(type: 'date' | 'dateTime' | 'instant', value: unknown): boolean {
-  if (typeof value !== 'string' || parseDateSpan(value) === undefined) return false;
+  if (typeof value !== 'string' || !parseDateSpan(value) || !parseDateSpan(value.slice(0, 10))) return false;
   if (type === 'date') return !value.includes('T');
   // A value that includes a time must also have a time zone.
   return value.includes('T') ? /(?:Z|[+-]\d{2}:\d{2})$/.test(value) : type === 'dateTime';

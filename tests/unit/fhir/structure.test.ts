@@ -15,6 +15,10 @@ describe('validation', () => {
     expect(issuesOf({ ...task, input: [{ type }] })).toEqual(['Task.input[0].value is missing']);
   });
 
+  it.each(['2026-02-30', '2026-02-30T10:00:00Z'])('rejects the date %s', (authoredOn) => {
+    expect(issuesOf({ ...task, authoredOn })).toEqual([expect.stringContaining('valid FHIR dateTime')]);
+  });
+
   it('rejects a code that is in the code system but not in the value set', () => {
     expect(issuesOf({ ...task, intent: 'directive' })).toEqual([expect.stringContaining('must be one of')]);
   });
