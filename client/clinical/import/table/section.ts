@@ -2,6 +2,7 @@ import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { knownUnit } from '../../codes/units.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { hasNamedRows, type ImportColumn } from './header-row.ts';
+import { isResultCell } from './laboratory-result.ts';
 import { RowReader, type TableHeader } from './row-reader.ts';
 import type { TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
@@ -81,6 +82,12 @@ function unitIn(cell: string): string | undefined {
 
 function withUnitsBelow(columns: readonly ImportColumn[], row: readonly string[]): readonly ImportColumn[] {
   if (!isUnitRow(row) || columns.some(({ role }) => role === 'unit')) return columns;
+  // In "HIV, positive, F", the F is a status.
+  const isResult = ({ role, index }: ImportColumn): boolean =>
+    role === 'value' && isResultCell(row[index]?.trim() ?? '') && unitIn(row[index] ?? '') === undefined;
+  const isNamed = ({ role, index }: ImportColumn): boolean =>
+    (role === 'test' || role === 'kind' || role === 'person') && Boolean(row[index]?.trim());
+  if (columns.some(isResult) && columns.some(isNamed)) return columns;
   return columns.map((column) => {
     const writtenUnit = unitIn(row[column.index] ?? '');
     if (writtenUnit === undefined || column.unit !== undefined) return column;

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
+import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
+
+const [DAY, NEXT] = ['2024-03-13', '2024-04-14'];
+
+/** Parses a workbook, or a CSV text whose rows end in `|`. */
+function parse(content: string | Uint8Array, options = {}) {
+  const isText = typeof content === 'string';
+  const source = (async function* () {
+    yield isText ? new TextEncoder().encode(content.replaceAll('|', '\n')) : content;
+  })();
+  return (isText ? parseCsv : parseXlsx)(
+    source,
+    { subject: 'Patient/1', zone: 'UTC', ...options },
+    { bytesRead: 0 },
+  );
+}
+
+const show = ({ valueString, valueQuantity, component, effectiveDateTime: time }) =>
+  `${valueString ?? valueQuantity?.value ?? component.map((one) => one.valueQuantity.value).join('/')}${time === DAY ? '' : ` ${time}`}`;
+
+it.each<[string, string | Uint8Array, string[], object?]>([
+  [
+    'a first result in words beside a letter that is also a unit',
+    `Collected: ${DAY}|Test,Result,Status|HIV,positive,F|Sodium,140,F`,
+    ['positive', '140'],
+  ],
+  [
+    'units under the headings of a report',
+    `Collected: ${NEXT}|Test,Result|,mmol/L|Sodium,140`,
+    [`140 ${NEXT}`],
+  ],
+])('reads %s', async (_, content, expected, options = {}) => {
+  const items = await Array.fromAsync(parse(content, options));
+  expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
+});
