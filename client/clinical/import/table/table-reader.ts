@@ -204,7 +204,9 @@ function looksLikeData(row: SourceRow): boolean {
 /** The date after a label such as "Collected:" in the rows above a table; undefined if there are several. */
 function dateInTitles(rows: readonly SourceRow[]): TimeCell | undefined {
   const found = rows.flatMap((row) => {
-    const parts = filledCells(row).flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u));
+    const parts = filledCells(row)
+      .flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u))
+      .filter(Boolean);
     return parts.flatMap((label, i) => {
       const words = normalizeHeading(label);
       const time = columnRoleFor(words) === 'time' ? parseTimeCell(parts[i + 1] ?? '') : undefined;

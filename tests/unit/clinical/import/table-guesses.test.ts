@@ -31,6 +31,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Collected: ${NEXT}|Test,Result|,mmol/L|Sodium,140`,
     [`140 ${NEXT}`],
   ],
+  ['a date in the cell beside its label', `Collected:,${DAY}|Test,Result|Sodium,140`, ['140']],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
