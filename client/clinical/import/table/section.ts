@@ -36,6 +36,10 @@ export class TableSection {
     );
   }
 
+  isRepeatedHeading(columns: readonly ImportColumn[]): boolean {
+    return this.header.columns.every(({ text, index }) => text === (columns[index]?.text ?? ''));
+  }
+
   /** Whether data rows may consist only of text, and so look like headings, as in a laboratory report. */
   get hasRowsOfWords(): boolean {
     return hasNamedRows(this.header.columns);

@@ -95,6 +95,7 @@ export class TableReader {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;
     }
+    if (section?.isRepeatedHeading(own) === true) return;
     const isAfterGap = previous === undefined || filledCells(previous).length < 2;
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {

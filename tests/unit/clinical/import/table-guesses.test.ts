@@ -32,6 +32,11 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     [`140 ${NEXT}`],
   ],
   ['a date in the cell beside its label', `Collected:,${DAY}|Test,Result|Sodium,140`, ['140']],
+  [
+    'a heading that is repeated for each panel',
+    `Collected: ${DAY}|Test,Result|Sodium,140||Test,Result|Hb,13`,
+    ['140', '13'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
