@@ -1,11 +1,13 @@
 /**
  * Recognises the readings that earlier releases stored under the wrong day. They ignored the date beside an empty
- * timestamp, and could give such a row the day of the row above.
+ * timestamp, and could give such a row the day of the row above. They also gave all reports in a file the date of the
+ * first.
  */
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import type { TimeCell } from '../table/parse-time.ts';
 import { RowTimeReader, type RowTime } from '../table/row-time.ts';
 import type { TableImportOptions } from '../table/table-reader.ts';
 import { TableRow } from '../table/table-row.ts';
@@ -20,15 +22,22 @@ export class MisdatedRows {
   /** A stored reading stands for one row only, so that an equal value on another day is not lost. */
   readonly #claimed = new DigestSet();
 
-  constructor(group: TimeGroup, layout: TableLayout, options: TableImportOptions, nowMs: number) {
-    this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout, nowMs, undefined);
+  constructor(
+    group: TimeGroup,
+    layout: TableLayout,
+    options: TableImportOptions,
+    nowMs: number,
+    day: TimeCell | undefined,
+  ) {
+    this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout, nowMs, day);
     this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
   }
 
   /** Must be called for every row, in order. */
-  push(row: TableRow, hasValue: boolean): void {
+  push(row: TableRow, hasValue: boolean, isInLaterReport: boolean): void {
     const time = this.#reader.read(row, hasValue);
-    if (isBlankCell(row.peek(this.#reader.group.date))) this.#times.set(row, time);
+    const { date } = this.#reader.group;
+    if (date ? isBlankCell(row.peek(date)) : isInLaterReport) this.#times.set(row, time);
   }
 
   /** Adds the forms in which a row's readings may be stored. */

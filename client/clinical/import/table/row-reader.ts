@@ -1,7 +1,7 @@
 import { GLUCOSE } from '../../codes/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import type { ImportColumn } from './header-row.ts';
+import { hasTime, type ImportColumn } from './header-row.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, withPanel, type TableLayout, type ValueColumn } from './layout.ts';
 import { MisdatedRows } from '../earlier-conversions/misdated-rows.ts';
@@ -110,8 +110,10 @@ export class RowReader {
     for (const cells of rows) this.#people.add(personIn(cells, this.#personColumns));
     for (const { person = '' } of layout.values) this.#people.add(person);
     this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
-    this.#misdated = layout.groups.map(
-      (group) => group.fallback?.date && new MisdatedRows(group, withoutPanel, options, nowMs),
+    this.#misdated = layout.groups.map((group) =>
+      group.fallback?.date || !hasTime(columns)
+        ? new MisdatedRows(group, withoutPanel, options, nowMs, day)
+        : undefined,
     );
     this.#groups = layout.groups.flatMap(({ values }, time) => {
       const own = layout.values.filter((column) => values.some(({ index }) => index === column.index));
@@ -141,8 +143,9 @@ export class RowReader {
     // A caption in the test column could also be a test that has no result yet.
     if (!isMeasured && others.length === 0 && /\p{L}/u.test(alone))
       this.#caption = alone === row.peek(at.name) && alone.includes(' ') ? '' : alone;
+    for (const reader of this.#times) reader.setDay(source.day);
     const times = this.#times.map((reader) => reader.read(row, isMeasured));
-    for (const rows of this.#misdated) rows?.push(row, isMeasured);
+    for (const rows of this.#misdated) rows?.push(row, isMeasured, source.day !== undefined);
     const series = `${personIn(cells, this.#personColumns)}|${row.peek(at.name)}|${row.peek(at.event)}`;
     for (const ready of this.#repeatedHour.push({ source, row, times, series })) yield* this.#read(ready);
   }

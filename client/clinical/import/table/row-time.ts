@@ -45,7 +45,12 @@ export class RowTimeReader {
     this.#source = group;
     this.#layout = layout;
     this.#nowMs = nowMs;
-    if (day !== undefined && group.date === undefined) this.#current = { day, isHeading: true };
+    this.setDay(day);
+  }
+
+  /** Sets the date of the following rows, if they have no date column. */
+  setDay(day: TimeCell | undefined): void {
+    if (day !== undefined && this.group.date === undefined) this.#current = { day, isHeading: true };
   }
 
   /** Reads a row's time. It must be called for every row in order, including rows without values. */

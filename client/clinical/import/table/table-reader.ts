@@ -61,6 +61,10 @@ export class TableReader {
   #section: TableSection | undefined;
   /** The heading of an unrelated table whose rows are being skipped. */
   #unrelated: TableHeader | undefined;
+  /** The label of the first report's date. Each further report in the file repeats it. */
+  #dateLabel: string | undefined;
+  /** The date of the current report, if it is not the first. */
+  #laterDay: TimeCell | undefined;
 
   constructor(options: TableImportOptions) {
     this.#options = { tablePeople: new TablePeople(), ...options };
@@ -89,6 +93,9 @@ export class TableReader {
     const header = this.#headerAt(row, own, previous);
     if (header) {
       const [caption, ...beside] = previous ? filledCells(previous) : [];
+      // Only a date of issue may stand between a report's own date and its heading.
+      if (hasTime(header.columns) || !isEntryTime(dateInTitles(previous ? [previous] : [])?.label ?? ''))
+        this.#laterDay = undefined;
       return yield* this.#open(beside.length === 0 ? { ...header, caption } : header);
     }
     if (this.#titles) {
@@ -96,6 +103,11 @@ export class TableReader {
       return;
     }
     if (section?.isRepeatedHeading(own) === true) return;
+    const dated = this.#dateLabel === undefined ? undefined : dateInTitles([row]);
+    if (dated && dated.label === this.#dateLabel && section && !hasTime(section.header.columns)) {
+      this.#laterDay = dated.day;
+      if (titleParts(row).length === 2) return;
+    }
     const isAfterGap = previous === undefined || filledCells(previous).length < 2;
     const [text = '', ...others] = filledCells(row);
     if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
@@ -114,7 +126,8 @@ export class TableReader {
     const rows = [this.#caption, row];
     this.#caption = undefined;
     for (const one of rows)
-      if (one && this.#section) yield* this.#section.push(one);
+      if (one && this.#section)
+        yield* this.#section.push(this.#laterDay ? { ...one, day: this.#laterDay } : one);
       else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
   }
 
@@ -145,7 +158,9 @@ export class TableReader {
     if (isHeaderRow(own)) return { line, columns: own, day };
     if (!hasNamedRows(own)) return undefined;
     // A laboratory report gives its date once, above the results.
-    const reported = dateInTitles(this.#titles ?? (above ? [above] : [])) ?? (this.#titles ? day : undefined);
+    const titled = dateInTitles(this.#titles ?? (above ? [above] : []));
+    this.#dateLabel ??= titled?.label;
+    const reported = titled?.day ?? (this.#titles ? day : undefined);
     return reported && { line, columns: own, day: reported };
   }
 
@@ -202,21 +217,28 @@ function looksLikeData(row: SourceRow): boolean {
   return parseTimeCell(first)?.date !== undefined && others.some((cell) => /^\d[\d.,/]*$/.test(cell));
 }
 
+interface LabelledDate {
+  readonly label: string;
+  readonly day: TimeCell;
+}
+
+const titleParts = (row: SourceRow): string[] =>
+  filledCells(row)
+    .flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u))
+    .filter(Boolean);
+
 /** The date after a label such as "Collected:" in the rows above a table; undefined if there are several. */
-function dateInTitles(rows: readonly SourceRow[]): TimeCell | undefined {
-  const found = rows.flatMap((row) => {
-    const parts = filledCells(row)
-      .flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u))
-      .filter(Boolean);
-    return parts.flatMap((label, i) => {
-      const words = normalizeHeading(label);
-      const time = columnRoleFor(words) === 'time' ? parseTimeCell(parts[i + 1] ?? '') : undefined;
-      return time?.date === undefined ? [] : { time, isEntry: isEntryTime(words) };
-    });
-  });
-  const measured = found.filter(({ isEntry }) => !isEntry);
+function dateInTitles(rows: readonly SourceRow[]): LabelledDate | undefined {
+  const found = rows.map(titleParts).flatMap((parts) =>
+    parts.flatMap((text, i): LabelledDate[] => {
+      const label = normalizeHeading(text);
+      const time = columnRoleFor(label) === 'time' ? parseTimeCell(parts[i + 1] ?? '') : undefined;
+      return time?.date === undefined
+        ? []
+        : [{ label, day: { date: time.date, isOpen: time.isOpen === true } }];
+    }),
+  );
+  const measured = found.filter(({ label }) => !isEntryTime(label));
   const [only, other] = measured.length > 0 ? measured : found;
-  return other === undefined && only?.time.date
-    ? { date: only.time.date, isOpen: only.time.isOpen === true }
-    : undefined;
+  return other === undefined ? only : undefined;
 }

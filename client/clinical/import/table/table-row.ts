@@ -1,4 +1,5 @@
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import type { TimeCell } from './parse-time.ts';
 
 /** A row as it is in the file. */
 export interface SourceRow {
@@ -6,6 +7,8 @@ export interface SourceRow {
   readonly line: number;
   /** The row's cells, or null if the row has an unterminated quote. */
   readonly fields: readonly string[] | null;
+  /** The date of the row's report, in a file with several. It replaces the date of the heading. */
+  readonly day?: TimeCell;
   /** Workbooks: the text of merged cells that begin in a row above, by column. */
   readonly covered?: ReadonlyMap<number, string>;
   /** Workbooks: the columns of formulas that were saved without their result. */

@@ -8,7 +8,7 @@ import type { Connection } from '../../network/connection.ts';
 import { findUnavailable } from '../../network/journal/lost-records.ts';
 import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
-import { namingCompartments } from './earlier-filing.ts';
+import { movedForms, namingCompartments } from './earlier-filing.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
@@ -81,6 +81,8 @@ export async function findUnanchored(
     const slots = namesOf(record, isByServer).flatMap((name) =>
       compartments.map((compartment) => ({ compartment, nonce: contentNonceOf(compartment, name, attempt) })),
     );
+    for (const { form, compartment } of isByServer ? [] : movedForms(keyrings, patient, record))
+      slots.push({ compartment, nonce: contentNonceOf(compartment, form, attempt) });
     return { record, slots };
   });
   const originals = [...new Set(isRestoring ? [] : records.flatMap((one) => one.originals ?? []))].map(

@@ -1,4 +1,10 @@
-import { categoryAsWritten, clinicalMonthAsWritten, clinicalMonthOf, toR4 } from '#client/clinical';
+import {
+  categoryAsWritten,
+  categoryOf,
+  clinicalMonthAsWritten,
+  clinicalMonthOf,
+  toR4,
+} from '#client/clinical';
 import type { Compartment } from '#crypto';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { isFiledByRule, tryParseResource } from './resource-record.ts';
@@ -23,4 +29,22 @@ export function namingCompartments(
   const earlier = { category: categoryAsWritten(resource), month: clinicalMonthAsWritten(resource) };
   if (earlier.category === record.category && earlier.month === month) return present;
   return [...present, ...keyrings.compartments(patient, [earlier.category], [earlier.month])];
+}
+
+/** The earlier forms of a record that had another category or month, each with a compartment of its own. */
+export function movedForms(
+  keyrings: Keyrings,
+  patient: Uint8Array,
+  record: UploadRecord,
+): { readonly form: Uint8Array; readonly compartment: Compartment }[] {
+  return (record.earlierForms ?? []).flatMap((form) => {
+    const resource = tryParseResource({ resource: form });
+    if (resource === undefined) return [];
+    const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+    if (category === record.category && month === record.month) return [];
+    return [...keyrings.compartments(patient, [category], [month])].map((compartment) => ({
+      form,
+      compartment,
+    }));
+  });
 }

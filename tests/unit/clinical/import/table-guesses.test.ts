@@ -37,6 +37,26 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Collected: ${DAY}|Test,Result|Sodium,140||Test,Result|Hb,13`,
     ['140', '13'],
   ],
+  [
+    'two reports',
+    `Collected: ${DAY}|Test,Result|Sodium,140||Collected: ${NEXT}||Test,Result|Sodium,120`,
+    ['140', `120 ${NEXT}`],
+  ],
+  [
+    'two reports under one heading',
+    `Collected:,${DAY}|Test,Result|Sodium,140|Collected:,${NEXT}|Sodium,120`,
+    ['140', `120 ${NEXT}`],
+  ],
+  [
+    'a second report with a date of issue',
+    `Collected: ${DAY}|Test,Result|Sodium,140|Collected: ${NEXT}|Report date: 2024-05-15|Test,Result|Sodium,120`,
+    ['140', 'no-value', `120 ${NEXT}`],
+  ],
+  [
+    'a date in the footer of a page',
+    `Collected: ${DAY}|Test,Result|Sodium,140|Date: ${NEXT}|Hb,13`,
+    ['140', '13', 'no-value'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);

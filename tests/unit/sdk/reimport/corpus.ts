@@ -73,6 +73,15 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Glucose (CSF)'],
   },
   {
+    name: 'a table with two reports',
+    file: 'results.csv',
+    content:
+      'Collected: 2024-03-13\nTest,Result,Unit\nSodium,140,mmol/L\nCollected: 2024-04-14\nSodium,133,mmol/L\n',
+    show: ({ valueQuantity, effectiveDateTime }) =>
+      valueQuantity?.value === 133 ? effectiveDateTime : undefined,
+    shown: ['2024-04-14'],
+  },
+  {
     name: 'a table with unknown units',
     file: 'scale.csv',
     content: `Date,Weight\n${TIME},81.4 kg(s)\n${TIME},82 кг\n${TIME},80000 g\n${TIME},79000 gram(s)\n${TIME},83 cm\n`,
