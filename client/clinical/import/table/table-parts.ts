@@ -112,6 +112,7 @@ const GENERIC_WORD =
  */
 function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | 'unknown' {
   const words = normalizeHeading(name).split(' ');
+  if (parseHeading(name.replaceAll(/\d/g, '')).role === 'person' && /\d/.test(name)) return 'unknown';
   const specific = words.filter(
     (word) => !GENERIC_WORD.test(word) && !isFillerWord(word) && !(hasMonths && isMonthName(word)),
   );

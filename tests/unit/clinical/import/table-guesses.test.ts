@@ -1,8 +1,13 @@
 import { expect, it } from 'vitest';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
+import { workbook } from './workbook-inputs.ts';
 
 const [DAY, NEXT] = ['2024-03-13', '2024-04-14'];
+const sheet = (heading: string, value: string) => [
+  ['Date', heading],
+  [DAY, value],
+];
 
 /** Parses a workbook, or a CSV text whose rows end in `|`. */
 function parse(content: string | Uint8Array, options = {}) {
@@ -56,6 +61,11 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     'a date in the footer of a page',
     `Collected: ${DAY}|Test,Result|Sodium,140|Date: ${NEXT}|Hb,13`,
     ['140', '13', 'no-value'],
+  ],
+  [
+    'a sheet for each user of a device',
+    workbook({ 'User 1': sheet('Pulse', '60'), 'User 2': sheet('Pulse', '70') }),
+    ['person-missing', 'person-missing'],
   ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
