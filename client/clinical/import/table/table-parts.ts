@@ -125,7 +125,7 @@ function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | '
 /**
  * Returns the names of parts that may be about different people. A part qualifies if it shares a measure with
  * a part that has an unrecognised name, or if generically named parts give different values for the same
- * measure and time.
+ * measure and time. Beside such parts, every other unrecognised name qualifies too.
  */
 async function peopleAmong(parts: readonly TablePart[], options: TableImportOptions): Promise<string[]> {
   const hasMonths =
@@ -147,6 +147,9 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
   for (const names of namesByMeasure.values())
     if (names.size > 1 && [...names].some((name) => kindOfName(name, hasMonths) === 'unknown'))
       for (const name of names) people.add(name);
+  if (people.size > 0)
+    for (const names of namesByMeasure.values())
+      for (const name of names) if (kindOfName(name, hasMonths) === 'unknown') people.add(name);
   return [...people];
 }
 

@@ -67,6 +67,12 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     workbook({ 'User 1': sheet('Pulse', '60'), 'User 2': sheet('Pulse', '70') }),
     ['person-missing', 'person-missing'],
   ],
+  [
+    'a third person with another measure',
+    workbook({ Maria: sheet('Pulse', '60'), Jonas: sheet('Pulse', '70'), Otto: sheet('Weight (kg)', '90') }),
+    ['60', 'other-person', 'other-person'],
+    { people: ['Maria'] },
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
