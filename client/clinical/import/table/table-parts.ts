@@ -5,9 +5,9 @@ import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isFillerWord } from './column-names.ts';
 import { isMonthName } from './parse-time.ts';
-import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
+import { isNeutralWord } from './qualifiers.ts';
 import { TablePeople } from './table-people.ts';
-import { TableReader, type TableImportOptions } from './table-reader.ts';
+import { isPlanned, TableReader, type TableImportOptions } from './table-reader.ts';
 import type { SourceRow } from './table-row.ts';
 
 export interface TablePart {
@@ -92,14 +92,6 @@ export async function* readParts(
     throw failure;
   }
   yield* warnings.take();
-}
-
-/**
- * Whether a part's name marks it as goals or examples: "Goals" and "Example 1", but not "Weight and goal".
- */
-function isPlanned(name: string): boolean {
-  const words = normalizeHeading(name).split(' ');
-  return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
 }
 
 const GENERIC_WORD =

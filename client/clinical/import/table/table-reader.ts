@@ -18,6 +18,7 @@ import {
 } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { unreadColumn, type TableHeader } from './row-reader.ts';
 import { isUnitRow, TableSection } from './section.ts';
 import type { StepSourceByDay } from './step-deduplication.ts';
@@ -168,15 +169,20 @@ export class TableReader {
     if (this.#section) yield* this.#section.end();
     for (const row of this.#titles ?? [])
       if (looksLikeData(row)) this.#warnings.add('no-heading', row.line, {});
+    // A file's own title, such as "Template", may stand above real readings.
+    const isSkipped = this.#titles === undefined && isPlanned(header.caption ?? '');
     this.#titles = undefined;
     this.#caption = undefined;
-    this.#unrelated = undefined;
-    this.#section = new TableSection(header, this.#options);
+    this.#unrelated = isSkipped ? header : undefined;
+    this.#section = isSkipped ? undefined : new TableSection(header, this.#options);
   }
 
-  #passOver({ fields }: SourceRow, { line, columns }: TableHeader): void {
+  #passOver({ fields }: SourceRow, { line, columns, caption }: TableHeader): void {
     for (const [index, field] of (fields ?? []).entries()) {
-      const [code, about] = unreadColumn(columns[index], index);
+      const [code, about] =
+        caption === undefined
+          ? unreadColumn(columns[index], index)
+          : (['not-a-reading', { column: caption }] as const);
       if (columns[index]?.role !== 'time' && !isBlankCell(field.trim()))
         this.#warnings.add(code, line, about);
     }
@@ -210,6 +216,14 @@ export class TableReader {
 export function headingScore(columns: readonly ImportColumn[]): number {
   const named = columns.filter(({ text }) => text !== '');
   return named.filter(({ role, qualified }) => role ?? qualified).length * COLUMNS_MAX + named.length;
+}
+
+/**
+ * Whether a table's name marks it as goals or examples: "Goals" and "Example 1", but not "Weight and goal".
+ */
+export function isPlanned(name: string): boolean {
+  const words = normalizeHeading(name).split(' ');
+  return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
 }
 
 function looksLikeData(row: SourceRow): boolean {

@@ -73,6 +73,11 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ['60', 'other-person', 'other-person'],
     { people: ['Maria'] },
   ],
+  [
+    'a table of goals under the readings',
+    `Date,Pulse|${DAY},80||Goals|Date,Pulse|${NEXT},60`,
+    ['80', 'not-a-reading'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
