@@ -122,6 +122,8 @@ export class ValueReader {
   readonly #rules: ContextRules;
   readonly #names = new Map<string, ColumnHeading>();
   readonly #halves = new Map<string, HalfPressure>();
+  /** The keys of `#halves` that got two different values for one half, so that their pairs are unknown. */
+  readonly #unpairable = new Set<string>();
   readonly #companions = new Map<string, ImportColumn | undefined>();
   readonly #contextColumns = new Map<number, readonly ImportColumn[]>();
 
@@ -153,10 +155,17 @@ export class ValueReader {
       const pair = [upper[i], lower[i]].flatMap((one) =>
         one && hasValue(row, one, this.#layout) ? one : [],
       );
-      yield {
-        columns: pair,
-        items: [...this.#pair(pair.map((column) => ({ row, column, effective, person })))],
-      };
+      // If one half lacks a column, only neighbours are known to belong together.
+      const isApart =
+        upper.length !== lower.length &&
+        [...upper, ...lower].some(
+          ({ index }) => pair.some((one) => one.index < index) && pair.some((one) => one.index > index),
+        );
+      for (const together of isApart ? pair.map((one) => [one]) : [pair])
+        yield {
+          columns: together,
+          items: [...this.#pair(together.map((column) => ({ row, column, effective, person })))],
+        };
     }
     const repeats = new Set<ValueColumn>();
     for (const column of columns) {
@@ -503,6 +512,8 @@ export class ValueReader {
     if (other !== undefined && other.column.role !== half.column.role)
       return yield* half.column.role === SYSTOLIC ? this.#joined(half, other) : this.#joined(other, half);
     yield* this.#joined(other, undefined);
+    if (other !== undefined && other.quantity?.value !== half.quantity?.value) this.#unpairable.add(key);
+    if (this.#unpairable.has(key)) return yield* this.#joined(half, undefined);
     if (this.#halves.size >= KEPT_MAX) yield* this.end();
     this.#halves.set(key, half);
   }

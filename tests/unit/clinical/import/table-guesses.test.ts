@@ -78,6 +78,16 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Date,Pulse|${DAY},80||Goals|Date,Pulse|${NEXT},60`,
     ['80', 'not-a-reading'],
   ],
+  [
+    'pressures of one day, sorted by type',
+    `Date,Type,Value|${DAY},Systolic,190|${DAY},Systolic,120|${DAY},Diastolic,110|${DAY},Diastolic,70`,
+    Array(4).fill('half-pressure'),
+  ],
+  [
+    'a systolic column without its diastolic',
+    `Date,Systolic morning,Systolic evening,Diastolic evening|${DAY},190,120,70`,
+    Array(3).fill('half-pressure'),
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
