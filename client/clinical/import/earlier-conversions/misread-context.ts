@@ -1,6 +1,7 @@
 /**
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
- * specimen, and gave a value the repeated column after it even if each stood before its value.
+ * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
+ * unit to every test.
  */
 import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
@@ -17,6 +18,7 @@ const MENTION =
 
 export const EARLIER_CONTEXT_RULES: ContextRules = {
   precede: () => false,
+  isForeignUnit: () => false,
   specimenOf: (_test, unread, titles) =>
     [...unread.map(({ text }) => text), ...titles].find((text) => MENTION.test(text) && !namesBlood(text)),
 };
@@ -35,8 +37,10 @@ export class MisreadContext {
       ...Map.groupBy(others, ({ text }) => text).values(),
       ...Map.groupBy(others, ({ role, index }) => role ?? index).values(),
     ];
+    const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
     this.#affectsEveryRow =
       hasPanel ||
+      (has('unit') && has('laboratory')) ||
       mayNameSpecimen(options.part ?? '') ||
       repeated.some((same) => CONTEXT_RULES.precede(same, layout));
   }

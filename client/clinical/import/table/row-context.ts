@@ -1,11 +1,11 @@
 /** The context of a value: the other cells of its row, and the titles above it. */
-import { namesBlood } from '../../laboratory/analytes.ts';
+import { analyteByName, namesBlood } from '../../laboratory/analytes.ts';
 import { isNamedAsBloodTest, isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { RowNote } from '../observation-item.ts';
 import type { ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
-import { isBloodSpecimen } from './laboratory-result.ts';
-import type { TableLayout, ValueColumn } from './layout.ts';
+import { isBloodSpecimen, isUsualResult } from './laboratory-result.ts';
+import { fitsSign, type TableLayout, type ValueColumn } from './layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import type { TableRow } from './table-row.ts';
 
@@ -29,6 +29,8 @@ export interface ContextRules {
   precede(repeated: readonly ImportColumn[], layout: TableLayout): boolean;
   /** The unread cell or title that names another specimen for a test. */
   specimenOf(test: string, unread: readonly ContextCell[], titles: readonly string[]): string | undefined;
+  /** Whether a row's unit is that of a vital sign beside this test, and cannot be the test's. */
+  isForeignUnit(test: string, unit: string, layout: TableLayout): boolean;
 }
 
 const SPECIMEN_HEADING =
@@ -54,6 +56,11 @@ export const CONTEXT_RULES: ContextRules = {
     );
     return found === undefined || isNamedAsBloodTest(test) ? undefined : found;
   },
+  isForeignUnit: (test, unit, { values, columns }) =>
+    columns.filter(({ role }) => role === 'unit').length === 1 &&
+    values.some(({ role }) => typeof role === 'object' && fitsSign(unit, role)) &&
+    analyteByName(test) !== undefined &&
+    !isUsualResult(test, unit),
 };
 
 /**

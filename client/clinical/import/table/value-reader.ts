@@ -310,7 +310,10 @@ export class ValueReader {
       return isBlankCell(text) ? '' : text;
     };
     const details = Object.fromEntries(LABORATORY_ROLES.map((role) => [role, said(role)]));
-    const hasUnitCell = column.role === 'value' || heading.writtenUnit === undefined;
+    const hasUnitCell =
+      column.role === 'value' ||
+      (heading.writtenUnit === undefined &&
+        !this.#rules.isForeignUnit(heading.name, row.peek(this.#companion(column, 'unit')), this.#layout));
     const rowUnit = hasUnitCell ? said('unit') : '';
     // If the row has its own unit, a unit-like suffix is part of the name: "Neutrophils (%)".
     const name = rowUnit === '' && analyteByName(heading.text) === undefined ? heading.name : heading.text;

@@ -82,6 +82,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['2024-04-14'],
   },
   {
+    name: 'a table with the unit of a weight beside an INR',
+    file: 'diary.csv',
+    content: `Date,Weight,Unit,INR\n${TIME},90,kg,2.5\n`,
+    show: ({ valueQuantity }) => (valueQuantity?.value === 2.5 ? valueQuantity : undefined),
+    shown: [{ value: 2.5 }],
+  },
+  {
     name: 'a table with unknown units',
     file: 'scale.csv',
     content: `Date,Weight\n${TIME},81.4 kg(s)\n${TIME},82 кг\n${TIME},80000 g\n${TIME},79000 gram(s)\n${TIME},83 cm\n`,
