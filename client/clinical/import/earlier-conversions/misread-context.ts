@@ -1,7 +1,7 @@
 /**
  * Recognises the values to which releases up to 0.6.0 gave the wrong context. They took any mention of a specimen for the
  * specimen, and gave a value the repeated column after it even if each stood before its value. They gave a row's only
- * unit to every test.
+ * unit to every test, and dropped the critical flag of a glucose.
  */
 import { equalBytes } from '#crypto';
 import { namesBlood } from '../../laboratory/analytes.ts';
@@ -18,12 +18,14 @@ const MENTION =
 
 export const EARLIER_CONTEXT_RULES: ContextRules = {
   precede: () => false,
+  isCriticalFlag: () => false,
   isForeignUnit: () => false,
   specimenOf: (_test, unread, titles) =>
     [...unread.map(({ text }) => text), ...titles].find((text) => MENTION.test(text) && !namesBlood(text)),
 };
 
 const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
+const mayBeMisread = (cell: string): boolean => mayNameSpecimen(cell) || CONTEXT_RULES.isCriticalFlag(cell);
 
 export class MisreadContext {
   readonly #values: ValueReader;
@@ -51,7 +53,7 @@ export class MisreadContext {
     row: TableRow,
     { columns, effective, person }: { columns: readonly ValueColumn[]; effective: string; person: string },
   ): ParsedItem[] {
-    if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayNameSpecimen))
+    if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayBeMisread))
       return values.flatMap(({ items }) => items);
     const earlier = [
       ...this.#values.read(new TableRow(row.line, row.cells, row.caption), columns, effective, person),

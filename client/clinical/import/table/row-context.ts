@@ -31,6 +31,8 @@ export interface ContextRules {
   specimenOf(test: string, unread: readonly ContextCell[], titles: readonly string[]): string | undefined;
   /** Whether a row's unit is that of a vital sign beside this test, and cannot be the test's. */
   isForeignUnit(test: string, unit: string, layout: TableLayout): boolean;
+  /** Whether a flag makes a glucose a laboratory result, since a meter reading has no place for one. */
+  isCriticalFlag(flag: string): boolean;
 }
 
 const SPECIMEN_HEADING =
@@ -61,6 +63,7 @@ export const CONTEXT_RULES: ContextRules = {
     values.some(({ role }) => typeof role === 'object' && fitsSign(unit, role)) &&
     analyteByName(test) !== undefined &&
     !isUsualResult(test, unit),
+  isCriticalFlag: (flag) => /^(?:HH|LL|AA)$|^(?:crit|panic)/i.test(flag),
 };
 
 /**

@@ -296,6 +296,7 @@ export class ValueReader {
     return (
       (this.#layout.at.name?.role === 'kind' || fitsSign(column.unit ?? '', GLUCOSE)) &&
       column.date === undefined &&
+      !this.#rules.isCriticalFlag(row.peek(this.#companion(column, 'flag'))) &&
       quantity !== undefined &&
       quantity.comparator === undefined &&
       fitsSign(quantity.unit ?? GLUCOSE.ucum, GLUCOSE) &&

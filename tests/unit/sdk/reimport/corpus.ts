@@ -89,6 +89,13 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: [{ value: 2.5 }],
   },
   {
+    name: 'a table with a glucose that is flagged as critical',
+    file: 'results.csv',
+    content: `Date,Parameter,Value,Unit,Range,Flag\n${TIME},Glucose,58,mg/dL,70-99,LL\n`,
+    show: ({ valueQuantity, interpretation }) => valueQuantity && String(interpretation?.[0].text),
+    shown: ['LL'],
+  },
+  {
     name: 'a table with unknown units',
     file: 'scale.csv',
     content: `Date,Weight\n${TIME},81.4 kg(s)\n${TIME},82 кг\n${TIME},80000 g\n${TIME},79000 gram(s)\n${TIME},83 cm\n`,
