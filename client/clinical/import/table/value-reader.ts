@@ -398,7 +398,7 @@ export class ValueReader {
     const { row, column, effective } = cell;
     const { role: sign } = column;
     if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
-    const place = sign === TEMPERATURE ? this.#placeIn(row) : undefined;
+    const place = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
     if (place !== undefined) {
       row.take(column);
       return this.#warnings.add('column-qualified', row.line, { column: column.text, qualifier: place });
@@ -417,6 +417,16 @@ export class ValueReader {
         ...(quantity.unit === undefined ? {} : { unit: quantity.unit }),
       },
       { notes: () => this.#rowContext(cell).notes, earlier },
+    );
+  }
+
+  /** Whether the user has named a column whose heading already says the same. */
+  #isConfirmed({ text, words, role }: ValueColumn): boolean {
+    return (
+      this.#nameOf(text).role === role &&
+      Object.keys(this.#options.columns ?? {}).some((heading) =>
+        [words, normalizeHeading(text)].includes(normalizeHeading(heading)),
+      )
     );
   }
 

@@ -88,6 +88,12 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Date,Systolic morning,Systolic evening,Diastolic evening|${DAY},190,120,70`,
     Array(3).fill('half-pressure'),
   ],
+  [
+    'a temperature that the user has confirmed',
+    `Date,Temperature (°C),Location|${DAY},40,Emergency room`,
+    ['40', 'column-unknown'],
+    { columns: { 'Temperature (°C)': 'temperature' } },
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
