@@ -19,6 +19,7 @@ export function shiftedRowTest(
   const fractional = values.filter(({ index }) =>
     sampleCells(exact, index).some((cell) => /^\d+\.\d/.test(cell)),
   );
+  const endsInNumbers = exact.some((row) => isNumeric(row[last]));
   return (cells) => {
     if (cells.length <= columns.length) return false;
     const extra = cells.slice(columns.length).find((cell) => cell !== '');
@@ -28,6 +29,6 @@ export function shiftedRowTest(
     // The extra cell is empty or text, so look for a number that was split in two.
     const isSplit = ({ index }: { index: number }): boolean =>
       /^\d+,\d{1,2}$/.test(`${cells[index]},${cells[index + 1]}`);
-    return isWidthKept && fractional.some(isSplit);
+    return isWidthKept && (isPushedOut && !endsInNumbers ? values : fractional).some(isSplit);
   };
 }

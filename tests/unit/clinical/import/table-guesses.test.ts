@@ -94,6 +94,11 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ['40', 'column-unknown'],
     { columns: { 'Temperature (°C)': 'temperature' } },
   ],
+  [
+    'a decimal comma among whole numbers',
+    `Date,Weight (kg),Pulse,Note|${DAY},71,45,60,|${DAY},71,60,`,
+    ['too-many-cells', '71', '60'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
