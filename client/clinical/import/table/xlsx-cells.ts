@@ -19,6 +19,9 @@ const BUILT_IN: Readonly<Record<number, string>> = {
   22: 'y h',
 };
 
+/** 31 December 9999. */
+const SERIAL_DATE_MAX = 2_958_465;
+
 function formatOf(code: string): CellFormat {
   // Literal text, colours and locales are not part of the pattern.
   const pattern = (code.split(';')[0] ?? '').replaceAll(
@@ -62,7 +65,7 @@ export function workbookCellText(
 ): string {
   if (type !== 'n') return value;
   const number = Number(value);
-  if (format?.hasDate === true || format?.hasClock === true)
+  if ((format?.hasDate === true || format?.hasClock === true) && Math.abs(number) <= SERIAL_DATE_MAX)
     return formatSerialDate(number, since, format.hasClock || number % 1 !== 0);
   // Round away floating-point noise: spreadsheets store 64.3 as 64.299999999999997.
   const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));

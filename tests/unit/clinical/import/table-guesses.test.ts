@@ -99,6 +99,16 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Date,Weight (kg),Pulse,Note|${DAY},71,45,60,|${DAY},71,60,`,
     ['too-many-cells', '71', '60'],
   ],
+  [
+    'a long number that is formatted as a date',
+    workbook({
+      A: [
+        ['Date', 'Pulse', 'Phone'],
+        [DAY, '60', [4915112345678, 'day']],
+      ],
+    }),
+    ['60', 'column-unknown'],
+  ],
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
