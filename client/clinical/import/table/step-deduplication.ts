@@ -28,6 +28,8 @@ const tableOf = (file: string, time: string): string =>
 export class StepSourceByDay {
   readonly #days = new Map<string, Map<string, Float64Array>>();
   readonly #surveyed = new Set<string>();
+  /** The files whose times are all midnights, which programs append to the dates of daily totals. */
+  readonly #daily = new Set<string>();
 
   /**
    * Counts the steps of these files, before the first of them is imported.
@@ -51,19 +53,34 @@ export class StepSourceByDay {
 
   async #count(file: string, items: AsyncIterable<ParsedItem | ImportItem>): Promise<void> {
     let allowance = ITEMS_WITHOUT_STEPS_MAX;
+    const midnights = new Map<string, number>();
+    let hasHours = false;
     for await (const item of items) {
       allowance -= 1;
       if (allowance < 0) return;
       if (item.kind !== 'record' || codingsOf(item.resource['code'])[0]?.code !== STEPS.code) continue;
       allowance = Infinity;
       const time = textOf(item.resource['effectiveDateTime']);
-      if (time !== undefined)
-        this.#add(file, time, numberOf(at(item.resource, 'valueQuantity', 'value')) ?? 0);
+      const steps = numberOf(at(item.resource, 'valueQuantity', 'value')) ?? 0;
+      if (time === undefined) continue;
+      if (time.includes('T00:00:00')) midnights.set(time, (midnights.get(time) ?? 0) + steps);
+      else {
+        hasHours ||= slotOf(time) !== WHOLE_DAY;
+        this.#add(file, time, steps);
+      }
     }
+    if (!hasHours && midnights.size > 1) this.#daily.add(file);
+    for (const [time, steps] of midnights) this.#add(file, time, steps);
+  }
+
+  #placeOf(file: string, written: string): readonly [table: string, slot: number] {
+    const time = this.#daily.has(file) ? written.slice(0, 10) : written;
+    return [tableOf(file, time), slotOf(time)];
   }
 
   #add(file: string, time: string, steps: number): void {
-    const [day, table, slot] = [time.slice(0, 10), tableOf(file, time), slotOf(time)];
+    const day = time.slice(0, 10);
+    const [table, slot] = this.#placeOf(file, time);
     const tables = this.#days.get(day) ?? new Map<string, Float64Array>();
     const counts = tables.get(table) ?? new Float64Array(WHOLE_DAY + 1).fill(-1);
     counts[slot] = Math.max(0, counts[slot] ?? 0) + steps;
@@ -83,7 +100,7 @@ export class StepSourceByDay {
         if ((counts[slot] ?? -1) > best[1]) best = [table, counts[slot] ?? -1];
       return best;
     };
-    const [own, slot] = [tableOf(file, time), slotOf(time)];
+    const [own, slot] = this.#placeOf(file, time);
     const [[table = own], [dayTable, total]] = [winner(slot), winner(WHOLE_DAY)];
     if (table !== own) return false;
     if (dayTable === undefined || tables.size === 1) return true;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
+import { StepSourceByDay } from '../../../../client/clinical/import/table/step-deduplication.ts';
 import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
 import { workbook } from './workbook-inputs.ts';
 
@@ -112,4 +113,14 @@ it.each<[string, string | Uint8Array, string[], object?]>([
 ])('reads %s', async (_, content, expected, options = {}) => {
   const items = await Array.fromAsync(parse(content, options));
   expect(items.map((item) => (item.kind === 'record' ? show(item.resource) : item.code))).toEqual(expected);
+});
+
+it('compares daily steps that are stamped at midnight with the hours of their day', async () => {
+  const files = [
+    { name: 'days.csv', text: `Time,Steps|${DAY} 00:00,9000|${NEXT} 00:00,8000` },
+    { name: 'hours.csv', text: `Time,Steps|${DAY} 00:00,10|${DAY} 11:00,5000` },
+  ];
+  const steps = await new StepSourceByDay().survey(files, async ({ text }) => parse(text));
+  expect(steps.isCountedBy('days.csv', `${DAY}T00:00:00Z`)).toBe(true);
+  expect(steps.isCountedBy('hours.csv', `${DAY}T11:00:00Z`)).toBe(false);
 });
