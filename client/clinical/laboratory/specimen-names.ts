@@ -23,7 +23,7 @@ const BLOOD_TUBE_WORD =
 const TUBE_NUMBER = /^[\w#./-]*\d{3}[\d./-]*[A-Z]?$/;
 /** Words that make a name another test, such as "Calcium (free)". */
 const OTHER_FRACTION =
-  /ioni[sz]|\b(?:free|frei\w*|(?:in)?dire[ck]t|(?:un)?conjugated|rbc|clearance|ratio|24 ?h\w*|u)\b|urine?\b|%/i;
+  /ioni[sz]|\b(?:free|frei\w*|(?:in)?dire[ck]t|(?:un)?conjugated|rbc|clearance|ratio|24 ?h\w*(?! (?:after|post))|u(?! ?[&+] ?e))\b|urine?\b|(?<!\d ?)%/i;
 
 const mentionsOtherSpecimen = (text: string): boolean =>
   text.replace(/urinat\w*|arterial/gi, '').search(OTHER_SPECIMEN) >= 0;

@@ -81,6 +81,18 @@ describe('an urgent value', () => {
       'the unit of its range',
       result('718-7', [6], { referenceRange: [{ high: { value: 16, unit: 'g/dL' } }] }),
     ],
+    [
+      'a row with INR (Citrate 3.2%)',
+      result('INR (Citrate 3.2%)', [7, '{INR}'], { id: 'r-0123456789abcdef' }),
+    ],
+    [
+      'a row with Potassium (Serum U&E)',
+      result('Potassium (Serum U&E)', [7.5, 'mmol/L'], { id: 'r-0123456789abcdef' }),
+    ],
+    [
+      'a row with Lithium (Blood, 24h after dose)',
+      result('Lithium (Blood, 24h after dose)', [3, 'mmol/L'], { id: 'r-0123456789abcdef' }),
+    ],
     ['a potassium without a unit', result('2823-3', [7.5])],
     ['a pulse without a unit', result('8867-4', [190], VITAL)],
     [
