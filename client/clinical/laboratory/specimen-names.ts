@@ -11,10 +11,13 @@ export const OTHER_SPECIMEN_CODE = /^(?:UR|URC|URT|URNS|PLR|PRT|SNV|DIAF|DRN|FLU
 
 /** Words that are a specimen in any title. */
 const PLAINLY_OTHER =
-  /\b(?:urin(?:es?|alysis|status)?|harn|orina|csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\b(?:iv|intravenous|maintenance|excess)) (?:fluid|drain)$)\b/i;
+  /\b(?:urin(?:es?|alysis|status)?|harn|orina|csf|cerebrospinal|liquor|dialysate|stool|saliva|cord blood|(?:body|pleural|ascitic|peritoneal|synovial|drain) fluid|\w+(?<!\b(?:iv|intravenous|maintenance|excess|pre|post|before|after)) (?:fluid|drain)$)\b/i;
 /** A title that covers blood tests too, such as "Renal panel with urinalysis". */
 const ALSO_BLOOD =
-  /\b(?:serum|plasma|bloods|[cf]bc|[bc]mp|(?<!cord |occult )blood(?! cell))\b|(?:\b(?:and|und|with|mit|plus|in[ck]l\w*\.?)|[&+]) (?:urin|csf|stool)/i;
+  /\b(?:serum|plasma|bloods|(?:blut|sangre)(?= (?:und|y) |\/)|[cf]bc|[bc]mp|(?<!cord |occult )blood(?! cell))\b|(?:\b(?:and|und|with|mit|plus|in[ck]l\w*\.?)|[&+]) (?:urin|csf|stool)/i;
+/** Orders that name their own specimen, unlike "urine" in "Electrolytes, urine". */
+const WHOLE_ORDER = /urinalysis|(?:urine|stool|csf) culture/i;
+const BLOOD_PANEL = /\b(?:renal|liver|metabolic) (?:panel|profile|function)|\b(?:u ?& ?e|lft)s?\b/i;
 /** Words that say how a specimen was taken or what was ordered. */
 const LABEL_WORD =
   /^(?:\d*(?:h|hrs?|hours?)?|samples?|specimens?|spot|random|timed|first|morning|midstream|clean|catch|catheter|collection|body|tap|aspirate|effusion|tests?|results?|labs?|panel|profile|studies|analysis|(?:bio)?chemistry|electrolytes|dipstick|cell|count|gas(?:es)?|[ct]sv|xlsx)$/;
@@ -39,6 +42,7 @@ const isSpecimenLabel = (text: string): boolean =>
 export const titlesOtherSpecimen = (title: string): boolean =>
   (isSpecimenLabel(title) || PLAINLY_OTHER.test(title)) &&
   !ALSO_BLOOD.test(title) &&
+  !(WHOLE_ORDER.test(title) && BLOOD_PANEL.test(title)) &&
   !/\b(?:output|leak|infection|review)\b/i.test(title);
 
 /** Whether a text is another specimen wherever it stands. "Ascites" and "Sweat" may also be findings. */

@@ -238,6 +238,10 @@ describe('a value that cannot be checked', () => {
       'Urine and blood tests',
       'CBC, BMP, Urinalysis',
       'Renal panel with urinalysis',
+      'Urinalysis and renal panel',
+      'U&E, urine culture',
+      'Sangre y orina',
+      'Labs after fluid',
       'Intravenous fluid',
     ])
       expect(outcome(potassium, undefined, report(title)), title).toBe('urgent');
