@@ -165,7 +165,11 @@ function codeByName(
   part: JsonObject,
   resource: JsonObject,
 ): string | undefined {
-  const analyte = analyteByName(name, specimen);
+  // The slash of "Serum/Plasma" makes no ratio.
+  const analyte = analyteByName(
+    name.replaceAll(/(?<=\b(?:ser|serum|plas|plasma|blood)) ?\/ ?(?=ser|plas|bl)/gi, ' '),
+    specimen,
+  );
   if (analyte !== undefined) return analyte.codes[0];
   // A component called "Systolic" may be a pulmonary artery pressure, and one called "Heart rate" may be from
   // an exercise test.

@@ -93,6 +93,7 @@ describe('an urgent value', () => {
       'a row with Lithium (Blood, 24h after dose)',
       result('Lithium (Blood, 24h after dose)', [3, 'mmol/L'], { id: 'r-0123456789abcdef' }),
     ],
+    ['a name with two kinds of blood', result('Potassium, Serum/Plasma', [7.5, 'mmol/L'])],
     ['a potassium without a unit', result('2823-3', [7.5])],
     ['a pulse without a unit', result('8867-4', [190], VITAL)],
     [
