@@ -77,11 +77,15 @@ export function convertLabValue(
   analyte?: Analyte,
 ): number | undefined {
   const kind = parseLabUnit(Object.keys(analyte?.units ?? {})[0] ?? '')?.kind;
-  const [source, target] = [parseLabUnit(from, kind), parseLabUnit(to, kind)];
+  const [source, target] = [from, to].map((unit) => parseLabUnit(respelled(unit), kind));
   if (source === undefined || target === undefined) return undefined;
   const converted = convert(value, source, target, analyte);
   return converted === undefined ? undefined : Number(converted.toPrecision(12));
 }
+
+/** Spellings that `parseLabUnit` must not learn, because the bytes of imported rows depend on it. */
+const respelled = (unit: string): string =>
+  unit.replace(/^mc(?=mol|iu)/i, 'u').replace(/(?:units?|UI|IE)(?=\/)/i, 'U');
 
 /** The master equation between IFCC (mmol/mol) and NGSP (%) results; see ngsp.org/ifccngsp.asp. */
 const NGSP = { slope: 0.09148, intercept: 2.152 };

@@ -94,6 +94,8 @@ describe('an urgent value', () => {
       result('Lithium (Blood, 24h after dose)', [3, 'mmol/L'], { id: 'r-0123456789abcdef' }),
     ],
     ['a name with two kinds of blood', result('Potassium, Serum/Plasma', [7.5, 'mmol/L'])],
+    ['enzyme units in full', result('1742-6', [2000, 'Units/L'])],
+    ['micromoles with mc', result('14682-9', [900, 'mcmol/L'])],
     ['a potassium without a unit', result('2823-3', [7.5])],
     ['a pulse without a unit', result('8867-4', [190], VITAL)],
     [
