@@ -57,6 +57,18 @@ interface SearchSelection {
   readonly charts: ChartViews;
 }
 
+interface ResolvedFilter {
+  readonly filter: FhirSearchFilter;
+  /** The only records that can hold a match. */
+  readonly named?: string[];
+}
+
+/** The lookups of one search. A chain without types repeats them for every type. */
+interface Lookups {
+  readonly filters: Map<FhirSearchFilter, ResolvedFilter>;
+  readonly people: Map<string, { id: string; patient: string } | undefined>;
+}
+
 /**
  * A per-request view of the patients' records. Each record is loaded at most once, and loading writes no
  * audit line.
@@ -373,37 +385,49 @@ export class RecordSet {
   async resolve(query: FhirSearchQuery, within?: string): Promise<FhirSearchQuery> {
     let patients = within === undefined ? undefined : [within];
     const filters: FhirSearchFilter[] = [];
-    for (const filter of query.filters) {
-      const { values, named } = await this.#resolveFilter(query.type, filter);
-      filters.push({ ...filter, values });
+    const lookups: Lookups = { filters: new Map(), people: new Map() };
+    for (const asked of query.filters) {
+      const { filter, named } = await this.#resolveFilter(query.type, asked, lookups);
+      filters.push(filter);
       if (named !== undefined) patients = patients?.filter((one) => named.includes(one)) ?? named;
     }
     return { ...query, filters, patients };
   }
 
-  async #resolveFilter(
-    type: string,
-    filter: FhirSearchFilter,
-  ): Promise<{ values: readonly string[]; named?: string[] }> {
+  async #resolveChain(filter: FhirSearchFilter, lookups: Lookups): Promise<ResolvedFilter> {
+    const chained = new Map<string, FhirSearchFilter>();
+    for (const [type, rest] of filter.chained ?? []) {
+      const resolved = lookups.filters.get(rest) ?? (await this.#resolveFilter(type, rest, lookups));
+      lookups.filters.set(rest, resolved);
+      chained.set(type, resolved.filter);
+    }
+    return { filter: { ...filter, chained } };
+  }
+
+  async #resolveFilter(type: string, filter: FhirSearchFilter, lookups: Lookups): Promise<ResolvedFilter> {
     const { parameter, modifier, chained } = filter;
     const isOwnId = type === 'Patient' && parameter.name === '_id';
-    if ((modifier ?? chained) !== undefined || !(isOwnId || parameter.kind === 'reference')) return filter;
+    if (chained !== undefined) return await this.#resolveChain(filter, lookups);
+    const hasIds = modifier === undefined || modifier === 'not';
+    if (!hasIds || !(isOwnId || parameter.kind === 'reference')) return { filter };
     const target = isOwnId ? 'Patient' : (filter.target ?? parameter.target);
     const isSubject = isOwnId || parameter.name === 'patient' || parameter.name === 'subject';
     const values: string[] = [];
     const named = new Set<string>();
-    let isConfined = isSubject;
+    let isConfined = isSubject && modifier === undefined;
     for (const value of filter.values.map((one) => this.relative(one))) {
       const { key, server, type: leadsTo = target } = parseReference(value);
       const mayBePatient = server === undefined && (leadsTo ?? 'Patient') === 'Patient';
-      const person = mayBePatient ? await this.#findPerson(key.replace('Patient/', '')) : undefined;
+      const id = key.replace('Patient/', '');
+      if (mayBePatient && !lookups.people.has(id)) lookups.people.set(id, await this.#findPerson(id));
+      const person = mayBePatient ? lookups.people.get(id) : undefined;
       if (person === undefined || !isSubject) values.push(value);
       if (person !== undefined) {
         values.push(isOwnId ? person.id : `Patient/${person.id}`);
         named.add(person.patient);
       } else if (!mayBePatient || leadsTo === undefined) isConfined = false;
     }
-    return isConfined ? { values, named: [...named] } : { values };
+    return { filter: { ...filter, values }, ...(isConfined && { named: [...named] }) };
   }
 
   /** The id that a Patient is served under, and the record that holds it. */

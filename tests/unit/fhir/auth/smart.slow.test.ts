@@ -6,7 +6,7 @@ import { decodeJwt, exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
-import { openWard, result, to, type Ward } from '../ward.ts';
+import { openWard, person, result, to, type Ward } from '../ward.ts';
 import {
   SECRET,
   SERVER_TOKEN,
@@ -459,6 +459,24 @@ describe('an answer about a whole record', () => {
         'complete',
       ]);
     expect(await tagOf(`${ward.a}/$everything?_type=Observation`, narrow)).toBe('complete');
+  });
+
+  it('is found by an alias or a full address inside a chain', async () => {
+    await ward.put(person('Ben', { id: 'ben' }));
+    const visit = {
+      resourceType: 'Encounter',
+      status: 'finished',
+      class: { code: 'AMB' },
+      subject: to(ward.b),
+    };
+    await ward.create(result(ward.b, 'Pulse', { encounter: to(await ward.create(visit)) }));
+    for (const filter of [
+      'patient._id=ben',
+      'encounter.patient=ben',
+      `encounter.patient=http://fhir.test/fhir/${ward.b}`,
+    ])
+      expect(await ward.total(`Observation?${filter}`), filter).toBe(1);
+    expect(await ward.total('Patient?name=Ben&_id:not=ben')).toBe(0);
   });
 
   it('summarises every category that the token may read', async () => {
