@@ -61,6 +61,7 @@ interface ResolvedFilter {
   readonly filter: FhirSearchFilter;
   /** The only records that can hold a match. */
   readonly named?: string[];
+  readonly isUnknown?: boolean;
 }
 
 /** The lookups of one search. A chain without types repeats them for every type. */
@@ -336,7 +337,8 @@ export class RecordSet {
    * @param load `charts` for the condition of a write, which needs every record
    */
   async select(asked: FhirSearchQuery, within?: string, load: Loading = 'listed'): Promise<SearchSelection> {
-    const query = await this.resolve(asked, within);
+    const resolved = await this.resolve(asked, within);
+    const query = load === 'listed' ? await this.#identify(resolved) : resolved;
     const { type, filters, includes, reverse, patients: named } = query;
     const isLinked =
       includes.length + reverse.length > 0 || filters.some(({ chained }) => chained !== undefined);
@@ -357,6 +359,28 @@ export class RecordSet {
       related.push(...(await this.visibleHolders(matches.map(({ key }) => TERMS.reference(key)))));
     }
     return { query, charts: await this[load]([...new Set([...patients, ...related])]) };
+  }
+
+  /** Looks up the patients whom a search names through a chain to their number or id. */
+  async #identify(query: FhirSearchQuery): Promise<FhirSearchQuery> {
+    const { access } = this.caller;
+    const identified: string[] = [];
+    let { hasUnknownPatient = false } = query;
+    for (const { chained } of query.filters.filter(isSubjectFilter)) {
+      const filter = chained?.get('Patient');
+      const terms = filter?.parameter.kind === 'token' ? filterTerms('Patient', filter) : undefined;
+      if (filter === undefined || terms === undefined) continue;
+      const charts = await this.searchable(await this.holders(terms), 'person');
+      for (const value of filter.values) {
+        const filters = [{ ...filter, values: [value] }];
+        const people = findMatches({ charts, access }, { ...query, type: 'Patient', filters }).filter(
+          isRecordOwner,
+        );
+        identified.push(...people.map(({ patient }) => patient));
+        hasUnknownPatient ||= people.length === 0;
+      }
+    }
+    return { ...query, identified, hasUnknownPatient };
   }
 
   /** The records for a search that names no patient. */
@@ -385,35 +409,42 @@ export class RecordSet {
   async resolve(query: FhirSearchQuery, within?: string): Promise<FhirSearchQuery> {
     let patients = within === undefined ? undefined : [within];
     const filters: FhirSearchFilter[] = [];
+    let hasUnknownPatient = false;
     const lookups: Lookups = { filters: new Map(), people: new Map() };
     for (const asked of query.filters) {
-      const { filter, named } = await this.#resolveFilter(query.type, asked, lookups);
+      const { filter, named, isUnknown = false } = await this.#resolveFilter(query.type, asked, lookups);
+      hasUnknownPatient ||= isUnknown;
       filters.push(filter);
       if (named !== undefined) patients = patients?.filter((one) => named.includes(one)) ?? named;
     }
-    return { ...query, filters, patients };
+    return { ...query, filters, patients, hasUnknownPatient };
   }
 
   async #resolveChain(filter: FhirSearchFilter, lookups: Lookups): Promise<ResolvedFilter> {
     const chained = new Map<string, FhirSearchFilter>();
+    let isUnknown = false;
     for (const [type, rest] of filter.chained ?? []) {
       const resolved = lookups.filters.get(rest) ?? (await this.#resolveFilter(type, rest, lookups));
       lookups.filters.set(rest, resolved);
+      isUnknown ||= resolved.isUnknown === true;
       chained.set(type, resolved.filter);
     }
-    return { filter: { ...filter, chained } };
+    return { filter: { ...filter, chained }, isUnknown };
   }
 
   async #resolveFilter(type: string, filter: FhirSearchFilter, lookups: Lookups): Promise<ResolvedFilter> {
     const { parameter, modifier, chained } = filter;
     const isOwnId = type === 'Patient' && parameter.name === '_id';
     if (chained !== undefined) return await this.#resolveChain(filter, lookups);
+    // This modifier reads the reference itself, and most references to a patient have no identifier.
+    if (modifier === 'identifier') return { filter, isUnknown: isSubjectFilter(filter) };
     const hasIds = modifier === undefined || modifier === 'not';
     if (!hasIds || !(isOwnId || parameter.kind === 'reference')) return { filter };
     const target = isOwnId ? 'Patient' : (filter.target ?? parameter.target);
-    const isSubject = isOwnId || parameter.name === 'patient' || parameter.name === 'subject';
+    const isSubject = isOwnId || isSubjectFilter(filter);
     const values: string[] = [];
     const named = new Set<string>();
+    let isUnknown = false;
     let isConfined = isSubject && modifier === undefined;
     for (const value of filter.values.map((one) => this.relative(one))) {
       const { key, server, type: leadsTo = target } = parseReference(value);
@@ -421,13 +452,14 @@ export class RecordSet {
       const id = key.replace('Patient/', '');
       if (mayBePatient && !lookups.people.has(id)) lookups.people.set(id, await this.#findPerson(id));
       const person = mayBePatient ? lookups.people.get(id) : undefined;
+      isUnknown ||= person === undefined && isSubjectFilter(filter) && (leadsTo ?? 'Patient') === 'Patient';
       if (person === undefined || !isSubject) values.push(value);
       if (person !== undefined) {
         values.push(isOwnId ? person.id : `Patient/${person.id}`);
         named.add(person.patient);
       } else if (!mayBePatient || leadsTo === undefined) isConfined = false;
     }
-    return { filter: { ...filter, values }, ...(isConfined && { named: [...named] }) };
+    return { filter: { ...filter, values }, isUnknown, ...(isConfined && { named: [...named] }) };
   }
 
   /** The id that a Patient is served under, and the record that holds it. */
@@ -442,6 +474,9 @@ export class RecordSet {
     return relative && { id, patient: relative.patient };
   }
 }
+
+const isSubjectFilter = ({ parameter, from }: FhirSearchFilter): boolean =>
+  from === undefined && (parameter.name === 'patient' || parameter.name === 'subject');
 
 /**
  * A Patient that is addressed by an alias is returned with the alias as its id, as reads and updates require.

@@ -156,7 +156,7 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
       const found = { all: matches, matches, included, untilMs };
       const searched = restrictedUnless(coversIncludes(access, query, found), charts);
       const bundle = searchBundle(request, whole, found, searched);
-      return { sent: [...matches, ...included], named: query.patients, resource: bundle };
+      return { sent: [...matches, ...included], named: query.patients ?? query.identified, resource: bundle };
     },
   );
   return { status: 200, resource };

@@ -169,7 +169,7 @@ export async function search(
     return {
       sent: [...found.matches, ...found.included],
       counted: found.all,
-      named: queries.flatMap(({ patients = [] }) => patients),
+      named: queries.flatMap(({ patients, identified = [] }) => patients ?? identified),
       resource: searchBundle(request, query, found, restrictedUnless(isCovered, charts)),
     };
   });

@@ -68,7 +68,7 @@ export function searchBundle(
   return {
     resourceType: 'Bundle',
     id: crypto.randomUUID(),
-    meta: { lastUpdated: new Date().toISOString(), ...proofTagOf(charts) },
+    meta: { lastUpdated: new Date().toISOString(), ...proofTagOf(charts, query.hasUnknownPatient) },
     type: 'searchset',
     total: found.all.length,
     link: linksOf(place, query, found),
@@ -97,14 +97,17 @@ export function searchset(
 }
 
 /** The part of a Bundle's `meta` that says whether these records were read completely. */
-export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly object[] } {
+export function proofTagOf(
+  charts: readonly ChartView[],
+  hasUnknownPatient = false,
+): { tag?: readonly object[] } {
   const height = Math.min(...charts.map((chart) => chart.height));
   // No record was searched, except possibly the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
   const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)
     ? { code: 'complete', display: `Every record up to block ${height} was searched, and this is proven` }
     : { code: 'incomplete', display: 'There may be more results' };
-  return { tag: [{ system: PROOF_SYSTEM, ...proof }] };
+  return hasUnknownPatient && proof.code === 'complete' ? {} : { tag: [{ system: PROOF_SYSTEM, ...proof }] };
 }
 
 function linksOf(

@@ -57,6 +57,10 @@ export interface FhirSearchQuery {
   readonly length: number | undefined;
   /** The only records that can hold a match, once `RecordSet.resolve` has found them. */
   readonly patients?: readonly string[] | undefined;
+  /** The patients that a chain such as `patient.identifier` names. */
+  readonly identified?: readonly string[];
+  /** Whether the search may be about a patient whose record is not searched. */
+  readonly hasUnknownPatient?: boolean;
   readonly sort: readonly { readonly parameter: SearchParameter; readonly isDescending: boolean }[];
   readonly includes: readonly FhirSearchInclude[];
   readonly reverse: readonly FhirSearchInclude[];

@@ -479,6 +479,23 @@ describe('an answer about a whole record', () => {
     expect(await ward.total('Patient?name=Ben&_id:not=ben')).toBe(0);
   });
 
+  it('is not complete for a patient whom the server does not serve', async () => {
+    const tagOf = async (filter: string) => (await ward.get(`Condition?${filter}`)).body.meta.tag?.[0]?.code;
+    for (const filter of [
+      'patient.identifier=urn:mrn|Nobody',
+      'subject.identifier=Ann,Nobody',
+      'patient:identifier=Nobody',
+      'patient._id=nobody',
+      'encounter.patient=nobody',
+      'subject=nobody',
+      `patient=${ward.a},nobody`,
+      `patient=https://other.example/${ward.a}`,
+    ])
+      expect(await tagOf(filter), filter).toBeUndefined();
+    for (const filter of ['patient.identifier=Ann,Ben', `subject=${idOf(ward.a)}`, 'subject=Group/1'])
+      expect(await tagOf(filter), filter).toBe('complete');
+  });
+
   it('summarises every category that the token may read', async () => {
     const patient = { reference: ward.a };
     await ward.create({
