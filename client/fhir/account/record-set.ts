@@ -351,7 +351,9 @@ export class RecordSet {
     const candidates = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
     const references = new Set(candidates.flatMap(({ resource }) => referencesIn(resource)));
     const related: string[] = [];
-    for (const id of [...references].flatMap((one) => /^Patient\/([0-9a-f]{64})$/.exec(one)?.[1] ?? []))
+    for (const id of [...references].flatMap(
+      (one) => /^Patient\/([0-9a-f]{64})(?:$|\/)/.exec(one)?.[1] ?? [],
+    ))
       if ((await this.patientId(id)) !== undefined) related.push(id);
     if (this.isInstitution && (reverse.length > 0 || filters.some(({ from }) => from !== undefined))) {
       const plain = { ...query, filters: filters.filter(({ chained }) => chained === undefined) };

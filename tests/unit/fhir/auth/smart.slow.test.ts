@@ -496,6 +496,12 @@ describe('an answer about a whole record', () => {
       expect(await tagOf(filter), filter).toBe('complete');
   });
 
+  it('includes another patient whom a reference names with a version', async () => {
+    const id = idOf(await ward.create(result(ward.a, 'Twin', { focus: [to(`${ward.b}/_history/1`)] })));
+    const { body } = await ward.get(`${ward.a}/Observation?_id=${id}&_include=Observation:focus`);
+    expect(body.entry).toHaveLength(2);
+  });
+
   it('summarises every category that the token may read', async () => {
     const patient = { reference: ward.a };
     await ward.create({
