@@ -307,7 +307,9 @@ function createLinker(
       !context.isSomebodyElse(plain, from);
     if (isOwner) return self;
     // Left as it is, the reference would lead to a resource to which a client has given the same id.
-    return isSourceId && served.has(plain) ? `${server ?? UNKNOWN_SERVER}/${reference}` : reference;
+    // A drug with that id may also be in the shared store or in another record.
+    const mayMislead = served.has(plain) || /^(?:Medication|Substance)\//.test(plain);
+    return isSourceId && mayMislead ? `${server ?? UNKNOWN_SERVER}/${reference}` : reference;
   };
   /**
    * Whether a subject refers to the record's owner. Used for subjects that do not reference a resource on a

@@ -9,6 +9,7 @@ it.each([
   ['its own file', 'Medication/1', true, withOrigin(drug, { file: 'b.json' })],
   ['another file', 'Medication/1', false, withOrigin(drug, { file: 'a.json' })],
   ['another file', 'urn:uuid:1', false, withOrigin(drug, { file: 'a.json' })],
+  ['a client, outside this record,', 'Medication/2', false, drug],
   ['a client', 'Medication/1', false, withClientAssignedId(drug, '1')],
 ])('links an import to the drug of %s by %s: %s', (_, reference, isLinked, target) => {
   const request = withOrigin(
@@ -19,4 +20,5 @@ it.each([
   const { byKey } = unprovenChartView('a'.repeat(64), kept);
   const link = byKey.get('MedicationRequest/r1')!.resource['medicationReference'] as { reference: string };
   expect(byKey.has(link.reference)).toBe(isLinked);
+  expect(link.reference.startsWith('Medication/')).toBe(isLinked);
 });
