@@ -1,5 +1,5 @@
 import type { Resource } from '#client/clinical';
-import { ClientError } from '#client/sdk';
+import { ClientError, isTransientError } from '#client/sdk';
 
 /** The codes of http://hl7.org/fhir/R4/valueset-issue-type.html that this server uses. */
 export type OutcomeIssueCode =
@@ -81,8 +81,10 @@ export function toFhirError(error: unknown): FhirError {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
   if (code === 'no-access')
     return fhirError(403, 'forbidden', 'this account has no keys for records of this category and month');
-  const isAway =
-    error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
+  // One lost block is no outage: exports and subscriptions must go on with the other records.
+  const isAway = error instanceof ClientError && isTransientError(error) && code !== 'block-unavailable';
+  if (!isAway && error instanceof ClientError && error.api !== undefined)
+    return fhirError(500, 'exception', `the node refused the request (${error.reason ?? error.code})`);
   const diagnostics =
     isAway && error.facts['needs'] === 'keys'
       ? `this server does not hold the patient's keys, and cannot get them until the network is back (${code})`

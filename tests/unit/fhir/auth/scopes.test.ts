@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { AccessScopes, parseOpenIdSettings, parseRegisteredClients } from '#client/fhir';
+import { AccessScopes, parseOpenIdSettings, parseRegisteredClients, toFhirError } from '#client/fhir';
+import { ClientError } from '#client/sdk';
 import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
 import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
 import { fc } from '../../../seeded.ts';
@@ -66,6 +67,21 @@ describe('granting scopes', () => {
     'Observation.rs?category=',
     'Observation.cu?category=a',
   ])('does not grant user/%s', (text) => expect(grantedScopes(`user/${text}`, ['user'])).toEqual([]));
+});
+
+it.each([
+  ['rate-limited', 503],
+  ['mempool-full', 503],
+  ['not-enough-holders', 503],
+  ['block-unavailable', 500],
+  ['storage-full', 500],
+  ['forbidden', 500],
+])("reports the node's refusal %s as %i", (code, status) => {
+  const api = { code, message: '' } as NonNullable<ClientError['api']>;
+  expect(toFhirError(new ClientError('refused', {}, { api }))).toMatchObject({
+    status,
+    message: expect.stringContaining(`(${code})`),
+  });
 });
 
 describe('the settings', () => {
