@@ -81,9 +81,9 @@ export class StaffPortal {
 
   async #signOut(request: FhirRequest): Promise<FhirResponse> {
     const { signIn, approvals } = this.#init;
-    const { ended, page } = await signIn.signOut(request);
-    for (const approval of ended === undefined ? [] : approvals.list())
-      if (approval.session === ended && !approval.scopes.includes('offline_access'))
+    const { browser, page } = await signIn.signOut(request);
+    for (const approval of browser === undefined ? [] : approvals.list())
+      if (approval.session?.browser === browser && !approval.scopes.includes('offline_access'))
         approvals.revoke(approval);
     return page;
   }

@@ -22,6 +22,8 @@ export interface StaffSession {
   /** Undefined for the holder of the server's token. */
   readonly identity: StaffIdentity | undefined;
   readonly csrfToken: string;
+  /** The cookie that all of one browser's sign-ins at the provider share. */
+  readonly browser?: string | undefined;
 }
 
 interface Attempt {
@@ -136,16 +138,17 @@ export class StaffSignIn {
   }
 
   /** Signs the user out locally, which works even while the provider is down. */
-  async signOut(request: FhirRequest): Promise<{ ended: StaffSession | undefined; page: FhirResponse }> {
+  async signOut(request: FhirRequest): Promise<{ browser?: string | undefined; page: FhirResponse }> {
     const ended = this.#find(request);
     const cookie = readCookie(request, 'session');
     // A cross-site POST carries no session cookie, and must not be able to sign the user out by overwriting
     // it.
-    if (cookie === undefined) return { ended, page: redirect(staffHome(request)) };
+    if (cookie === undefined) return { page: redirect(staffHome(request)) };
     this.#sessions.take(cookie);
     if (ended?.identity) this.#signOuts.keep(ended.identity.user.subject, Date.now());
     const page = signedOutPage(request, await this.#provider?.party.endSessionUrl());
-    return { ended, page: withCookie(page, request, 'session', SIGNED_OUT) };
+    const browser = ended?.browser ?? readCookie(request, 'attempt');
+    return { browser, page: withCookie(page, request, 'session', SIGNED_OUT) };
   }
 
   /** @throws FhirError 403 for a POST that did not come from one of this session's pages */
@@ -177,7 +180,11 @@ export class StaffSignIn {
 
   #open(request: FhirRequest, identity: StaffIdentity | undefined, returnTo: string): FhirResponse {
     this.#sessions.take(readCookie(request, 'session') ?? '');
-    const cookie = this.#sessions.issue({ identity, csrfToken: randomSecret() });
+    const cookie = this.#sessions.issue({
+      identity,
+      csrfToken: randomSecret(),
+      browser: readCookie(request, 'attempt'),
+    });
     return withCookie(redirect(returnTo), request, 'session', cookie);
   }
 

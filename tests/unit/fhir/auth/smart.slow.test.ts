@@ -134,6 +134,16 @@ describe('staff sign-in', () => {
     expect([await smart.status(held, ward.a), await smart.status(held, ward.b)]).toEqual([404, 200]);
   });
 
+  it('ends online access at sign-out even if the session has expired', async () => {
+    const browser = await smart.signIn('flo', 'doctors');
+    skipSeconds(11.5 * 3600);
+    const held = await smart.approve(browser, 'user/*.rs online_access');
+    skipSeconds(0.75 * 3600);
+    expect(await smart.status(held)).toBe(200);
+    await browser.fetch(`${smart.home}/sign-out`, {});
+    expect(await smart.status(held)).toBe(401);
+  });
+
   it('ends online access at sign-out, and lets a user remove only her own approvals', async () => {
     const browser = await smart.signIn('cy', 'doctors');
     const held = [
