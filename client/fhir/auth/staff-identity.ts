@@ -67,7 +67,9 @@ export class StaffIdentity {
    */
   poll(): boolean {
     void this.#checkIfDue();
-    return !this.#isLockedOut && this.#isFresh;
+    // A confirmation also grows old when nobody asks, which says nothing about the provider.
+    const hasFailed = this.#retryMs > this.#confirmedMs;
+    return !this.#isLockedOut && (this.#isFresh || !hasFailed);
   }
 
   get #isFresh(): boolean {

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AccessScopes, parseOpenIdSettings, parseRegisteredClients, toFhirError } from '#client/fhir';
 import { ClientError } from '#client/sdk';
+import type { ProviderSession } from '#node/api/openid.ts';
 import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
 import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
+import { StaffIdentity } from '../../../../client/fhir/auth/staff-identity.ts';
 import { fc } from '../../../seeded.ts';
 
 const scope = fc
@@ -87,6 +89,20 @@ it.each([
 describe('the settings', () => {
   const example = (name: string): object =>
     JSON.parse(readFileSync(new URL(`../../../../examples/${name}.json`, import.meta.url), 'utf8')) as object;
+
+  it('ends background work only after the provider has failed to confirm its user', async () => {
+    onTestFinished(() => void vi.useRealTimers());
+    const session = { subject: 'ana', claims: {}, recheck: () => Promise.reject(new Error('down')) };
+    const settings = parseOpenIdSettings(example('fhir-openid'));
+    const identity = new StaffIdentity(
+      { settings, clientSecret: '', onEvent: () => undefined },
+      session as unknown as ProviderSession,
+    );
+    vi.setSystemTime(Date.now() + 300_000);
+    expect(identity.poll()).toBe(true);
+    await expect(identity.confirm()).rejects.toThrow('not answering');
+    expect(identity.poll()).toBe(false);
+  });
 
   it('accepts the example settings', () => {
     expect(parseOpenIdSettings(example('fhir-openid')).recheck_seconds).toBe(60);
