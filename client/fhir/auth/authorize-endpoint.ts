@@ -12,7 +12,7 @@ import type { Launch, Launches } from './launches.ts';
 import { OAuthError, postedForm, withParameters } from './oauth-messages.ts';
 import { PatientLookup, type PatientChoice, type RecordSource } from './patient-lookup.ts';
 import { RegisteredClients, type RegisteredClient } from './registered-clients.ts';
-import { CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
+import { confinedScopes, CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
 import { csrfField, sessionHeader, type StaffSession, type StaffSignIn } from './staff-sign-in.ts';
 import { TokenStore } from './token-store.ts';
 import type { Tokens } from './tokens.ts';
@@ -83,11 +83,6 @@ export class AuthorizeEndpoint {
     const isSignInOnly = context.includes('openid') && !/(?:^|\s)(?:patient|user|system)\//.test(asked);
     if (granted.length === 0 && !isSignInOnly)
       throw new OAuthError('invalid_scope', 'none of these scopes is allowed');
-    // A token cannot be only partly restricted to a patient, so if any scope is a patient scope, all are
-    // converted to patient scopes.
-    const confined = granted.some(isPatientScope)
-      ? granted.map((scope) => scope.replace(/^user/, 'patient'))
-      : granted;
     // An unregistered app chooses its own `client_id`, so that name is kept out of the audit.
     const via = client === undefined ? { client: 'unregistered-app' } : throughClient(client, rights);
     const principal: Principal = {
@@ -102,7 +97,7 @@ export class AuthorizeEndpoint {
       principal,
       launch,
       lookup: new PatientLookup(this.#init.records, request, principal),
-      scopes: [...new Set([...context, ...confined])],
+      scopes: [...new Set([...context, ...confinedScopes(granted)])],
       appName: client?.client_name ?? client?.client_id,
       cancelUrl: returnUrl(request, { error: 'access_denied' }),
     };

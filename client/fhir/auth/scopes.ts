@@ -49,6 +49,10 @@ export const parseScopes = (text: string): Scope[] => text.split(' ').flatMap((o
 
 export const isPatientScope = (scope: string): boolean => scope.startsWith('patient/');
 
+/** A token cannot be only partly restricted to a patient, so one patient scope converts all the others. */
+export const confinedScopes = (scopes: readonly string[]): readonly string[] =>
+  scopes.some(isPatientScope) ? scopes.map((scope) => scope.replace(/^user/, 'patient')) : scopes;
+
 /** The requested scopes that are recognised and at these levels, each narrowed to `most`. */
 export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
   const within = most === undefined ? undefined : parseScopes(most);

@@ -13,7 +13,7 @@ import type { CallingClient } from './client-authentication.ts';
 import { IdTokenIssuer } from './id-tokens.ts';
 import { OAuthError, sha256 } from './oauth-messages.ts';
 import { RegisteredClients, type RegisteredClient } from './registered-clients.ts';
-import { CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
+import { confinedScopes, CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
 import { TokenStore } from './token-store.ts';
 
 const SYSTEM_TOKEN_MS = 5 * MINUTE_MS;
@@ -205,7 +205,8 @@ function refreshedScopes(asked: string, approved: readonly string[]): readonly s
   const context = asked
     .split(/\s+/)
     .filter((scope) => CONTEXT_SCOPES.includes(scope) && approved.includes(scope));
-  const granted = grantedScopes(asked, ['patient', 'user'], approved.join(' '));
+  const wanted = approved.some(isPatientScope) ? confinedScopes(asked.split(/\s+/)).join(' ') : asked;
+  const granted = grantedScopes(wanted, ['patient', 'user'], approved.join(' '));
   if (granted.length === 0 && !context.includes('openid'))
     throw new OAuthError('invalid_scope', 'none of these scopes was approved');
   return [...new Set([...context, ...granted])];

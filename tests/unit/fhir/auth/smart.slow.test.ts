@@ -346,6 +346,13 @@ describe('tokens', () => {
     }
   });
 
+  it('keeps all scopes when a refresh repeats the original request', async () => {
+    const scope = 'online_access patient/Patient.rs user/Practitioner.rs';
+    const held = await smart.approve(doctor, scope, { patient: idOf(ward.a) });
+    const form = { grant_type: 'refresh_token', refresh_token: held.refresh_token, scope };
+    expect((await smart.post('token', form)).scope).toBe(held.scope);
+  });
+
   it('issues no token for a code that is a minute old', async () => {
     const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
     skipSeconds(60);
