@@ -1,6 +1,6 @@
 import type { Resource } from '#client/clinical';
 import { fhirError } from '../fhir-error.ts';
-import { isInCategory, parseScopes, type Scope, type ScopeInteraction } from './scopes.ts';
+import { isIdentityScope, isInCategory, parseScopes, type Scope, type ScopeInteraction } from './scopes.ts';
 
 /** The party that presented a token. Subscriptions belong to a principal and end with it. */
 export interface Principal {
@@ -62,7 +62,7 @@ export class AccessScopes {
 
   /** Whether the app asked for the identity of the user who approved it. */
   get knowsUser(): boolean {
-    return this.scopes.split(' ').includes('fhirUser');
+    return this.scopes.split(' ').some(isIdentityScope);
   }
 
   /** Whether this caller manages the subscriptions and exports of a principal. The server's token manages all. */

@@ -12,7 +12,7 @@ import type { Launch, Launches } from './launches.ts';
 import { OAuthError, postedForm, withParameters } from './oauth-messages.ts';
 import { PatientLookup, type PatientChoice, type RecordSource } from './patient-lookup.ts';
 import { RegisteredClients, type RegisteredClient } from './registered-clients.ts';
-import { confinedScopes, CONTEXT_SCOPES, grantedScopes, isPatientScope } from './scopes.ts';
+import { confinedScopes, CONTEXT_SCOPES, grantedScopes, isIdentityScope, isPatientScope } from './scopes.ts';
 import { csrfField, sessionHeader, type StaffSession, type StaffSignIn } from './staff-sign-in.ts';
 import { TokenStore } from './token-store.ts';
 import type { Tokens } from './tokens.ts';
@@ -200,7 +200,7 @@ export class AuthorizeEndpoint {
       : await this.#init.records.holder(request);
     if (person === undefined) return undefined;
     const iss = request.publicBase;
-    const isUserAsked = scopes.includes('fhirUser') || scopes.includes('profile');
+    const isUserAsked = scopes.some(isIdentityScope);
     return {
       iss,
       sub: person.id,

@@ -47,6 +47,9 @@ export function parseScope(text: string): Scope | undefined {
 
 export const parseScopes = (text: string): Scope[] => text.split(' ').flatMap((one) => parseScope(one) ?? []);
 
+/** `profile` is the name that SMART 1 gave to `fhirUser`. */
+export const isIdentityScope = (scope: string): boolean => scope === 'fhirUser' || scope === 'profile';
+
 export const isPatientScope = (scope: string): boolean => scope.startsWith('patient/');
 
 /** A token cannot be only partly restricted to a patient, so one patient scope converts all the others. */

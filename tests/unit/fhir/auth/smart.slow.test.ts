@@ -144,6 +144,12 @@ describe('staff sign-in', () => {
     expect(await smart.status(held)).toBe(401);
   });
 
+  it('lets an app with the scope profile read its user', async () => {
+    const held = await smart.approve(doctor, 'openid profile');
+    const path = String(decodeJwt(held.id_token)['profile']).replace(`${smart.base}/`, '');
+    expect(await smart.status(held, path)).toBe(200);
+  });
+
   it('ends online access at sign-out, and lets a user remove only her own approvals', async () => {
     const browser = await smart.signIn('cy', 'doctors');
     const held = [
