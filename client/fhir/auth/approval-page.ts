@@ -5,7 +5,7 @@ import { escapeMarkup } from '#client/clinical';
 import type { FhirResponse } from '../request-response.ts';
 import { alertBox, hiddenField, htmlPage, link } from './html-page.ts';
 import type { PatientChoice } from './patient-lookup.ts';
-import { parseScope } from './scopes.ts';
+import { isIdentityScope, parseScope } from './scopes.ts';
 
 const VERBS: Readonly<Record<string, string>> = {
   c: 'add',
@@ -34,9 +34,10 @@ export interface ApprovalPageInit {
 export function approvalPage(init: ApprovalPageInit, status = 200): FhirResponse {
   const { appName, cancelUrl, scopes, fields, header, patients, search, problem } = init;
   const cancel = link(cancelUrl, 'Cancel');
-  const host = escapeMarkup(new URL(cancelUrl).host);
+  const { protocol, host } = new URL(cancelUrl);
+  const place = escapeMarkup(/^https?:$/.test(protocol) ? `at ${host}` : `on this device (${protocol})`);
   const parts = [
-    `<p>${appName === undefined ? 'This app is not registered. ' : ''}It runs at ${host} and will be able to:</p>`,
+    `<p>${appName === undefined ? 'This app is not registered. ' : ''}It runs ${place} and will be able to:</p>`,
     scopeList(scopes),
     `<p>Its access lasts up to ${durationOf(scopes)}.</p>`,
     search === undefined ? '' : searchForm(fields, search),
@@ -50,7 +51,7 @@ export function approvalPage(init: ApprovalPageInit, status = 200): FhirResponse
 
 export function scopeList(scopes: readonly string[]): string {
   const items = scopes.flatMap((text) => {
-    if (text === 'openid') return 'know who you are';
+    if (text === 'openid' || isIdentityScope(text)) return 'know who you are';
     if (text.startsWith('launch')) return 'know which patient you are working with';
     const scope = parseScope(text);
     if (scope === undefined) return [];

@@ -4,6 +4,7 @@ import { AccessScopes, parseOpenIdSettings, parseRegisteredClients, toFhirError 
 import { ClientError } from '#client/sdk';
 import type { ProviderSession } from '#node/api/openid.ts';
 import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
+import { approvalPage } from '../../../../client/fhir/auth/approval-page.ts';
 import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
 import { StaffIdentity } from '../../../../client/fhir/auth/staff-identity.ts';
 import { fc } from '../../../seeded.ts';
@@ -85,6 +86,14 @@ it.each([
     message: expect.stringContaining(`(${code})`),
   });
 });
+
+it.each(['It runs on this device (org.example.app:)', 'know who you are'])(
+  'the approval page says "%s"',
+  (text) => {
+    const init = { appName: 'App', cancelUrl: 'org.example.app:/done', scopes: ['fhirUser'], fields: '' };
+    expect(approvalPage(init).text?.content).toContain(text);
+  },
+);
 
 describe('the settings', () => {
   const example = (name: string): object =>
