@@ -85,15 +85,19 @@ export function isInCategory(resource: Resource, { type, category }: Scope): boo
   );
 }
 
+/** A code without a system stands for that code in every system. */
+const coversCategory = ({ category: wide }: Scope, { category: narrow }: Scope): boolean =>
+  wide === undefined || wide === narrow || wide === narrow?.split('|')[1];
+
 const covers = (wide: Scope, narrow: Scope): boolean =>
   wide.level === narrow.level &&
   (wide.type === '*' || wide.type === narrow.type) &&
-  (wide.category === undefined || wide.category === narrow.category) &&
+  coversCategory(wide, narrow) &&
   narrow.letters.every((letter) => wide.letters.includes(letter));
 
 /** A scope with a category allows only read and search. */
 function intersection(a: Scope, b: Scope): Scope | undefined {
-  const category = a.category ?? b.category;
+  const { category } = coversCategory(a, b) ? b : a;
   const letters = a.letters.filter(
     (letter) => b.letters.includes(letter) && (category === undefined || 'rs'.includes(letter)),
   );

@@ -95,6 +95,15 @@ it.each(['It runs on this device (org.example.app:)', 'know who you are'])(
   },
 );
 
+it.each([
+  ['lab', 'urn:a|lab', 'urn:a|lab'],
+  ['urn:a|lab', 'lab', 'urn:a|lab'],
+  ['urn:a|lab', 'urn:b|lab', undefined],
+])('narrows the category %s within %s to %s', (asked, most, granted) => {
+  const prefix = 'user/Observation.rs?category=';
+  expect(grantedScopes(prefix + asked, ['user'], prefix + most)[0]).toBe(granted && prefix + granted);
+});
+
 describe('the settings', () => {
   const example = (name: string): object =>
     JSON.parse(readFileSync(new URL(`../../../../examples/${name}.json`, import.meta.url), 'utf8')) as object;
