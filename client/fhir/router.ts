@@ -101,6 +101,11 @@ export class FhirRouter {
     });
   }
 
+  /** Whether the caller may see the record of a patient with this id. */
+  async hasRecord(request: FhirRequest, id: string): Promise<boolean> {
+    return (await new RecordSet(this.#repository, request).patientId(id)) !== undefined;
+  }
+
   holder(request: FhirRequest): Promise<AccountHolder | undefined> {
     return this.#repository.account.holder(request);
   }

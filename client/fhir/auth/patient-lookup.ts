@@ -23,6 +23,7 @@ export interface RecordSource {
   answer(request: FhirRequest): Promise<FhirResponse>;
   /** All patients of a person's account, for the holder of the server's token to choose from. */
   patients(request: FhirRequest): Promise<readonly PatientChoice[] | undefined>;
+  hasRecord(request: FhirRequest, id: string): Promise<boolean>;
   holder(request: FhirRequest): Promise<{ readonly resourceType: string; readonly id: string } | undefined>;
 }
 
@@ -47,22 +48,29 @@ export class PatientLookup {
 
   /** @param id an account number or an alias */
   async byId(id: string): Promise<PatientChoice | undefined> {
-    return (await this.#search('Patient', [['_id', id]])).map(choiceOf)[0];
+    return (await this.#choices([['_id', id]]))[0];
   }
 
   /** @throws FhirError if too many patients match */
   async byNumberOrName(typed: string): Promise<PatientChoice[]> {
     const text = typed.slice(0, SEARCH_LENGTH_MAX).trim();
-    const numbered = await this.#search('Patient', [['identifier', text]]);
+    const numbered = await this.#choices([['identifier', text]]);
     const names = text
       .split(/[\s,]+/)
       .filter(Boolean)
       .map((word): [string, string] => ['name', word]);
-    return (numbered.length > 0 ? numbered : await this.#search('Patient', names)).map(choiceOf);
+    return numbered.length > 0 ? numbered : await this.#choices(names);
   }
 
   async hasEncounter(patient: string, id: string): Promise<boolean> {
     return (await this.#search('Encounter', Object.entries({ patient, _id: id }))).length > 0;
+  }
+
+  /** A search also finds the relatives in a record, who have no record to open. */
+  async #choices(criteria: readonly [string, string][]): Promise<PatientChoice[]> {
+    const found = (await this.#search('Patient', criteria)).map(choiceOf);
+    const hasRecord = await Promise.all(found.map(({ id }) => this.#records.hasRecord(this.#request, id)));
+    return found.filter((_, i) => hasRecord[i]);
   }
 
   async #search(type: string, criteria: readonly [string, string][]): Promise<Resource[]> {
@@ -85,6 +93,7 @@ function choiceOf(patient: Resource): PatientChoice {
   const id = textOf(patient['id']) ?? '';
   const { name } = buildPatientBanner(createRecordContext([patient], { nowMs: Date.now() }));
   const number = objectsOf(patient['identifier'])
+    .filter(({ use }) => use !== 'old')
     .map(({ value }) => textOf(value))
     .find((value) => value !== id);
   return { id, name: [name, textOf(patient['birthDate']), number].filter(Boolean).join(', ') || id };

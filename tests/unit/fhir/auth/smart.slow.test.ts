@@ -6,7 +6,8 @@ import { decodeJwt, exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
-import { openWard, person, result, to, type Ward } from '../ward.ts';
+import { fhirUploadRecord } from '../router-fixture.ts';
+import { mrn, openWard, person, result, to, type Ward } from '../ward.ts';
 import {
   SECRET,
   SERVER_TOKEN,
@@ -148,6 +149,19 @@ describe('staff sign-in', () => {
     const held = await smart.approve(doctor, 'openid profile');
     const path = String(decodeJwt(held.id_token)['profile']).replace(`${smart.base}/`, '');
     expect(await smart.status(held, path)).toBe(200);
+  });
+
+  it('offers a patient by her current number, and no relative from her record', async () => {
+    const identifier = [{ ...mrn('M-1'), use: 'old' }, mrn('M-2')];
+    const name = [{ family: 'Moss' }];
+    const records = [
+      person('Maria', { id: 'm', name, identifier, birthDate: '1980-01-01' }),
+      person('Kid', { id: 'k', name }),
+      { resourceType: 'Flag', subject: to('Patient/m') },
+    ].map((one) => fhirUploadRecord(one));
+    await ward.maria.records.upload({ patient: ward.maria.keys.id, records });
+    const page = await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search: 'Moss' });
+    expect((await page.text()).match(/MOSS[^<]*/g)).toEqual(['MOSS, 1980-01-01, M-2']);
   });
 
   it('ends online access at sign-out, and lets a user remove only her own approvals', async () => {
