@@ -94,7 +94,7 @@ export class OAuthServer {
         return await asJson(request, async (form) => this.#tokens.grant(form, await this.#identify(request)));
       case AUTH_PATHS.revoke:
         return await asJson(request, async (form) => {
-          const isOwner = this.#signIn.isServerToken(bearerToken(request));
+          const isOwner = request.access === this.owner || this.#signIn.isServerToken(bearerToken(request));
           this.#tokens.revoke(tokenIn(form), isOwner ? 'privileged' : await this.#identify(request));
           return {};
         });
@@ -128,7 +128,8 @@ export class OAuthServer {
     request: FhirRequest,
     permission: 'launch' | 'introspect',
   ): Promise<{ id: string | undefined; isPrivileged: boolean }> {
-    const principal = (await this.accessOf(bearerToken(request) ?? ''))?.principal;
+    const inAddress = request.access === AccessScopes.none ? undefined : request.access;
+    const principal = ((await this.accessOf(bearerToken(request) ?? '')) ?? inAddress)?.principal;
     if (principal?.kind === 'owner') return { id: undefined, isPrivileged: true };
     const client =
       principal?.kind === 'system'

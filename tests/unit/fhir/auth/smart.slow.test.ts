@@ -373,6 +373,13 @@ describe('tokens', () => {
     expect((await smart.post('token', form)).scope).toBe(held.scope);
   });
 
+  it("accepts the server's token in the address", async () => {
+    const body = new URLSearchParams({ token: (await smart.systemToken('lab')).access_token });
+    const base = smart.base.replace('/fhir', `/${SERVER_TOKEN}/fhir`);
+    for (const endpoint of ['introspect', 'revoke'])
+      expect((await fetch(`${base}/auth/${endpoint}`, { method: 'POST', body })).status).toBe(200);
+  });
+
   it('issues no token for a code that is a minute old', async () => {
     const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
     skipSeconds(60);
