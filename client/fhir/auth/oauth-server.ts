@@ -1,4 +1,4 @@
-import { FhirError } from '../fhir-error.ts';
+import { FhirError, toFhirError } from '../fhir-error.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { AccessScopes } from './access.ts';
 import { Approvals } from './approvals.ts';
@@ -163,7 +163,9 @@ async function asJson(
 }
 
 const asPage = (request: FhirRequest, answer: Promise<FhirResponse>): Promise<FhirResponse> =>
-  answer.catch((error: unknown) => {
+  answer.catch((cause: unknown) => {
+    const converted = toFhirError(cause);
+    const error = converted.status === 503 ? converted : cause;
     if (!(error instanceof FhirError || error instanceof OAuthError)) throw error;
     const body = `${alertBox(error.message)}<p>${link(staffHome(request), 'Go to apps and tools')}</p>`;
     return htmlPage(error instanceof FhirError ? error.status : 400, 'There is a problem', body);

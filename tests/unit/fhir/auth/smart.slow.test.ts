@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { decodeJwt, exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClientError } from '#client/sdk';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
 import { fhirUploadRecord } from '../router-fixture.ts';
@@ -162,6 +163,16 @@ describe('staff sign-in', () => {
     await ward.maria.records.upload({ patient: ward.maria.keys.id, records });
     const page = await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search: 'Moss' });
     expect((await page.text()).match(/MOSS[^<]*/g)).toEqual(['MOSS, 1980-01-01, M-2']);
+  });
+
+  it('shows a page if the node is down during a sign-in', async () => {
+    vi.spyOn(receptionists, 'has').mockImplementationOnce(() => {
+      throw new ClientError('unreachable');
+    });
+    const browser = new CookieJar();
+    const begun = locationOf(await browser.fetch(smart.home));
+    const page = await browser.fetch(await signInAtProvider(begun, 'ana', 'password', browser));
+    expect([page.status, page.headers.get('content-type')]).toEqual([503, 'text/html; charset=utf-8']);
   });
 
   it('ends online access at sign-out, and lets a user remove only her own approvals', async () => {
