@@ -116,7 +116,10 @@ export class AccessScopes {
   require(type: string, ...interactions: readonly ScopeInteraction[]): void {
     const missing = interactions.filter((one) => !this.allows(type, one));
     if (missing.length === 0) return;
-    const diagnostics = `this token does not have the scope ${type}.${missing.join('')}`;
+    const scope = `${type}.${missing.join('')}`;
+    const diagnostics = missing.some((one) => this.#most?.allows(type, one) === false)
+      ? `this server does not allow ${scope}, whatever the token's scopes`
+      : `this token does not have the scope ${scope}`;
     throw fhirError(403, 'forbidden', diagnostics);
   }
 }

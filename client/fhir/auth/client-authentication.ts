@@ -2,7 +2,7 @@ import { isLoopback } from '#client/sdk';
 import type { FhirRequest } from '../request-response.ts';
 import { AUTH_PATHS } from './discovery.ts';
 import { OAuthError, postedForm } from './oauth-messages.ts';
-import { RegisteredClients, type RegisteredClient } from './registered-clients.ts';
+import { RegisteredClients, SECRET_LENGTH_MIN, type RegisteredClient } from './registered-clients.ts';
 
 const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
 
@@ -32,8 +32,12 @@ export async function identifyClient(
     if (named === undefined || !RegisteredClients.isConfidential(named))
       return { id, authenticated: undefined };
     if (RegisteredClients.knowsSecret(named, secret)) return { id, authenticated: named };
-    const proof = named.client_secret_sha256 === undefined ? 'client_assertion' : 'its secret';
-    throw new OAuthError('invalid_client', `this client signs in with ${proof}`);
+    throw new OAuthError(
+      'invalid_client',
+      named.client_secret_sha256 === undefined
+        ? 'this client signs in with client_assertion'
+        : `the secret is missing, wrong or shorter than ${SECRET_LENGTH_MIN} characters`,
+    );
   }
   // The caller controls the Host header, so the base URL is trusted as an audience only if it is configured
   // or loopback. Otherwise an assertion for another server would be accepted here.

@@ -42,7 +42,8 @@ export class Launches extends TokenStore<Launch> {
     if ([patient, encounter].some((id) => id !== undefined && !RESOURCE_ID.test(id)))
       throw invalid('patient and encounter take an id, without the resource type');
     if (encounter !== undefined && patient === undefined) throw invalid('an encounter needs its patient');
-    if (user !== undefined && user.length > SUBJECT_LENGTH_MAX) throw invalid('user is too long');
+    if (user !== undefined && (user === '' || user.length > SUBJECT_LENGTH_MAX))
+      throw invalid(`user must have 1 to ${SUBJECT_LENGTH_MAX} characters`);
     if (banner !== 'true' && banner !== 'false') throw invalid('need_patient_banner must be true or false');
     const context = { patient, encounter, need_patient_banner: banner === 'true' };
     const launch = this.issue({ clientId: app, user, context });

@@ -21,7 +21,7 @@ const KEY_SET_CACHE_MS = 60_000;
 const KEY_SET_BYTES_MAX = 64 * 1024;
 
 /** Minimum length of a secret, so that it cannot be guessed. */
-const SECRET_LENGTH_MIN = 32;
+export const SECRET_LENGTH_MIN = 32;
 
 /**
  * Private keys are rejected, because anybody who can read the clients file could use them to impersonate the

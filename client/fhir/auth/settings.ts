@@ -64,5 +64,5 @@ export function parseSettings<T>(schema: z.ZodType<T>, value: unknown): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  throw new SyntaxError(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+  throw new SyntaxError([issue?.path.join('.'), issue?.message].filter(Boolean).join(': '));
 }

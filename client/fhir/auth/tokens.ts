@@ -114,6 +114,7 @@ export class Tokens {
   #grantSystem(form: URLSearchParams, { authenticated: client }: CallingClient): object {
     if (client === undefined)
       throw new OAuthError('invalid_client', 'a system signs in with client_assertion or its secret');
+    if (!form.get('scope')) throw new OAuthError('invalid_scope', 'the form field scope is missing');
     const scope = grantedScopes(form.get('scope') ?? '', ['system'], client.scope).join(' ');
     if (scope === '')
       throw new OAuthError('invalid_scope', 'none of these scopes is registered for this client');

@@ -104,6 +104,15 @@ it.each([
   expect(grantedScopes(prefix + asked, ['user'], prefix + most)[0]).toBe(granted && prefix + granted);
 });
 
+it('does not blame the token for a limit of the server', () => {
+  const access = AccessScopes.whole.within(new AccessScopes('system/*.c'));
+  expect(() => access.require('Patient', 'r')).toThrow('this server does not allow Patient.r');
+});
+
+it('names no member if a whole file has the wrong shape', () => {
+  expect(() => parseRegisteredClients({})).toThrow(/^\w/);
+});
+
 describe('the settings', () => {
   const example = (name: string): object =>
     JSON.parse(readFileSync(new URL(`../../../../examples/${name}.json`, import.meta.url), 'utf8')) as object;

@@ -391,6 +391,15 @@ describe('tokens', () => {
       expect((await fetch(`${base}/auth/${endpoint}`, { method: 'POST', body })).status).toBe(200);
   });
 
+  it.each([
+    ['token', { grant_type: 'client_credentials', client_secret: 'short' }, '32 characters'],
+    ['token', { grant_type: 'client_credentials' }, 'scope is missing'],
+    ['launch', { app: 'chart', user: '' }, 'user must'],
+  ])('explains why %s refuses %j', async (endpoint, fields, text) => {
+    const answer = await smart.post(endpoint, { client_id: 'ehr', client_secret: SECRET, ...fields });
+    expect(JSON.stringify(answer)).toContain(text);
+  });
+
   it('issues no token for a code that is a minute old', async () => {
     const approved = await submit(doctor, smart.authorizeUrl(OFFLINE));
     skipSeconds(60);
