@@ -7,7 +7,7 @@ export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts'
 export { FhirError, toFhirError } from './fhir-error.ts';
 export type { OAuthServerInit } from './auth/oauth-server.ts';
 export { parseOpenIdSettings } from './auth/settings.ts';
-export { parseRegisteredClients } from './auth/registered-clients.ts';
+export { clientWarnings, parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './registrar/patient-registration.ts';
 export { seal as sealFile, SharedStore, unseal as unsealFile } from './account/shared-store.ts';
 export {

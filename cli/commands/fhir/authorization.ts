@@ -11,9 +11,10 @@ export async function readAuthorization({
   options,
   io,
 }: CommandArgs): Promise<Pick<OAuthServerInit, 'clients' | 'openId'>> {
-  const { parseOpenIdSettings, parseRegisteredClients } = await import('#client/fhir');
+  const { clientWarnings, parseOpenIdSettings, parseRegisteredClients } = await import('#client/fhir');
   const [clientsFile, openIdFile] = [options.path('clients'), options.path('openid')];
   const clients = clientsFile === undefined ? [] : readJson(clientsFile, '--clients', parseRegisteredClients);
+  for (const reason of clientWarnings(clients)) io.err(jsonLine({ event: 'client-setting-ignored', reason }));
   if (openIdFile === undefined) return { clients };
   const settings = readJson(openIdFile, '--openid', parseOpenIdSettings);
   const clientSecret = readFirstLine(resolve(dirname(openIdFile), settings.client_secret_file));

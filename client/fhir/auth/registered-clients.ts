@@ -9,6 +9,7 @@ import {
   type JWTVerifyGetKey,
 } from 'jose';
 import { z } from 'zod';
+import { parseScope } from './scopes.ts';
 import { parseSettings, purposeSchema, secureUrlSchema, teamsSchema } from './settings.ts';
 import { TokenStore } from './token-store.ts';
 
@@ -64,6 +65,17 @@ export type RegisteredClient = z.infer<typeof clientSchema>;
 export function parseRegisteredClients(value: unknown): readonly RegisteredClient[] {
   return parseSettings(clientsSchema, value);
 }
+
+/** Describes the parts of a valid clients file that have no effect. */
+export const clientWarnings = (clients: readonly RegisteredClient[]): string[] =>
+  clients.flatMap(({ client_id: id, scope }, i) =>
+    clients.findLastIndex((other) => other.client_id === id) > i
+      ? `${id} is listed again, and only its last entry counts`
+      : scope
+          .split(' ')
+          .filter((one) => /^(?:patient|user|system)\//.test(one) && parseScope(one) === undefined)
+          .map((one) => `${id} has the unknown scope ${one}`),
+  );
 
 /** The clients that the hospital has registered, and the authentication of those that have a key. */
 export class RegisteredClients {

@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AccessScopes, parseOpenIdSettings, parseRegisteredClients, toFhirError } from '#client/fhir';
 import { ClientError } from '#client/sdk';
 import type { ProviderSession } from '#node/api/openid.ts';
+import { clientWarnings } from '../../../../client/fhir/auth/registered-clients.ts';
 import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
 import { approvalPage } from '../../../../client/fhir/auth/approval-page.ts';
 import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
@@ -111,6 +112,12 @@ it('does not blame the token for a limit of the server', () => {
 
 it('names no member if a whole file has the wrong shape', () => {
   expect(() => parseRegisteredClients({})).toThrow(/^\w/);
+});
+
+it('warns of a repeated client, and of a scope that grants nothing', () => {
+  const client = { client_id: 'lab', scope: 'openid launch/encounter system/*.rs' };
+  expect(clientWarnings([client])).toEqual([]);
+  expect(clientWarnings([client, { ...client, scope: 'system/Observations.rs' }])).toHaveLength(2);
 });
 
 describe('the settings', () => {
