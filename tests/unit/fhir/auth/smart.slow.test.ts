@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { decodeJwt, exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { toHex } from '#crypto';
 import { ClientError } from '#client/sdk';
 import { CookieJar, locationOf, signInAtProvider } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
@@ -155,12 +156,11 @@ describe('staff sign-in', () => {
   it('offers a patient by her current number, and no relative from her record', async () => {
     const identifier = [{ ...mrn('M-1'), use: 'old' }, mrn('M-2')];
     const name = [{ family: 'Moss' }];
-    const records = [
-      person('Maria', { id: 'm', name, identifier, birthDate: '1980-01-01' }),
-      person('Kid', { id: 'k', name }),
-      { resourceType: 'Flag', subject: to('Patient/m') },
-    ].map((one) => fhirUploadRecord(one));
+    const id = toHex(ward.maria.keys.id);
+    await ward.put(person('Maria', { id, name, identifier, birthDate: '1980-01-01' }));
+    const records = [fhirUploadRecord(person('Kid', { name }))];
     await ward.maria.records.upload({ patient: ward.maria.keys.id, records });
+    expect(await ward.total('Patient?name=Moss')).toBe(2);
     const page = await submit(doctor, smart.authorizeUrl('patient/*.rs'), { search: 'Moss' });
     expect((await page.text()).match(/MOSS[^<]*/g)).toEqual(['MOSS, 1980-01-01, M-2']);
   });
