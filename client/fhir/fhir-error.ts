@@ -81,8 +81,9 @@ export function toFhirError(error: unknown): FhirError {
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
   if (code === 'no-access')
     return fhirError(403, 'forbidden', 'this account has no keys for records of this category and month');
-  // One lost block is no outage: exports and subscriptions must go on with the other records.
-  const isAway = error instanceof ClientError && isTransientError(error) && code !== 'block-unavailable';
+  if (code === 'block-unavailable')
+    return fhirError(503, 'incomplete', `the node cannot fetch a part of this record now (${code})`);
+  const isAway = error instanceof ClientError && isTransientError(error);
   if (!isAway && error instanceof ClientError && error.api !== undefined)
     return fhirError(500, 'exception', `the node refused the request (${error.reason ?? error.code})`);
   const diagnostics =
@@ -92,4 +93,10 @@ export function toFhirError(error: unknown): FhirError {
   return isAway
     ? new FhirError(503, { code: 'transient', diagnostics }, { 'retry-after': '5' })
     : fhirError(500, 'exception', `internal server error: ${code}`);
+}
+
+/** Whether a failure affects all records. One unavailable block must not stop the work on other patients. */
+export function isOutage(error: unknown): boolean {
+  const { status, issues } = toFhirError(error);
+  return status === 503 && issues[0]?.code !== 'incomplete';
 }

@@ -4,7 +4,7 @@ export type { ChartContents, FhirAccount } from './account/account.ts';
 export { PersonAccount } from './account/person-account.ts';
 export { TeamAccount } from './institution/team-account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
-export { FhirError, toFhirError } from './fhir-error.ts';
+export { FhirError, isOutage, toFhirError } from './fhir-error.ts';
 export type { OAuthServerInit } from './auth/oauth-server.ts';
 export { parseOpenIdSettings } from './auth/settings.ts';
 export { clientWarnings, parseRegisteredClients } from './auth/registered-clients.ts';

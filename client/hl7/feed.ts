@@ -6,7 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import { DAY_MS, SerialQueue } from '#base';
 import type { JsonObject } from '#client/clinical';
 import { Hl7Conflict, parseMessage, type Hl7Error, type PatientMessage } from '#client/clinical/hl7';
-import { toFhirError, writeTogether } from '#client/fhir';
+import { isOutage, toFhirError, writeTogether } from '#client/fhir';
 import { Census } from './census.ts';
 import { ErasedPatients } from './erased-patients.ts';
 import { codeOf, type Hl7FeedInit } from './feed-init.ts';
@@ -356,9 +356,8 @@ export class Hl7Feed {
   #reasonFor(error: unknown): HoldReason {
     this.#stopped.signal.throwIfAborted();
     if (error instanceof Hold || error instanceof Hl7Conflict) return error.code;
-    const { status } = toFhirError(error);
-    if (status === 503) return 'network';
-    if (status === 410) return 'erased';
+    if (isOutage(error)) return 'network';
+    if (toFhirError(error).status === 410) return 'erased';
     this.#init.onEvent({ event: 'hl7-failure', code: codeOf(error) });
     return 'failed';
   }

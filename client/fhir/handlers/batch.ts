@@ -3,7 +3,7 @@
  * http://hl7.org/fhir/R4/http.html#brules
  */
 import { at, isObject, isShared, isSharedType, parseReference, textOf } from '#client/clinical';
-import { fhirError, toFhirError } from '../fhir-error.ts';
+import { fhirError, isOutage, toFhirError } from '../fhir-error.ts';
 import { listReferences, splitVersion } from '../format/exact-json.ts';
 import { isByIdentifier, unstoredPredicate } from '../write/conditions.ts';
 import { PatientDrafts } from '../write/patient-drafts.ts';
@@ -97,7 +97,7 @@ class Batch {
         this.#mistaken.set(entry, await people.mistakenFor(resource, tryParseWriteEntry(entry) ?? {}));
       } catch (error) {
         // The same lookup fails for every entry that names her in this way.
-        if (toFhirError(error).status === 503) throw error;
+        if (isOutage(error)) throw error;
       }
     }
   }
@@ -228,7 +228,7 @@ class Batch {
 
   #refuse(entry: BundleEntry, error: unknown): void {
     // While the network is down, every further entry would wait for its own timeout.
-    if (toFhirError(error).status === 503) throw error;
+    if (isOutage(error)) throw error;
     this.#answers.set(entry, refusedEntry(error));
     // On this server, the id of a refused Patient or conditional update may belong to something else, so later
     // entries must not refer to it.

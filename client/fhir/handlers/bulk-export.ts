@@ -7,7 +7,14 @@ import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError, fhirError, operationOutcome, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
+import {
+  FhirError,
+  fhirError,
+  isOutage,
+  operationOutcome,
+  toFhirError,
+  type OutcomeIssue,
+} from '../fhir-error.ts';
 import { requireTeam } from './group.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
@@ -193,8 +200,7 @@ export class BulkExports {
       await this.#repository.account.report(patient, views, 'export', caller);
       return { views, isComplete: chart?.isComplete === true };
     } catch (error) {
-      const isOutage = !(error instanceof FhirError) && toFhirError(error).status === 503;
-      if (isOutage || caller.signal.aborted) throw error;
+      if ((!(error instanceof FhirError) && isOutage(error)) || caller.signal.aborted) throw error;
       return { views: [], isComplete: false };
     }
   }

@@ -7,7 +7,7 @@ import { disclose } from '../account/disclosure.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { fhirError, FhirError, toFhirError } from '../fhir-error.ts';
+import { fhirError, FhirError, isOutage } from '../fhir-error.ts';
 import { searchset } from '../handlers/response-bundles.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
@@ -244,7 +244,7 @@ export class SubscriptionManager {
   /** One record's failure delays only its own notifications. An outage ends the round. */
   readonly #skipRecord = (error: unknown): undefined => {
     if (error instanceof FhirError) return undefined;
-    if (this.#stopped.signal.aborted || toFhirError(error).status === 503) throw error;
+    if (this.#stopped.signal.aborted || isOutage(error)) throw error;
     this.#init.onFailure(error);
     return undefined;
   };

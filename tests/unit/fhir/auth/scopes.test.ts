@@ -1,6 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { AccessScopes, parseOpenIdSettings, parseRegisteredClients, toFhirError } from '#client/fhir';
+import {
+  AccessScopes,
+  isOutage,
+  parseOpenIdSettings,
+  parseRegisteredClients,
+  toFhirError,
+} from '#client/fhir';
 import { ClientError } from '#client/sdk';
 import type { ProviderSession } from '#node/api/openid.ts';
 import { clientWarnings } from '../../../../client/fhir/auth/registered-clients.ts';
@@ -77,12 +83,14 @@ it.each([
   ['rate-limited', 503],
   ['mempool-full', 503],
   ['not-enough-holders', 503],
-  ['block-unavailable', 500],
+  ['block-unavailable', 503],
   ['storage-full', 500],
   ['forbidden', 500],
 ])("reports the node's refusal %s as %i", (code, status) => {
   const api = { code, message: '' } as NonNullable<ClientError['api']>;
-  expect(toFhirError(new ClientError('refused', {}, { api }))).toMatchObject({
+  const error = new ClientError('refused', {}, { api });
+  expect(isOutage(error)).toBe(status === 503 && code !== 'block-unavailable');
+  expect(toFhirError(error)).toMatchObject({
     status,
     message: expect.stringContaining(`(${code})`),
   });
