@@ -89,7 +89,7 @@ export class Intake {
     const numbers = readings.map(({ n }) => n);
     const counters = advanceCounters(before, numbers);
     if (counters === undefined) throw new GatewayError('replayed', { next: before.last + 1 });
-    this.#requireRoom(queue, source);
+    this.#requireRoom(queue, source, nowMs);
     if (before.last === 0) {
       if (this.#sources >= SOURCES_MAX) throw new GatewayError('sources-full', { sourcesMax: SOURCES_MAX });
       this.#sources += 1;
@@ -117,7 +117,7 @@ export class Intake {
     nowMs: number,
   ): AppAcknowledgement {
     const { queue, history } = lane;
-    this.#requireRoom(queue, source);
+    this.#requireRoom(queue, source, nowMs);
     const { readings, answer } = this.#write(() => {
       const { fresh, overflow } = history.add(source, batch.readings, nowMs, batch.isUrgent);
       const missing = this.#stored?.missing(lane.patient, source, fresh) ?? fresh;
@@ -181,10 +181,11 @@ export class Intake {
   }
 
   /**
-   * Once the queue is half full, the remaining space is reserved for sources that have used less than their
-   * share.
+   * Once the queue is half full, the copies of stored readings make room. The remaining space is reserved for
+   * sources that have used less than their share.
    */
-  #requireRoom(queue: IntakeLane['queue'], source: string): void {
+  #requireRoom(queue: IntakeLane['queue'], source: string, nowMs: number): void {
+    if (this.#file.bytes >= this.#bytesMax / 2) this.#file.evictStored(nowMs);
     const [bytes, bytesMax] = [this.#file.bytes, this.#bytesMax];
     if (this.#pending.length >= PENDING_MAX || bytes >= bytesMax)
       throw new GatewayError('queue-full', { bytesMax });

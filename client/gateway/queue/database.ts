@@ -1,10 +1,13 @@
 import type { SQLInputValue } from 'node:sqlite';
+import { DAY_MS } from '#base';
 import type { MemberTrust } from '#client/sdk';
 import { isFileInUse, SqliteFile } from '../../sqlite-file.ts';
 import { GatewayError } from '../gateway-error.ts';
 
 /** The queue's file name in the gateway's directory. */
 export const QUEUE_FILE = 'queue.sqlite';
+/** The number of stored objects that are deleted at a time to make room. */
+const EVICTED_MAX = 64;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
@@ -56,6 +59,7 @@ const SCHEMA = `
   CREATE INDEX IF NOT EXISTS intake_by_lane ON intake (lane, seq);
   CREATE INDEX IF NOT EXISTS objects_by_state ON objects (lane, state, month, source, seq);
   CREATE INDEX IF NOT EXISTS objects_by_stream ON objects (stream, seq);
+  CREATE INDEX IF NOT EXISTS stored_by_due ON objects (due) WHERE state = 'anchored';
 `;
 
 /**
@@ -156,6 +160,13 @@ export class QueueDatabase extends SqliteFile {
         count('SELECT count(*) AS n FROM intake WHERE lane = ?') +
         count("SELECT count(*) AS n FROM objects WHERE lane = ? AND state IN ('ready', 'sending')"),
     };
+  }
+
+  /** Deletes the oldest copies of objects that the ledger has. The last day's stay, because no backup may have them yet. */
+  evictStored(nowMs: number): void {
+    const sql = `DELETE FROM objects WHERE seq IN (SELECT seq FROM objects
+      WHERE state = 'anchored' AND due < ? AND coalesce(covered, 0) = 0 ORDER BY due LIMIT ?)`;
+    this.transaction(() => this.run(sql, nowMs - DAY_MS, EVICTED_MAX));
   }
 
   /** Deletes a lane's rows. @returns the number of unsent readings that were discarded */

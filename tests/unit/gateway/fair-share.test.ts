@@ -2,13 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { sha256 } from '#crypto';
+import { DAY_MS } from '#base';
+import { nobleBackend, sha256 } from '#crypto';
 import {
   DiskCipher,
   EnrolmentQueue,
   Intake,
   QueueDatabase,
   RoundRobin,
+  Segmenter,
   SourceRateLimiter,
 } from '#client/gateway';
 import { decodeDeviceMessage } from '../../../client/gateway/intake/device-reading.ts';
@@ -118,6 +120,36 @@ describe('disk quotas', () => {
     // A new device gets its quota too.
     expect((await accept(a, 'another', MESSAGE(1))).accepted).toBe(1);
     await expect(flood()).rejects.toMatchObject({ code: 'share-full' });
+  });
+
+  it.each([
+    ['anchored', 3, 1],
+    ['anchored', 1, 'queue-full'],
+    ['provisional', 3, 'queue-full'],
+    ['sending', 3, 'queue-full'],
+  ])('a queue that is full of %s objects answers after %i days with %s', async (state, days, expected) => {
+    const lane = { patient: 'a', queue: queueOf('a', 1) };
+    await new Intake({ file }).accept(
+      lane,
+      'watch',
+      decodeDeviceMessage(MESSAGE(1, 1_000), 'a'),
+      GATEWAY_NOW_MS,
+    );
+    new Segmenter({ ...lane, graceMs: 0, random: (length) => nobleBackend.random(length) }).cut(
+      GATEWAY_NOW_MS,
+    );
+    file.run('UPDATE objects SET state = ?', state);
+    const intake = new Intake({ file, bytesMax: file.bytes });
+    const accept = async () =>
+      (
+        await intake.accept(
+          lane,
+          'cuff',
+          decodeDeviceMessage(MESSAGE(1), 'a'),
+          GATEWAY_NOW_MS + days * DAY_MS,
+        )
+      ).accepted;
+    expect(await accept().catch((error: { code: string }) => error.code)).toBe(expected);
   });
 
   it('the gateway discards only the data of a lane whose keys are gone', () => {
