@@ -321,6 +321,7 @@ export class Gateway {
     }
     try {
       this.#remember();
+      this.#file.expireStored(this.#clock.earliest());
       this.#stored?.expire(this.#clock.now());
     } catch (error) {
       this.#fail(error);

@@ -3,9 +3,12 @@ import { DAY_MS } from '#base';
 import type { MemberTrust } from '#client/sdk';
 import { isFileInUse, SqliteFile } from '../../sqlite-file.ts';
 import { GatewayError } from '../gateway-error.ts';
+import { READING_BEHIND_MS_MAX } from '../intake/device-reading.ts';
 
 /** The queue's file name in the gateway's directory. */
 export const QUEUE_FILE = 'queue.sqlite';
+/** How long a stored object stays in the queue, in case a restart of the network loses it. */
+const KEPT_MS = 2 * READING_BEHIND_MS_MAX;
 /** The number of stored objects that are deleted at a time to make room. */
 const EVICTED_MAX = 64;
 
@@ -160,6 +163,13 @@ export class QueueDatabase extends SqliteFile {
         count('SELECT count(*) AS n FROM intake WHERE lane = ?') +
         count("SELECT count(*) AS n FROM objects WHERE lane = ? AND state IN ('ready', 'sending')"),
     };
+  }
+
+  /** Deletes the stored objects that are too old to be sent again. */
+  expireStored(nowMs: number): void {
+    this.transaction(() =>
+      this.run("DELETE FROM objects WHERE state = 'anchored' AND due < ?", nowMs - KEPT_MS),
+    );
   }
 
   /** Deletes the oldest copies of objects that the ledger has. The last day's stay, because no backup may have them yet. */

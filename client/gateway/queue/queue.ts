@@ -343,15 +343,6 @@ export class EnrolmentQueue {
     this.#file.run('DELETE FROM objects WHERE seq = ?', seq);
   }
 
-  /** Deletes the stored objects that are too old to be sent again. Call it within a transaction. */
-  forget(dueBeforeMs: number): void {
-    this.#file.run(
-      "DELETE FROM objects WHERE lane = ? AND state = 'anchored' AND due < ?",
-      this.lane,
-      dueBeforeMs,
-    );
-  }
-
   /** The waiting objects into which an earlier release copied others, newest first. */
   mergedObjects(): number[] {
     return this.#file

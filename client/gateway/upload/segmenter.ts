@@ -1,6 +1,6 @@
 import { RECORD_NONCE_BYTES } from '#crypto';
 import { isSpotMeasure } from '#client/clinical';
-import { READING_BEHIND_MS_MAX, type FlaggedReading } from '../intake/device-reading.ts';
+import type { FlaggedReading } from '../intake/device-reading.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
 import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
 import {
@@ -20,8 +20,6 @@ const MESSAGES_MAX = 20_000;
 const SAMPLES_PER_OBJECT_MAX = 100_000;
 /** Enough for an ambulatory cuff, at one reading every 15 minutes. More come from a monitor, and go into segments. */
 const SPOTS_PER_DAY_MAX = 100;
-/** How long a stored object stays in the queue, in case a restart of the network loses it. */
-const KEPT_MS = 2 * READING_BEHIND_MS_MAX;
 
 export interface SegmenterInit {
   readonly queue: EnrolmentQueue;
@@ -59,7 +57,6 @@ export class Segmenter {
       queue.transaction(() => {
         for (const found of streams) this.#add(found, nowMs);
         queue.dropIntake(last.seq);
-        queue.forget(nowMs - KEPT_MS);
       });
       count += streams.length;
     }

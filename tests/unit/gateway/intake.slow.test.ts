@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { Aedes } from 'aedes';
 import { connectAsync, type MqttClient } from 'mqtt';
@@ -29,6 +29,19 @@ const sent = async (): Promise<void> => {
   gateway.segment();
   await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
 };
+
+it('forgets its copies of stored readings after two months, even if the device stays silent', async () => {
+  fixture = await GatewayFixture.open();
+  onTestFinished(() => fixture.close());
+  ({ gateway, url } = await fixture.gateway());
+  await fixture.post(url, 'scale', [{ n: 1, timeMs: GATEWAY_NOW_MS, code: '29463-7', value: 70 }]);
+  await sent();
+  for (const copies of [1, 0]) {
+    fixture.pass(YEAR_MS / 10);
+    gateway.compact();
+    expect(gateway.lane('default')?.queue.count('anchored')).toBe(copies);
+  }
+});
 
 describe('a refused message', () => {
   beforeAll(async () => {
