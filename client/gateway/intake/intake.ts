@@ -61,14 +61,14 @@ export class Intake {
   readonly #counters = new Map<string, SourceCounters>();
   #pending: Pending[] = [];
   #timer: NodeJS.Timeout | undefined;
-  #sources: number;
+  /** The sources whose first message is not on disk yet. */
+  #newSources = 0;
   #failure: GatewayError | undefined;
 
   constructor(init: { file: QueueDatabase; bytesMax?: number; stored?: StoredReadings | undefined }) {
     this.#stored = init.stored;
     this.#file = init.file;
     this.#bytesMax = init.bytesMax ?? QUEUE_BYTES_MAX;
-    this.#sources = init.file.sources;
   }
 
   /**
@@ -91,8 +91,9 @@ export class Intake {
     if (counters === undefined) throw new GatewayError('replayed', { next: before.last + 1 });
     this.#requireRoom(queue, source, nowMs);
     if (before.last === 0) {
-      if (this.#sources >= SOURCES_MAX) throw new GatewayError('sources-full', { sourcesMax: SOURCES_MAX });
-      this.#sources += 1;
+      if (this.#file.sources + this.#newSources >= SOURCES_MAX)
+        throw new GatewayError('sources-full', { sourcesMax: SOURCES_MAX });
+      this.#newSources += 1;
     }
     const judged = readings.map((reading) => flagReading(reading, nowMs));
     this.#counters.set(name, counters);
@@ -151,6 +152,7 @@ export class Intake {
     this.#timer = undefined;
     const pending = this.#pending;
     this.#pending = [];
+    this.#newSources = 0;
     if (pending.length === 0) return;
     try {
       this.#write(() => {
@@ -159,7 +161,6 @@ export class Intake {
     } catch (error) {
       // Nothing was stored, so fall back to the counters on disk.
       this.#counters.clear();
-      this.#sources = this.#file.sources;
       for (const { reject } of pending) reject(error);
       return;
     }

@@ -14,6 +14,7 @@ import {
   SourceRateLimiter,
 } from '#client/gateway';
 import { decodeDeviceMessage } from '../../../client/gateway/intake/device-reading.ts';
+import { SOURCES_MAX } from '../../../client/gateway/intake/intake.ts';
 import { GATEWAY_NOW_MS, pulseReadings } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
@@ -150,6 +151,21 @@ describe('disk quotas', () => {
         )
       ).accepted;
     expect(await accept().catch((error: { code: string }) => error.code)).toBe(expected);
+  });
+
+  it('the end of an enrolment makes room for a new device', async () => {
+    file.transaction(() => {
+      for (let i = 1; i < SOURCES_MAX; i += 1)
+        file.run("INSERT INTO counters VALUES ('b/0', ?, 1, 0)", `${i}`);
+    });
+    const [intake, lane] = [new Intake({ file }), { patient: 'a', queue: queueOf('a', 1) }];
+    const accept = (source: string) =>
+      intake.accept(lane, source, decodeDeviceMessage(MESSAGE(1), 'a'), GATEWAY_NOW_MS);
+    const last = accept('watch');
+    expect(() => accept('cuff')).toThrow('sources-full');
+    await last;
+    file.giveUp('b/0');
+    expect((await accept('cuff')).accepted).toBe(1);
   });
 
   it('the gateway discards only the data of a lane whose keys are gone', () => {
