@@ -77,7 +77,7 @@ const isPastLimits = ({ code, values, timeMs }: FlaggedReading, limits: WriterLi
   (vitalSignsForCode(code) ?? []).some((sign, i) => {
     const value = values[i] ?? Number.NaN;
     return (
-      isWithinSensorLimits(value, sign) &&
+      isWithinSensorLimits(values, i, sign) &&
       sideOfValue({ code: sign.code, value, timeMs }, limits) !== undefined
     );
   });

@@ -5,6 +5,7 @@ import {
   convertUnit,
   DIASTOLIC,
   GLUCOSE,
+  plausibleRange,
   SYSTOLIC,
   ucumOf,
   vitalSignOf,
@@ -159,8 +160,12 @@ export function abnormalValues({
   });
 }
 
-export const isWithinSensorLimits = (value: number, { plausible: [low, high] }: VitalSign): boolean =>
-  value >= low && value <= high;
+/** Whether a reading's value at `index` is plausible. A diastolic pressure is judged with the systolic before it. */
+export function isWithinSensorLimits(values: readonly number[], index: number, sign: VitalSign): boolean {
+  const [low, high] = plausibleRange(sign, values[index - 1]);
+  const value = values[index] ?? Number.NaN;
+  return value >= low && value <= high;
+}
 
 /** Whether the systolic pressure is less than or equal to the diastolic. */
 export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
@@ -178,7 +183,7 @@ export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReadi
   const { timeMs, code, values } = reading;
   const clockIsWrong = !isTimely(timeMs, nowMs);
   const signs = vitalSignsForCode(code) ?? [];
-  const outside = signs.some((sign, i) => !isWithinSensorLimits(values[i] ?? 0, sign));
+  const outside = signs.some((sign, i) => !isWithinSensorLimits(values, i, sign));
   return {
     ...reading,
     timeMs: clockIsWrong ? nowMs : timeMs,

@@ -110,7 +110,7 @@ function seriesIn(
       for (const [i, sign] of (vitalSignsForCode(code) ?? []).entries()) {
         const [name, value] = [`${source}/${sign.code}`, values[i]];
         // An implausible systolic or diastolic value must not hide an urgent value in the other.
-        if (value === undefined || !isWithinSensorLimits(value, sign)) continue;
+        if (value === undefined || !isWithinSensorLimits(values, i, sign)) continue;
         const known = series.get(name) ?? { code: sign.code, readings: [] };
         known.readings.push({ timeMs, value, part });
         series.set(name, known);

@@ -67,6 +67,15 @@ describe('SampledData', () => {
   });
 });
 
+it.each([
+  ['85354-9', [55, 15], []],
+  ['85354-9', [55, 9], ['implausible']],
+  ['85354-9', [120, 15], ['implausible']],
+  ['8462-4', [15], ['implausible']],
+])('flags the pressure %s %j with %j', (code, values, flags) => {
+  expect(flagReading({ n: 1, timeMs: START_MS, code, values }, START_MS).flags).toEqual(flags);
+});
+
 describe('clock plausibility', () => {
   it.each([
     [READING_AHEAD_MS_MAX, false],

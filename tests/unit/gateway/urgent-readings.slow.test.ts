@@ -63,7 +63,7 @@ it('sends an urgent reading immediately, and repeats it only when the value wors
 });
 
 it('raises an alert for a blood pressure with only one plausible value', async () => {
-  const reading = { n: 1, timeMs: fixture.time.wallMs, code: '85354-9', values: [62, 18] };
+  const reading = { n: 1, timeMs: fixture.time.wallMs, code: '85354-9', values: [62, 8] };
   await fixture.post(url, 'watch', [reading]);
   await sent();
   const { alerts: raised } = await fixture.alice.alerts.list({ patient });
