@@ -2,7 +2,7 @@ import { RECORD_NONCE_BYTES } from '#crypto';
 import { isSpotMeasure } from '#client/clinical';
 import type { FlaggedReading } from '../intake/device-reading.ts';
 import type { IntakeEntry } from '../queue/codec.ts';
-import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
+import type { EnrolmentQueue } from '../queue/queue.ts';
 import {
   streamDayEndMs,
   streamForReading,
@@ -16,8 +16,10 @@ import {
 export const OBJECTS_MAX = 64;
 /** Maximum number of messages that are put into segments in one transaction. */
 const MESSAGES_MAX = 20_000;
-/** FHIR limits a string to 1 MB, and a day at 1 Hz has 86,400 readings. */
-const SAMPLES_PER_OBJECT_MAX = 100_000;
+/** FHIR limits a string to 1 MB. The remainder is for the marks of gaps. */
+const CHARACTERS_MAX = 800_000;
+/** The least that a sample counts for. An object then holds up to 100,000, and a day at 1 Hz has 86,400. */
+const SAMPLE_CHARACTERS_MIN = 8;
 /** Enough for an ambulatory cuff, at one reading every 15 minutes. More come from a monitor, and go into segments. */
 const SPOTS_PER_DAY_MAX = 100;
 
@@ -74,9 +76,11 @@ export class Segmenter {
     }
     const waiting = queue.unsentSegment(stream);
     const samples = [...(waiting?.object.samples ?? []), ...readings];
-    if (waiting && samples.length <= SAMPLES_PER_OBJECT_MAX)
+    if (waiting && totalCharacters(samples) <= CHARACTERS_MAX)
       queue.replace(waiting, { ...waiting.object, samples });
-    else add(random(RECORD_NONCE_BYTES), 'segment', readings);
+    else
+      for (const part of groupsThatFit(readings, sampleCharacters))
+        add(random(RECORD_NONCE_BYTES), 'segment', part);
   }
 
   /** Whether a stream's day is over, so that its provisional objects are to be merged. */
@@ -106,7 +110,7 @@ export class Segmenter {
     if (queue.count('replacing') > 0) return;
     const due = new Set(queue.dueStreams(nowMs));
     const groups = [...Map.groupBy(queue.list('provisional'), ({ stream }) => stream).values()].flatMap(
-      groupsThatFit,
+      (segments) => groupsThatFit(segments, ({ object }) => totalCharacters(object.samples)),
     );
     queue.transaction(() => {
       if (groups.length > OBJECTS_MAX) return queue.keepProvisional();
@@ -128,18 +132,23 @@ export class Segmenter {
 const nameOf = ({ source }: ReadingStream, { code, n, claimedMs, timeMs, values }: FlaggedReading): string =>
   [source, code, n, claimedMs ?? timeMs, ...values].join('/');
 
-type Group = [QueuedObject, ...QueuedObject[]];
+/** The characters that a sample adds to the longest string of its Observation. */
+const sampleCharacters = ({ values, claimedMs }: StreamSample): number =>
+  Math.max(SAMPLE_CHARACTERS_MIN, ...[claimedMs ?? 0, ...values].map((one) => String(one).length + 1));
 
-/** Splits segments into groups that each fit into one object. */
-function groupsThatFit(segments: readonly QueuedObject[]): Group[] {
-  const groups: Group[] = [];
+const totalCharacters = (samples: readonly StreamSample[]): number =>
+  samples.reduce((sum, sample) => sum + sampleCharacters(sample), 0);
+
+/** Splits readings or segments into groups that each fit into one object. */
+function groupsThatFit<T>(parts: readonly T[], charactersOf: (part: T) => number): [T, ...T[]][] {
+  const groups: [T, ...T[]][] = [];
   let count = 0;
-  for (const segment of segments) {
-    const [last, { length }] = [groups.at(-1), segment.object.samples];
+  for (const part of parts) {
+    const [last, length] = [groups.at(-1), charactersOf(part)];
     count += length;
-    if (last !== undefined && count <= SAMPLES_PER_OBJECT_MAX) last.push(segment);
+    if (last !== undefined && count <= CHARACTERS_MAX) last.push(part);
     else {
-      groups.push([segment]);
+      groups.push([part]);
       count = length;
     }
   }

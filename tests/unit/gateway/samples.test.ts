@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { nobleBackend, sha256 } from '#crypto';
 import { decodeSamples, encodeSamples, vitalSignOf } from '#client/clinical';
 import {
@@ -155,6 +155,29 @@ describe('the queue', () => {
       () => new DiskCipher(new Uint8Array(32).fill(2)).open('intake', box),
     ])
       expect(open).toThrow('disk-damaged');
+  });
+
+  it('splits and merges long values so that their text fits into a FHIR string', () => {
+    const file = new QueueDatabase(':memory:');
+    const seal = new DiskCipher(new Uint8Array(32));
+    const queue = new EnrolmentQueue(file, { name: 'default', seal, recordIdOf: sha256 });
+    const reading = {
+      n: 1,
+      timeMs: START_MS,
+      code: '8310-5',
+      values: [1e-5 / 3],
+      claimedMs: null,
+      flags: [],
+    };
+    const readings = Array.from({ length: 42_000 }, () => reading);
+    vi.spyOn(queue, 'intake').mockReturnValueOnce([{ seq: 1, entry: { source: 'patch', readings } }]);
+    const segmenter = new Segmenter({ queue, graceMs: 0, random: (length) => nobleBackend.random(length) });
+    segmenter.cut(START_MS);
+    file.run("UPDATE objects SET state = 'provisional'");
+    const add = vi.spyOn(queue, 'add').mockReturnValue();
+    segmenter.merge(START_MS);
+    expect(add.mock.calls.map(([{ object }]) => object.samples.length)).toEqual([32_000, 10_000]);
+    file.close();
   });
 
   it('holds either the messages or their segments, never both or neither, if any step of sealing fails', () => {
