@@ -133,7 +133,7 @@ function quantity({ unit, ucum }: VitalSign, value: number, flags: readonly Read
   return { value, ...(comparator && { comparator }), unit, system: UCUM, code: ucum };
 }
 
-/** FHIR writes `L` or `U` for a sample beyond the sensor's range. Every value of such a stream is that limit. */
+/** FHIR writes `L` or `U` for a sample beyond the sensor's range. If the limits differ, it states the one that all are beyond. */
 function sampledData(
   sign: VitalSign,
   timesMs: readonly number[],
@@ -142,8 +142,11 @@ function sampledData(
 ) {
   const sampled = encodeSamples(sign, timesMs, values);
   const marked = (mark: string): string => sampled.data.replaceAll(/[\d.]+/g, mark);
-  if (flags.includes('below-range')) return { ...sampled, lowerLimit: values[0], data: marked('L') };
-  return flags.includes('above-range') ? { ...sampled, upperLimit: values[0], data: marked('U') } : sampled;
+  if (flags.includes('below-range'))
+    return { ...sampled, lowerLimit: values.reduce((a, b) => Math.max(a, b)), data: marked('L') };
+  return flags.includes('above-range')
+    ? { ...sampled, upperLimit: values.reduce((a, b) => Math.min(a, b)), data: marked('U') }
+    : sampled;
 }
 
 const isoOf = (timeMs: number | undefined): string => new Date(timeMs ?? 0).toISOString();

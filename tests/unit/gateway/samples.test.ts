@@ -15,6 +15,7 @@ import {
   Segmenter,
   simulateSource,
 } from '#client/gateway';
+import { streamObservation } from '../../../client/gateway/upload/stream.ts';
 import { fc } from '../../seeded.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;
@@ -51,6 +52,17 @@ describe('SampledData', () => {
     expect(decodeSamples(0, { dimensions: 1, period: 1, data })).toEqual(
       [70, 180, 72].map((value, timeMs) => ({ timeMs, value })),
     );
+  });
+
+  it.each([
+    ['above-range', [27.8, 22.2], { upperLimit: 22.2, data: 'U U' }],
+    ['below-range', [2.2, 2.8], { lowerLimit: 2.8, data: 'L L' }],
+  ] as const)('states a limit that is true of every %s value in %j', (flag, values, valueSampledData) => {
+    const stream = { source: 'loop', code: '15074-8', day: '2026-11-22', flags: [flag] };
+    const samples = values.map((value, i) => ({ timeMs: START_MS + i, values: [value], claimedMs: null }));
+    const id = new Uint8Array(32);
+    const observation = streamObservation({ kind: 'day', stream, samples, covers: [], amends: null }, id, id);
+    expect(observation).toMatchObject({ valueSampledData });
   });
 
   it('puts per-second samples with gaps on a grid, and takes at most 0.4 MB per day', () => {
