@@ -69,7 +69,7 @@ export class HttpIntake extends LocalServer {
       if (this.#isPublic && request.url === '/healthz') return answer(response, 200, { status: 'ok' });
       if (this.#isPublic) return answer(response, 404, { error: { code: 'not-found' } });
       const entry = router.route(address);
-      entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer /, ''));
+      entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer +/i, ''));
       const path = `${request.method} ${request.url}`;
       if (path === 'GET /v1/status') return answer(response, 200, entry.status());
       if (path !== 'POST /v1/readings') return answer(response, 404, { error: { code: 'not-found' } });

@@ -50,6 +50,11 @@ describe('a refused message', () => {
   });
   afterAll(() => fixture.close());
 
+  it('is not one whose bearer scheme is in lower case', async () => {
+    const headers = { 'phr-source': 'watch', authorization: `bearer ${fixture.secrets.secretOf('watch')}` };
+    expect((await fetch(`${url}/v1/status`, { headers })).status).toBe(200);
+  });
+
   it.each([
     ['not JSON', '{"readings": [', 400, 'message-malformed'],
     ['no readings', '{"readings": []}', 400, 'message-malformed'],
