@@ -230,7 +230,7 @@ function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending:
   const keys = parameterValues(resource, parameter).flatMap((value): (number | string)[] => {
     switch (parameter.kind) {
       case 'date':
-        return dateSpans(value).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
+        return dateSpans(value).flatMap(({ fromMs, toMs }) => [fromMs, toMs - 1].filter(Number.isFinite));
       case 'number':
       case 'quantity': {
         const span = numberSpan(value);

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import type { Resource } from '#client/clinical';
+import { AccessScopes } from '#client/fhir';
+import { unprovenChartView } from '../../../client/fhir/account/chart-cache.ts';
+import { parseFhirSearch, splitUrl } from '../../../client/fhir/search/query-parser.ts';
+import { searchCharts } from '../../../client/fhir/search/search.ts';
+
+/** The ids of the matches and includes. A resource's id is its position in the list. */
+function search(url: string, ...resources: Resource[]): string {
+  const [type, query] = splitUrl(url);
+  const stored = resources.map((resource, i) => ({ id: String(i), versions: [{ resource, timeMs: 1 }] }));
+  const { matches, included } = searchCharts(
+    { charts: new Map([['p', unprovenChartView('p', stored)]]), access: AccessScopes.whole },
+    parseFhirSearch(type, new URLSearchParams(query), false),
+  );
+  return [...matches, ...included].map(({ key }) => key.split('/')[1]).join(' ');
+}
+
+it('sorts an open period by the date that it has', () => {
+  const results = [
+    { effectivePeriod: { start: '2019-01-01' } },
+    { effectivePeriod: { start: '2020-01-01' } },
+    { effectiveDateTime: '2021-01-01' },
+    { effectivePeriod: { end: '2022-01-01' } },
+  ].map((time) => ({ resourceType: 'Observation', ...time }));
+  expect(search('Observation?_sort=-date', ...results)).toBe('3 2 1 0');
+  expect(search('Observation?_sort=date', ...results)).toBe('0 1 2 3');
+});
