@@ -305,13 +305,17 @@ function includesOf(
   const words = ['', ':iterate', ':recurse'].flatMap((suffix) =>
     parameters.getAll(name + suffix).map((text) => ({ text, isRepeated: suffix !== '' })),
   );
-  return words.map(({ text, isRepeated }) => {
-    const [source = '', parameter = '', target] = text === '*' ? [type, '*'] : text.split(':');
+  return words.flatMap(({ text, isRepeated }): FhirSearchInclude[] => {
+    if (text === '*') {
+      const sources = name === '_revinclude' || isRepeated ? SUPPORTED_RESOURCE_TYPES : [type];
+      return sources.map((source) => ({ source, parameter: '*', target: undefined, isRepeated }));
+    }
+    const [source = '', parameter = '', target] = text.split(':');
     const isKnown =
       isSupportedType(source) &&
       (target === undefined || elementsOf(target) !== undefined) &&
       (parameter === '*' || searchParametersFor(source).get(parameter)?.kind === 'reference');
     if (!isKnown) refuse(name, `${name} must have the form Type:parameter, such as Observation:encounter`);
-    return { source, parameter, target, isRepeated };
+    return [{ source, parameter, target, isRepeated }];
   });
 }

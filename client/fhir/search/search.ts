@@ -270,7 +270,11 @@ export function includedBy(
     for (const view of fresh) seen.add(view);
     included.push(...fresh);
     if (included.length > INCLUDED_MAX)
-      throw fhirError(400, 'too-costly', 'too many resources are included: use a smaller _count');
+      throw fhirError(
+        400,
+        'too-costly',
+        'too many resources are included: use a smaller _count, or search for them separately',
+      );
   }
   const matched = new Set(matches.map(({ key }) => key));
   return withoutCopies(included).filter(({ key }) => !matched.has(key));

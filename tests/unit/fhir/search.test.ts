@@ -26,3 +26,7 @@ it('sorts an open period by the date that it has', () => {
   expect(search('Observation?_sort=-date', ...results)).toBe('3 2 1 0');
   expect(search('Observation?_sort=date', ...results)).toBe('0 1 2 3');
 });
+
+it('includes every referring type for _revinclude=*', () => {
+  expect(search('Patient?_revinclude=*', { resourceType: 'AllergyIntolerance' })).toBe('p 0');
+});
