@@ -131,7 +131,8 @@ const containedAt = (from: Candidate, parameter: SearchParameter): Candidate[] =
   objectsOf(from.resource['contained'])
     .map((resource) => ({
       key: `#${textOf(resource['id'])}`,
-      resource: resource as Resource,
+      // A contained resource can refer to its siblings.
+      resource: { ...(resource as Resource), contained: from.resource['contained'] },
       patient: from.patient,
     }))
     .filter(({ key }) => referencesAt(from, parameter).includes(key));

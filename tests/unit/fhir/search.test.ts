@@ -30,3 +30,15 @@ it('sorts an open period by the date that it has', () => {
 it('includes every referring type for _revinclude=*', () => {
   expect(search('Patient?_revinclude=*', { resourceType: 'AllergyIntolerance' })).toBe('p 0');
 });
+
+it('follows a chain from one contained resource to another', () => {
+  const mixture = {
+    resourceType: 'MedicationRequest',
+    medicationReference: { reference: '#mix' },
+    contained: [
+      { resourceType: 'Medication', id: 'mix', ingredient: [{ itemReference: { reference: '#part' } }] },
+      { resourceType: 'Substance', id: 'part', code: { coding: [{ code: 'k' }] } },
+    ],
+  };
+  expect(search('MedicationRequest?medication.ingredient.code=k', mixture)).toBe('0');
+});
