@@ -352,6 +352,11 @@ const MODIFIERS = [
   'clinicalStatus',
   'verificationStatus',
   'doNotPerform',
+  'active',
+  'deceasedBoolean',
+  'deceasedDateTime',
+  'link',
+  'isSubpotent',
 ];
 
 /** A subset of a resource, tagged so that nobody mistakes it for the whole and writes it back. */

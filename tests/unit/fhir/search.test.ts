@@ -3,7 +3,7 @@ import type { Resource } from '#client/clinical';
 import { AccessScopes } from '#client/fhir';
 import { unprovenChartView } from '../../../client/fhir/account/chart-cache.ts';
 import { parseFhirSearch, splitUrl } from '../../../client/fhir/search/query-parser.ts';
-import { searchCharts } from '../../../client/fhir/search/search.ts';
+import { searchCharts, subsetResource } from '../../../client/fhir/search/search.ts';
 
 /** The ids of the matches and includes. A resource's id is its position in the list. */
 function search(url: string, ...resources: Resource[]): string {
@@ -41,4 +41,13 @@ it('follows a chain from one contained resource to another', () => {
     ],
   };
   expect(search('MedicationRequest?medication.ingredient.code=k', mixture)).toBe('0');
+});
+
+it.each([
+  { resourceType: 'Immunization', isSubpotent: true },
+  { resourceType: 'Patient', active: false, deceasedBoolean: true, link: [{ type: 'replaced-by' }] },
+])('keeps the modifiers of a $resourceType in a subset', (resource) => {
+  expect(subsetResource({ ...resource, meta: {} }, { summary: 'false', elements: ['id'] })).toMatchObject(
+    resource,
+  );
 });
