@@ -1,5 +1,5 @@
 import { exactJsonNumber } from '../format/exact-json.ts';
-import { elementsOf, isObject, textOf, type JsonObject } from '#client/clinical';
+import { at, elementsOf, isObject, textOf, type JsonObject } from '#client/clinical';
 
 /**
  * Every value at a path of element names. Arrays are flattened, and `effective` matches `effectiveDateTime`.
@@ -82,7 +82,7 @@ export function tokenValues(value: unknown): TokenValue[] {
     const codings = [value['coding']].flat().flatMap(tokenValues);
     return text === undefined ? codings : [...codings, { system: undefined, code: undefined, texts: [text] }];
   }
-  const display = textOf(value['display']);
+  const display = textOf(value['display']) ?? textOf(at(value, 'type', 'text'));
   const code = textOf(value['code']) ?? textOf(value['value']);
   return [{ system: textOf(value['system']), code, texts: display === undefined ? [] : [display] }];
 }

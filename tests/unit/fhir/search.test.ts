@@ -51,3 +51,8 @@ it.each([
     resource,
   );
 });
+
+it("searches an identifier's type with :text", () => {
+  const visit = { resourceType: 'Encounter', identifier: [{ type: { text: 'Visit number' }, value: '7' }] };
+  expect(search('Encounter?identifier:text=visit', visit)).toBe('0');
+});
