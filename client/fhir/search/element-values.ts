@@ -124,7 +124,7 @@ export function parseDateSpan(text: string): TimeSpan | undefined {
   }
   const exact = `${year}-${month}-${day}T${hour}:${minute}:${second ?? '00'}.${(fraction ?? '').padEnd(3, '0').slice(0, 3)}${zone}`;
   const fromMs = Date.parse(exact);
-  if (Number.isNaN(fromMs)) return undefined;
+  if (Number.isNaN(fromMs) || parseDateSpan(`${year}-${month}-${day}`) === undefined) return undefined;
   return { fromMs, toMs: fromMs + (second === undefined ? 60_000 : fraction === undefined ? 1000 : 1) };
 }
 

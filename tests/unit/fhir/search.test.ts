@@ -56,3 +56,7 @@ it("searches an identifier's type with :text", () => {
   const visit = { resourceType: 'Encounter', identifier: [{ type: { text: 'Visit number' }, value: '7' }] };
   expect(search('Encounter?identifier:text=visit', visit)).toBe('0');
 });
+
+it.each(['2026-02-30', '2026-02-30T10:00:00Z'])('refuses the date %s', (date) => {
+  expect(() => search(`Observation?date=${date}`)).toThrow('must be a date');
+});
