@@ -4,6 +4,7 @@ import type { ScopeInteraction } from '../auth/scopes.ts';
 import { COMMON_PARAMETERS } from '../search/query-parser.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { SUBSCRIPTION_TOPIC } from '../subscriptions/subscription-parser.ts';
+import { SUBSCRIPTION_PARAMETERS } from '../subscriptions/subscription-search.ts';
 import { capabilitySecurity } from '../auth/discovery.ts';
 import { GROUP_PARAMETERS } from './group.ts';
 
@@ -84,6 +85,7 @@ const SUBSCRIPTION = {
     },
   ],
   interaction: ['create', 'read', 'search-type', 'delete'].map((code) => ({ code })),
+  searchParam: SUBSCRIPTION_PARAMETERS.map(({ name, kind }) => ({ name, type: kind })),
   operation: [
     {
       name: 'status',

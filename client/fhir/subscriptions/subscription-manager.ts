@@ -14,6 +14,7 @@ import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { queryPredicate } from '../search/search.ts';
 import { versionViews, type ResourceView } from '../account/resource-view.ts';
 import { parseSubscription, requestedEndMs, type SubscriptionSettings } from './subscription-parser.ts';
+import { searchSubscriptions } from './subscription-search.ts';
 import { readSubscriptions, type StoredSubscription, type SubscriptionStore } from './subscription-store.ts';
 
 const SUBSCRIPTIONS_MAX = 100;
@@ -94,8 +95,9 @@ export class SubscriptionManager {
     if (id === undefined && (method === 'GET' || method === 'HEAD')) {
       access.require('Subscription', 's');
       const own = [...this.#all.values()].filter((kept) => access.owns(kept.principal));
-      return searchset(
+      return searchSubscriptions(
         own.map((kept) => ({ fullUrl: addressOf(base, kept), resource: this.#toResource(kept) })),
+        request.query,
       );
     }
     if (id === undefined)

@@ -146,6 +146,18 @@ it('sends notifications only to the local machine and to origins that the hospit
   await router.close();
 });
 
+it('searches subscriptions, and names a parameter that it ignores', async () => {
+  const router = notifying(fixture!.alice);
+  const call = createRouterCaller(router);
+  await call('POST', 'Subscription', { body: subscription() });
+  const found = async (query: string) => (await call('GET', `Subscription?${query}`)).body;
+  expect((await found(`url=${endpoint}&status=active,error`)).total).toBe(1);
+  for (const query of [`url=${endpoint}2`, 'status=off', '_id=other'])
+    expect((await found(query)).total).toBe(0);
+  expect(JSON.stringify(await found('colour=red'))).toContain('colour was ignored');
+  await router.close();
+});
+
 describe('subscriptions at a server with registered programs', () => {
   const TOKEN = 'the-token-of-the-server-0123456789abcdef';
   const SECRET = 'the secret of a program, 32 characters or more';
