@@ -124,6 +124,11 @@ export class FhirRouter {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const [type = '', ...rest] = request.path.split('/');
     if (FhirRouter.isPublic(request)) return { status: 200, resource: this.#capability(request) };
+    if (method === 'POST' && rest.at(-1) === '_search') {
+      const isCompartment = type === 'Patient' && rest.length === 2;
+      const path = request.path.replace(/\/_search$/, isCompartment ? '/*' : '');
+      return await this.#route({ ...formOf(request), method: 'GET', path });
+    }
     const records = new RecordSet(this.#repository, request);
     if (request.path === '' && method === 'POST') return await this.#bundle(request);
     if (request.path === '$process-message' || request.path === 'Patient/$match') {
@@ -141,8 +146,6 @@ export class FhirRouter {
     if (request.path === '_search' && method === 'POST') return await search(records, formOf(request));
     if (request.path === '_history' && method === 'GET') return await history(records, request);
     if (!isSupportedType(type)) throw unknownPath(request);
-    if (method === 'POST' && rest.at(-1) === '_search')
-      return await get(records, { ...formOf(request), method: 'GET' }, type, rest.slice(0, -1));
     if (method === 'GET') return await get(records, request, type, rest);
     const last = rest.at(-1) ?? '';
     if (method === 'POST' && last === '$validate') return validateOperation(request, type);

@@ -120,3 +120,10 @@ describe('programs written for another server', () => {
     ]);
   });
 });
+
+it.each(['Group', 'Subscription', 'Patient/<id>'])('searches with POST %s/_search', async (path) => {
+  const { body } = await fixture.call('POST', `${path.replace('<id>', fixture.patient)}/_search`, {
+    body: '_id=none',
+  });
+  expect(body).toMatchObject({ type: 'searchset', total: 0 });
+});
