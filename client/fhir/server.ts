@@ -70,8 +70,7 @@ export class FhirServer extends LocalServer {
       if (response.headersSent) return void response.destroy();
       const { status, issues, headers } = refused;
       send(response, { status, headers, resource: operationOutcome(issues), isXml });
-      // Do not read the rest of an oversized body.
-      if (!incoming.complete) incoming.destroy();
+      if (!incoming.complete) discardBody(incoming);
     }
   }
 
@@ -120,6 +119,15 @@ export class FhirServer extends LocalServer {
       { 'www-authenticate': 'Bearer' },
     );
   }
+}
+
+/** Reads a refused body up to the size limit, because a sender whose connection is reset may miss the answer. */
+function discardBody(incoming: IncomingMessage): void {
+  let bytes = 0;
+  incoming.on('data', ({ length }: Buffer) => {
+    bytes += length;
+    if (bytes > FHIR_BODY_BYTES_MAX) incoming.destroy();
+  });
 }
 
 function decoded(path: string): string {

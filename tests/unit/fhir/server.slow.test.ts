@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT, type JSONWebKeySet } from 'jose';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
@@ -154,6 +156,15 @@ describe('the FHIR server over HTTP', () => {
     const body = new URLSearchParams({ code: 'http://loinc.org|4548-4' });
     const answer = await call('/fhir/Observation/_search', { method: 'POST', body });
     expect(await answer.json()).toMatchObject({ total: 1 });
+  });
+
+  it('answers 401 to a client that reads only after sending a large body', async () => {
+    const body = Buffer.alloc(16 << 20);
+    const socket = connect(Number(new URL(origin!).port), '127.0.0.1').on('error', () => undefined);
+    onTestFinished(() => void socket.destroy());
+    socket.write(`POST /fhir HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`);
+    expect(await new Promise((done) => void socket.write(body, done))).toBeFalsy();
+    expect(String(await once(socket, 'data'))).toContain('HTTP/1.1 401');
   });
 
   it('refuses oversized requests and unknown paths, and reports neither as an internal failure', async () => {
