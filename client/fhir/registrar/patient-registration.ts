@@ -252,9 +252,10 @@ const NO_NAME = '-';
 function profileOf({ resource, place, numbers }: Applicant): Profile {
   const names = objectsOf(resource['name']);
   const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
-  const words = (textOf(name['text']) ?? '').trim().split(/\s+/);
+  const parts = [name['given']].flat().filter((one) => typeof one === 'string');
+  const words = (textOf(name['text']) ?? parts.join(' ')).trim().split(/\s+/);
   const family = textOf(name['family']) ?? words.at(-1) ?? '';
-  const given = [name['given']].flat().filter((one) => typeof one === 'string');
+  const given = (name['family'] ?? name['text']) === undefined ? [] : parts;
   const other = given.length > 0 ? given : textOf(name['family']) === undefined ? words.slice(0, -1) : [];
   if (family.trim() === '')
     throw fhirError(422, 'required', `${place} needs a name to be registered`, `${place}.name`);

@@ -82,6 +82,11 @@ describe('a program that creates patients', () => {
     expect(asthma?.resource.subject.reference).toBe(`Patient/${ana?.resource.id}`);
   });
 
+  it('registers a patient who has only a given name', async () => {
+    const sari = { resourceType: 'Patient', name: [{ given: ['Sari'] }] };
+    expect((await post(sari)).status).toBe(201);
+  });
+
   it('resumes after the network fails midway', async () => {
     const before = codes.length;
     const { care } = fixture.administrators[0]!;
