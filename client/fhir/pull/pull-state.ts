@@ -97,8 +97,11 @@ export class PullState {
     return true;
   }
 
-  forget(key: string): void {
+  forgetVersion(key: string): void {
     this.#database.run('DELETE FROM versions WHERE key = ?', key);
+  }
+
+  forget(key: string): void {
     this.#database.run('DELETE FROM copies WHERE key = ?', key);
   }
 

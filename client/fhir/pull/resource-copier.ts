@@ -92,6 +92,7 @@ export class ResourceCopier {
     if (key === undefined) return false;
     const copy = state.copyOf(key);
     state.resolve(key);
+    state.forgetVersion(key);
     // Do not withdraw Patients or shared resources: the source may not delete accounts, and records still
     // refer to its former staff and drugs.
     if (copy?.patient && copy.local !== copy.patient) state.queueWithdrawal(copy);

@@ -1,0 +1,46 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { at } from '#client/clinical';
+import { pullExport, PullState, RemoteServer } from '#client/fhir';
+import { Destination } from '../../../../client/fhir/pull/destination.ts';
+import { person, result } from '../ward.ts';
+import { startMockSource } from './mock-source.ts';
+
+const [ANN, BEN] = [person('Ann', { id: 'a' }), person('Ben', { id: 'b' })];
+
+/** A pull into a destination that matches every patient and accepts every write. */
+async function openFeed() {
+  const mock = await startMockSource();
+  const state = new PullState(':memory:', 'test');
+  const copies = new Map<unknown, unknown>();
+  const { prototype } = Destination;
+  vi.spyOn(prototype, 'match').mockImplementation(async ({ id }) => `Patient/our-${String(id)}`);
+  vi.spyOn(prototype, 'withdraw').mockImplementation(async (key) => void copies.delete(key));
+  vi.spyOn(prototype, 'write').mockImplementation(async (entries) => {
+    for (const entry of entries) copies.set(at(entry, 'request', 'url'), at(entry, 'resource'));
+    return entries.map(() => ({ status: 200, detail: '' }));
+  });
+  onTestFinished(() => {
+    state.close();
+    vi.restoreAllMocks();
+  });
+  const { signal } = new AbortController();
+  const source = new RemoteServer({ base: mock.origin, token: async () => 'secret', signal });
+  return {
+    ...mock,
+    /** @returns the copies at the destination */
+    async pull(isFull = false): Promise<unknown[]> {
+      await pullExport({ source, destination: source, state, isFull });
+      return [...copies.values()];
+    },
+  };
+}
+
+it('does not let an older version move a result back to the wrong patient', async () => {
+  const feed = await openFeed();
+  const wrong = result('Patient/a', 'K', { id: 'k', meta: { lastUpdated: '2000-01-01T00:00:00Z' } });
+  const right = result('Patient/b', 'K', { id: 'k', meta: { lastUpdated: '2001-06-01T00:00:00Z' } });
+  feed.publish([ANN, BEN, wrong]);
+  await feed.pull();
+  feed.publish([right, wrong]);
+  expect(await feed.pull()).toMatchObject([{ subject: { reference: 'Patient/our-b' } }]);
+});
