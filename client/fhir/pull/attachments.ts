@@ -24,7 +24,7 @@ interface Downloads {
 export async function inlineAttachments(
   resource: Resource,
   source: RemoteServer,
-  isAnonymous: boolean,
+  needsToken: (url: string) => boolean,
 ): Promise<Downloads> {
   const files = new Map<string, string>();
   let failure: string | undefined;
@@ -37,7 +37,11 @@ export async function inlineAttachments(
     if (url === undefined || 'data' in attachment || /^(?:#|data:)/.test(url)) continue;
     try {
       if (i >= ATTACHMENTS_MAX) throw new PullError(`it has more than ${ATTACHMENTS_MAX} files`);
-      const response = await source.request(url, { headers: { accept: '*/*' }, isAnonymous, attemptsMax: 3 });
+      const response = await source.request(url, {
+        headers: { accept: '*/*' },
+        isAnonymous: !needsToken(url),
+        attemptsMax: 3,
+      });
       const { bytes, contentType } = await readFile(response, bytesLeft);
       const data = bytes.toString('base64');
       bytesLeft -= bytes.length;

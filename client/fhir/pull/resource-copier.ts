@@ -196,7 +196,9 @@ export class ResourceCopier {
       state.remember(copy);
       return state.resolve(key);
     }
-    const { files, failure } = await inlineAttachments(resource, source, !requiresAccessToken);
+    // The source's own API needs the token, even if the export's files do not.
+    const needsToken = (url: string): boolean => requiresAccessToken || this.#sourceKey(url) !== undefined;
+    const { files, failure } = await inlineAttachments(resource, source, needsToken);
     for (const [url, data] of files) {
       const file = this.#sourceKey(url);
       if (file?.startsWith('Binary/'))

@@ -44,3 +44,19 @@ it('does not let an older version move a result back to the wrong patient', asyn
   feed.publish([right, wrong]);
   expect(await feed.pull()).toMatchObject([{ subject: { reference: 'Patient/our-b' } }]);
 });
+
+const subject = { reference: 'Patient/a' };
+const link = { url: 'Binary/f' };
+const LETTER = { resourceType: 'DocumentReference', id: 'd', subject, content: [{ attachment: link }] };
+
+it.each([
+  ['Binary/f', 'Bearer secret'],
+  ['Binary/f?signature=1', undefined],
+])('fetches %s with the token %s if the export files need none', async (url, token) => {
+  const feed = await openFeed();
+  feed.publish([ANN, { ...LETTER, content: [{ attachment: { url } }] }], {
+    manifest: { requiresAccessToken: false },
+  });
+  await feed.pull();
+  expect(feed.requests.find((one) => one.url.pathname === '/Binary/f')).toMatchObject({ token });
+});
