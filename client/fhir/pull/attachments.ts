@@ -1,15 +1,7 @@
 /** Downloads the files that a pulled resource links to, because nobody who reads the record can sign in at the source. */
-import { isObject, textOf, type Resource } from '#client/clinical';
-import { valuesAtPath } from '../search/element-values.ts';
+import { elementsOf, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { PullError, readBytes, readJson, type RemoteServer } from './remote-server.ts';
 
-const ATTACHMENT_PATHS = [
-  'content.attachment',
-  'presentedForm',
-  'content',
-  'sourceAttachment',
-  'payload.contentAttachment',
-];
 /** Limits for one resource. */
 const ATTACHMENTS_MAX = 64;
 const ATTACHMENT_BYTES_MAX = 16 * 1024 * 1024;
@@ -29,9 +21,7 @@ export async function inlineAttachments(
   const files = new Map<string, string>();
   let failure: string | undefined;
   let bytesLeft = ATTACHMENT_BYTES_MAX;
-  const attachments: Record<string, unknown>[] = ATTACHMENT_PATHS.flatMap((path) =>
-    valuesAtPath(resource, path),
-  ).filter(isObject);
+  const attachments: Record<string, unknown>[] = attachmentsIn(resource);
   for (const [i, attachment] of attachments.entries()) {
     const url = textOf(attachment['url']);
     if (url === undefined || 'data' in attachment || /^(?:#|data:)/.test(url)) continue;
@@ -55,6 +45,16 @@ export async function inlineAttachments(
     }
   }
   return { files, failure };
+}
+
+/** Leaves out people's portraits, which would fill the shared directory. */
+function attachmentsIn(value: JsonObject, type = textOf(value['resourceType']) ?? ''): JsonObject[] {
+  if (type === 'Attachment') return [value];
+  return Object.entries(value).flatMap(([name, children]) =>
+    name === 'photo'
+      ? []
+      : objectsOf(children).flatMap((child) => attachmentsIn(child, elementsOf(type)?.get(name)?.type)),
+  );
 }
 
 /** A server may answer with the file itself, or with a Binary that holds it. */

@@ -60,3 +60,18 @@ it.each([
   await feed.pull();
   expect(feed.requests.find((one) => one.url.pathname === '/Binary/f')).toMatchObject({ token });
 });
+
+it.each([
+  { resourceType: 'DiagnosticReport', subject, contained: [{ resourceType: 'Media', content: link }] },
+  {
+    resourceType: 'QuestionnaireResponse',
+    subject,
+    item: [{ item: [{ answer: [{ valueAttachment: link }] }] }],
+  },
+  { resourceType: 'BodyStructure', patient: subject, image: [link] },
+])('downloads the file of a $resourceType', async (resource) => {
+  const feed = await openFeed();
+  feed.publish([ANN, { ...resource, id: 'r' }]);
+  feed.files.set('/Binary/f', 'photo');
+  expect(JSON.stringify(await feed.pull())).toContain(btoa('photo'));
+});
