@@ -67,8 +67,10 @@ async function readFile(
     throw new PullError(`the source answered ${response.status}`);
   }
   const contentType = response.headers.get('content-type') ?? 'application/octet-stream';
-  const bytes = await readBytes(response, bytesMax);
-  const json = contentType.includes('json') ? await readJson(new Response(new Uint8Array(bytes))) : {};
+  const isJson = contentType.includes('json');
+  // A Binary is longer than the file that it encodes.
+  const bytes = await readBytes(response, isJson ? 2 * bytesMax : bytesMax);
+  const json = isJson ? await readJson(new Response(new Uint8Array(bytes))) : {};
   const file =
     json['resourceType'] === 'Binary'
       ? {
@@ -76,6 +78,8 @@ async function readFile(
           contentType: textOf(json['contentType']) ?? contentType,
         }
       : { bytes, contentType };
+  if (file.bytes.length > bytesMax)
+    throw new PullError(`its files are larger than ${ATTACHMENT_BYTES_MAX} bytes`);
   if (file.bytes.length === 0) throw new PullError('the file is empty');
   return file;
 }

@@ -75,3 +75,16 @@ it.each([
   feed.files.set('/Binary/f', 'photo');
   expect(JSON.stringify(await feed.pull())).toContain(btoa('photo'));
 });
+
+it('downloads a file of 13 MiB that comes as a Binary', async () => {
+  const feed = await openFeed();
+  const data = Buffer.alloc(13 << 20).toString('base64');
+  feed.publish([ANN, LETTER]);
+  feed.faults.set('/Binary/f', [
+    (response) =>
+      response
+        .writeHead(200, { 'content-type': 'application/fhir+json' })
+        .end(JSON.stringify({ resourceType: 'Binary', data })),
+  ]);
+  expect(JSON.stringify(await feed.pull()).length).toBeGreaterThan(data.length);
+});
