@@ -80,6 +80,13 @@ export class PullState {
     return this.#database.get('SELECT * FROM copies WHERE key = ?', key) as Copy | undefined;
   }
 
+  /** The copy that holds a downloaded file. */
+  holderOf({ local }: Copy): Copy | undefined {
+    return this.#database.get("SELECT * FROM copies WHERE local = ? AND key NOT LIKE 'Binary/%'", local) as
+      | Copy
+      | undefined;
+  }
+
   remember({ key, local, subject, patient, digest }: Copy): void {
     this.#database.run('REPLACE INTO copies VALUES (?, ?, ?, ?, ?)', key, local, subject, patient, digest);
   }

@@ -177,8 +177,14 @@ export class ResourceCopier {
 
   #checkBinary(key: string, { data }: Resource): void {
     const { state } = this.#init;
-    if (state.copyOf(key)?.digest === hash('sha256', textOf(data) ?? '')) state.resolve(key);
-    else state.report(key, 'unsupported', 'a file is stored only as part of a document that links to it');
+    const file = state.copyOf(key);
+    const content = textOf(data)?.replaceAll(/\s/g, '') ?? '';
+    if (file?.digest === hash('sha256', content)) return state.resolve(key);
+    const holder = file && content !== '' ? state.holderOf(file) : undefined;
+    if (!holder?.digest)
+      return state.report(key, 'unsupported', 'a file is stored only as part of a document that links to it');
+    state.remember({ ...holder, digest: STALE });
+    state.report(holder.key, 'attachment', `its file ${key} has changed at the source`);
   }
 
   async #enqueue(place: Omit<Copy, 'digest'>, original: Resource): Promise<void> {

@@ -88,3 +88,13 @@ it('downloads a file of 13 MiB that comes as a Binary', async () => {
   ]);
   expect(JSON.stringify(await feed.pull()).length).toBeGreaterThan(data.length);
 });
+
+it('downloads a changed file of an unchanged document in the next full pull', async () => {
+  const feed = await openFeed();
+  for (const text of ['draft', 'final']) {
+    feed.files.set('/Binary/f', text);
+    feed.publish([ANN, LETTER, { resourceType: 'Binary', id: 'f', data: btoa(text) }]);
+    await feed.pull();
+  }
+  expect(await feed.pull(true)).toMatchObject([{ content: [{ attachment: { data: btoa('final') } }] }]);
+});
