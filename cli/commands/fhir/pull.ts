@@ -150,7 +150,7 @@ async function serversOf(
   const fhir = await import('#client/fhir');
   return {
     source: new fhir.RemoteServer({ base: from, token: sourceToken, origins, signal }),
-    destination: new fhir.RemoteServer({ base: to, token, signal }),
+    destination: new fhir.RemoteServer({ base: to, token, origins, signal }),
   };
 }
 

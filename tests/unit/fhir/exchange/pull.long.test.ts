@@ -292,3 +292,17 @@ it('pulls from our own server with a new key, and keeps no content on disk', asy
   for (const name of readdirSync(join(cwd, 'state')))
     expect(readFileSync(join(cwd, 'state', name), 'latin1')).not.toMatch(/Lind|Potassium/);
 });
+
+it("reaches the destination's token endpoint at an allowed origin", async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'phr-pull-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const [local, proxy] = [await startMockSource(), await startMockSource()];
+  local.files.set(
+    '/.well-known/smart-configuration',
+    JSON.stringify({ token_endpoint: `${proxy.origin}/token` }),
+  );
+  await phr(['pull', 'key', 'key.pem'], { cwd });
+  const options = `--key key.pem --state state --to ${local.origin} --to-client-id puller`;
+  await phr(`pull from ${ours} ${options} --allow-origin ${proxy.origin}`.split(' '), { cwd });
+  expect(proxy.requests).toMatchObject([{ method: 'POST' }]);
+});
