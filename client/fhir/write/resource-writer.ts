@@ -315,12 +315,17 @@ export class ResourceWriter {
   }
 
   async #unanchored(patient: string, uploads: readonly UploadRecord[]): Promise<UploadRecord[]> {
-    const added = await this.#records.repository.account.unanchored(
-      patient,
-      uploads.filter(({ amends }) => !amends),
-      {},
-    );
-    return [...added, ...uploads.filter(({ amends }) => amends)];
+    const named = await this.#records.repository.account.unanchored(patient, uploads, {});
+    const fresh = new Map(named.map((record) => [record.resource, record]));
+    const added = uploads.flatMap(({ amends, resource }) => (amends ? [] : (fresh.get(resource) ?? [])));
+    // An update takes its content's nonce too, if that is free, so that it is recognised after an erasure.
+    const updates = uploads
+      .filter(({ amends }) => amends)
+      .map((upload) => {
+        const { nonce: _, ...unnamed } = upload;
+        return fresh.get(upload.resource) ?? unnamed;
+      });
+    return [...added, ...updates];
   }
 
   /**

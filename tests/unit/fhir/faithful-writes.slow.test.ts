@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fromHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { createRecordContext, parseResource } from '#client/clinical';
 import { canonicalJson, parseExactJson } from '../../../client/fhir/format/exact-json.ts';
 import { fc } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
-import { responseResources, type TestResource } from './router-fixture.ts';
+import { createTestRouter, responseResources, type TestResource } from './router-fixture.ts';
 import {
   createFhirClient,
   entryStatuses,
@@ -40,6 +40,13 @@ beforeAll(async () => {
   ward = await openWard();
 });
 afterAll(() => ward.router.close());
+
+const maria = (): string => `Patient/${toHex(ward.maria.keys.id)}`;
+async function eraseAsMaria(key: string): Promise<void> {
+  const own = createTestRouter(ward.maria);
+  expect((await createFhirClient(own).call('DELETE', key)).status).toBe(204);
+  await own.close();
+}
 
 it('reads back every version as it was sent, however it was written', async () => {
   const { a, b } = ward;
@@ -296,6 +303,13 @@ describe('conditions and transactions', () => {
       expect(await ward.total(`MedicationAdministration?code:text=${kind}`)).toBe(2);
     },
   );
+
+  it('does not restore an erased resource from a resent update', async () => {
+    const send = async (text: string) => (await ward.put(result(maria(), text, { id: 'erased' }))).status;
+    expect([await send('one'), await send('two'), await send('one')]).toEqual([201, 200, 200]);
+    await eraseAsMaria('Observation/erased');
+    expect([await send('one'), await send('two')]).toEqual([410, 410]);
+  });
 
   it('stores identical reports separately when their results belong to different encounters', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
