@@ -12,6 +12,7 @@ import {
   formsWithoutUnit,
   hasAlternateUnit,
   isByClinician,
+  isShared,
   type Resource,
 } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
@@ -304,12 +305,18 @@ export class ResourceWriter {
     const fresh = await this.#unanchored(patient, [...uploads.values()]);
     const freshBytes = new Set(fresh.map(({ resource }) => resource));
     if (fresh.length < uploads.size) this.#records.reload(patient);
-    for (const [write, { resource }] of uploads) {
+    const hasNewEntry = [...uploads].some(
+      ([write, { resource }]) => !isShared(write.resource) && freshBytes.has(resource),
+    );
+    for (const [write, upload] of uploads) {
+      const { resource } = upload;
       this.#writeOf.set(resource, write);
       if (freshBytes.has(resource)) continue;
       const there = locate(write, await this.#records.chart(patient));
-      if (there === undefined || isPlaceholder(there)) throw erased(write.place);
-      this.#repeated.add(write);
+      if (there !== undefined && !isPlaceholder(there)) this.#repeated.add(write);
+      // A new entry needs its doctor or drug, even if the patient has erased an earlier copy.
+      else if (hasNewEntry && isShared(write.resource)) fresh.push(upload);
+      else throw erased(write.place);
     }
     return [...(await retractCopies(this.#records.repository.account.clientFor(patient), writes)), ...fresh];
   }

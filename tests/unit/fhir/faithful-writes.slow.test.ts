@@ -311,6 +311,18 @@ describe('conditions and transactions', () => {
     expect([await send('one'), await send('two')]).toEqual([410, 410]);
   });
 
+  it('stores an erased doctor again, but only for a new entry', async () => {
+    const send = (text: string) =>
+      ward.transaction(
+        putEntry(doctor('gone', 'Gone')),
+        postEntry(result(maria(), text, { performer: [to('Practitioner/gone')] })),
+      );
+    await send('first');
+    await eraseAsMaria('Practitioner/gone');
+    expect((await send('first')).status).toBe(410);
+    expect(entryStatuses(await send('second'))).toEqual([200, 201]);
+  });
+
   it('stores identical reports separately when their results belong to different encounters', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
     for (const day of ['Monday', 'Tuesday']) {
