@@ -44,13 +44,14 @@ export class WriteGraph {
   readonly nodes = new Map<ResourceDraft, WriteNode>();
   /** The patient's id if this is a patient's own server or the token is restricted to one patient. */
   only: string | undefined;
+  /** The keys of the resources that the transaction deletes. */
+  readonly deleted: ReadonlySet<string>;
   readonly #records: RecordSet;
   readonly #people: PatientDrafts;
   readonly #byName = new Map<string, Set<WriteNode>>();
   readonly #stored = new Map<string, WriteNode>();
   readonly #byCondition = new Map<string, WriteNode>();
   readonly #linked = new Set<WriteNode>();
-  readonly #deleted: ReadonlySet<string>;
 
   /** @param newPatients the account of each Patient who is being registered */
   constructor(
@@ -61,7 +62,7 @@ export class WriteGraph {
   ) {
     this.#records = records;
     this.#people = people;
-    this.#deleted = new Set(
+    this.deleted = new Set(
       drafts.flatMap(({ method, replaces }) => (method === 'DELETE' ? (replaces?.key ?? []) : [])),
     );
     for (const draft of drafts.filter(({ existing }) => existing === undefined)) {
@@ -174,7 +175,7 @@ export class WriteGraph {
     const [type, text] = splitUrl(reference);
     const condition = parseCondition(type, text, place);
     const matches = unstoredPredicate(condition);
-    const found = withoutEqualShared(await conditionMatches(this.#records, condition, this.#deleted));
+    const found = withoutEqualShared(await conditionMatches(this.#records, condition, this.deleted));
     const atDesk = [...this.#people.deskMatches.values()].filter(
       ({ resource, key }) => type === 'Patient' && matches(resource) && !found.some((one) => one.key === key),
     );

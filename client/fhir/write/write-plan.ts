@@ -261,8 +261,9 @@ export class WritePlanner {
     if (draft === undefined)
       return { ...planned, resource: withTime(resource), isNeeded: current === undefined };
     if (current === undefined || isPlaceholder(current)) return { ...planned, isNeeded: true };
+    const isResent = stored === undefined && !this.#graph.deleted.has(current.key);
     // The ledger accepts each record only once, so a deleted resource is restored as a new version.
-    const isNeeded = stored === undefined ? current.isDeleted : this.#changes(resource, current);
+    const isNeeded = isResent ? current.isDeleted : this.#changes(resource, current);
     if (isNeeded && patient !== NO_PATIENT && newestVersion(current.kept).hit === undefined)
       throw fhirError(
         409,

@@ -323,6 +323,14 @@ describe('conditions and transactions', () => {
     expect(entryStatuses(await send('second'))).toEqual([200, 201]);
   });
 
+  it('replaces an updated resource that is deleted and created as it first was', async () => {
+    const first = result(ward.a, 'right');
+    const url = await ward.create(first);
+    await ward.put(result(ward.a, 'wrong', { id: url.split('/')[1] }));
+    await ward.transaction({ request: { method: 'DELETE', url } }, postEntry(first));
+    expect((await ward.get(url)).body).toMatchObject(first);
+  });
+
   it('stores identical reports separately when their results belong to different encounters', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
     for (const day of ['Monday', 'Tuesday']) {
