@@ -15,16 +15,23 @@ import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
 import { conditionMatches, isByIdentifier, unstoredPredicate } from './conditions.ts';
-import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
+import { draftNames, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 
 export class PatientDrafts {
   readonly numbers: PatientNumbers;
   /** The patients whom this request has identified by a desk number, by account, with the sender's number added. */
   readonly deskMatches: Map<string, ResourceView>;
   readonly #records: RecordSet;
+  /** The names of the transaction's entries that are replaced when a link is stored. */
+  readonly #links: ReadonlySet<string>;
   #everybody: PatientMatcher | undefined;
 
-  constructor(records: RecordSet, deskMatches = new Map<string, ResourceView>()) {
+  constructor(
+    records: RecordSet,
+    deskMatches = new Map<string, ResourceView>(),
+    sent: readonly ResourceDraft[] = [],
+  ) {
+    this.#links = new Set(sent.flatMap((one) => (one.id === undefined ? draftNames(one) : one.fullUrls)));
     this.deskMatches = deskMatches;
     this.#records = records;
     this.numbers = new PatientNumbers(records.repository.numberSystems);
@@ -93,7 +100,7 @@ export class PatientDrafts {
       condition &&
       !this.numbers.areSelectedBy(condition, named.resource) &&
       !this.numbers.share(resource, named.resource) &&
-      !isRepeatOf(draft, named)
+      !isRepeatOf(draft, named, this.#links)
     )
       throw fhirError(
         412,
@@ -137,7 +144,8 @@ export class PatientDrafts {
     if (draft.existing !== undefined) return { ...draft, existing: stored };
     if (method === 'POST' && !(isOwn && isPlaceholder(stored))) {
       const meetsCondition = atDesk && condition && unstoredPredicate(condition)(atDesk.resource);
-      if (meetsCondition || addsNothing(draft, atDesk ?? stored)) return { ...draft, existing: stored };
+      if (meetsCondition || addsNothing(draft, atDesk ?? stored, this.#links))
+        return { ...draft, existing: stored };
       const advice = 'use PUT to change them, or If-None-Exist to keep them';
       throw fhirError(
         409,
@@ -227,7 +235,8 @@ export class PatientDrafts {
       .filter((patient) => this.#records.isOwnAccount(patient));
     const [stored] = await this.#records.people(own);
     return stored &&
-      (isPlaceholder(stored) || (draft.resource['name'] !== undefined && addsNothing(draft, stored)))
+      (isPlaceholder(stored) ||
+        (draft.resource['name'] !== undefined && addsNothing(draft, stored, this.#links)))
       ? stored.patient
       : undefined;
   }
@@ -238,7 +247,7 @@ export class PatientDrafts {
     const terms = objectsOf(draft.resource['identifier']).map(identifierTerm);
     const people = await this.#records.people(await this.#records.visibleHolders(terms));
     return singlePatient(
-      people.flatMap((view) => (isRepeatOf(draft, view) ? view.patient : [])),
+      people.flatMap((view) => (isRepeatOf(draft, view, this.#links) ? view.patient : [])),
       draft.place,
     );
   }
@@ -261,16 +270,19 @@ const describedTwice = (place: string): FhirError =>
     place,
   );
 
-const addsNothing = ({ resource }: ResourceDraft, stored: ResourceView): boolean =>
-  isPartOf(withoutServerMetadata(resource), stored.resource);
+const addsNothing = (
+  { resource }: ResourceDraft,
+  stored: ResourceView,
+  links: ReadonlySet<string>,
+): boolean => isPartOf(withoutServerMetadata(resource), stored.resource, links);
 
 /**
  * Whether a create is a duplicate of a stored Patient: all identifiers, names and the date of birth are
  * equal. This makes creates idempotent even without a unique identifier system.
  */
-const isRepeatOf = (draft: ResourceDraft, stored: ResourceView): boolean =>
+const isRepeatOf = (draft: ResourceDraft, stored: ResourceView, links: ReadonlySet<string>): boolean =>
   draft.method === 'POST' &&
-  addsNothing(draft, stored) &&
+  addsNothing(draft, stored, links) &&
   ['identifier', 'name', 'birthDate'].every(
     (name) =>
       name in draft.resource && canonicalJson(draft.resource[name]) === canonicalJson(stored.resource[name]),
@@ -281,12 +293,17 @@ const identifierTerm = ({ system, value }: JsonObject): string =>
     ? TERMS.key(`Patient/${textOf(value)}`)
     : TERMS.identifier('Patient', textOf(system) ?? '', textOf(value) ?? '');
 
-function isPartOf(part: unknown, whole: unknown): boolean {
+function isPartOf(part: unknown, whole: unknown, links: ReadonlySet<string>): boolean {
   if (Array.isArray(part))
-    return Array.isArray(whole) && part.every((one) => whole.some((other) => isPartOf(one, other)));
+    return Array.isArray(whole) && part.every((one) => whole.some((other) => isPartOf(one, other, links)));
   if (!isObject(part) || !isObject(whole)) return canonicalJson(part) === canonicalJson(whole);
   // Links within a Bundle were replaced when the Patient was stored, so a repeated Bundle cannot be compared by them.
   const isLink = (name: string, value: unknown): boolean =>
-    name === 'reference' && name in whole && typeof value === 'string' && /^urn:|\?/.test(value);
-  return Object.entries(part).every(([name, value]) => isLink(name, value) || isPartOf(value, whole[name]));
+    name === 'reference' &&
+    name in whole &&
+    typeof value === 'string' &&
+    (links.has(value) || /^urn:|\?/.test(value));
+  return Object.entries(part).every(
+    ([name, value]) => isLink(name, value) || isPartOf(value, whole[name], links),
+  );
 }

@@ -91,7 +91,7 @@ export class ResourceWriter {
    */
   async prepare(sent: readonly ResourceDraft[]): Promise<PreparedWrite> {
     const records = this.#records;
-    const people = new PatientDrafts(records, this.#deskMatches);
+    const people = new PatientDrafts(records, this.#deskMatches, sent);
     const isPatient = ({ resource, method }: ResourceDraft): boolean =>
       resource.resourceType === 'Patient' && method !== 'DELETE';
     const isNamesakeConfirmed = this.#request.header('x-confirm-namesake') === 'true';

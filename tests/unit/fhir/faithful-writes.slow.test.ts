@@ -9,6 +9,7 @@ import {
   createFhirClient,
   entryStatuses,
   openWard,
+  person,
   postEntry,
   putEntry,
   result,
@@ -329,6 +330,17 @@ describe('conditions and transactions', () => {
     await ward.put(result(ward.a, 'wrong', { id: url.split('/')[1] }));
     await ward.transaction({ request: { method: 'DELETE', url } }, postEntry(first));
     expect((await ward.get(url)).body).toMatchObject(first);
+  });
+
+  it('accepts a resent Patient that links to entries by id and by address', async () => {
+    const address = 'https://other.example/Practitioner/2';
+    const entries = [
+      postEntry(doctor('1', 'One')),
+      postEntry(doctor('2', 'Two'), address),
+      postEntry(person('Cat', { generalPractitioner: [to('Practitioner/1'), to(address)] })),
+    ];
+    await ward.transaction(...entries);
+    expect(entryStatuses(await ward.transaction(...entries))).toEqual([200, 200, 200]);
   });
 
   it('stores identical reports separately when their results belong to different encounters', async () => {
