@@ -156,6 +156,8 @@ export function markDeleted(resource: Resource): Resource | undefined {
     const { clinicalStatus: _, ...rest } = resource;
     return marked({ ...rest, verificationStatus: { coding: [{ system, code }] } } as Resource, 'deleted');
   }
-  const isSaid = allowedCodes(resource.resourceType, 'status').includes(code);
-  return isSaid ? marked({ ...resource, status: code }, 'deleted') : undefined;
+  const member = ['status', 'lifecycleStatus'].find((name) =>
+    allowedCodes(resource.resourceType, name).includes(code),
+  );
+  return member === undefined ? undefined : marked({ ...resource, [member]: code }, 'deleted');
 }

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
 import { createRecordContext, parseResource } from '#client/clinical';
 import { canonicalJson, parseExactJson } from '../../../client/fhir/format/exact-json.ts';
+import { markDeleted } from '../../../client/fhir/write/meta-tags.ts';
 import { fc } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
 import { createTestRouter, responseResources, type TestResource } from './router-fixture.ts';
@@ -341,6 +342,10 @@ describe('conditions and transactions', () => {
     ];
     await ward.transaction(...entries);
     expect(entryStatuses(await ward.transaction(...entries))).toEqual([200, 200, 200]);
+  });
+
+  it('deletes a Goal through its own status', () => {
+    expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
 
   it('stores identical reports separately when their results belong to different encounters', async () => {
