@@ -169,7 +169,14 @@ export class WritePlanner {
     if (draft?.id === undefined) return isStored && records.isInstitution && isIdentified ? [NO_PATIENT] : [];
     const key = `${resource.resourceType}/${draft.id}`;
     const charts = await records.charts(await records.visibleHolders([TERMS.reference(key)]));
-    const waiting = [...charts].flatMap(([home, chart]) => (indexOf(chart).references.has(key) ? home : []));
+    // The file of a shared resource, such as a doctor's photograph, belongs to no patient.
+    const needsFile = (view: ResourceView): boolean =>
+      !isShared(view.resource) && listReferences(view.resource).has(key);
+    const staysInStore = (chart: ChartView): boolean =>
+      !isShared(resource) && records.repository.shared !== undefined && !chart.all.some(needsFile);
+    const waiting = [...charts].flatMap(([home, chart]) =>
+      indexOf(chart).references.has(key) && !staysInStore(chart) ? home : [],
+    );
     return isStored ? [NO_PATIENT, ...waiting] : waiting;
   }
 

@@ -348,6 +348,16 @@ describe('conditions and transactions', () => {
     expect(markDeleted({ resourceType: 'Goal' })).toMatchObject({ lifecycleStatus: 'entered-in-error' });
   });
 
+  it("does not give a doctor's photograph to her patient", async () => {
+    const pictured = { ...doctor('pictured', 'Pictured'), photo: [{ url: 'Binary/photo' }] };
+    await ward.transaction(
+      putEntry(pictured),
+      postEntry(result(ward.a, 'seen', { performer: [to('Practitioner/pictured')] })),
+    );
+    await ward.put({ resourceType: 'Binary', id: 'photo', contentType: 'image/png', data: 'AAAA' });
+    expect((await ward.put(pictured)).status).toBe(200);
+  });
+
   it('stores identical reports separately when their results belong to different encounters', async () => {
     const report = { ...result(ward.a, 'report'), resourceType: 'DiagnosticReport', result: [to(TWO)] };
     for (const day of ['Monday', 'Tuesday']) {
