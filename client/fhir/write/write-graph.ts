@@ -297,7 +297,7 @@ export class WriteGraph {
       throw fhirError(
         422,
         'processing',
-        `${node.place} cannot move to another patient: delete it and create a new one`,
+        `${node.place} cannot move to another patient: delete it and create a new one with another id`,
         place,
       );
   }
