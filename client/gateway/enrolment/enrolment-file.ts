@@ -230,10 +230,11 @@ async function fetchVerifiedGenesis(
   const response = await fetchFunction(`${code.nodeUrl}${API_PREFIX}/genesis`, {
     redirect: 'error',
     signal: AbortSignal.timeout(GENESIS_TIMEOUT_MS),
-  });
-  const text = await response.text();
+  }).catch(unreachable);
+  const text = await response.text().catch(unreachable);
+  if (!response.ok) throw new ClientError('unreachable', { status: response.status });
   const parsed = text.length > GENESIS_TEXT_MAX ? undefined : tryParseAnswer(genesisSchema, jsonOf(text));
-  if (!response.ok || parsed === undefined) throw new GatewayError('other-network');
+  if (parsed === undefined) throw new GatewayError('other-network');
   const genesis = fromBase64Url(parsed.genesis);
   const { chainId } = createClient({ baseUrl: code.nodeUrl, genesis, nodeId: toHex(code.nodeId), backend });
   if (!equalBytes(chainId, code.chainId)) throw new GatewayError('other-network');
@@ -247,6 +248,10 @@ async function fetchVerifiedGenesis(
 function requireSecureTransport(nodeUrl: string): void {
   const url = URL.parse(nodeUrl);
   if (url === null || !isSecureOrigin(url)) throw new GatewayError('transport-insecure');
+}
+
+function unreachable(cause: unknown): never {
+  throw new ClientError('unreachable', {}, { cause });
 }
 
 function jsonOf(text: string): unknown {

@@ -64,6 +64,16 @@ describe('the enrolment code', () => {
 });
 
 describe('the enrolment file of a gateway', () => {
+  it.each([
+    ['refuses the connection', () => Promise.reject(new TypeError('fetch failed'))],
+    ['is down behind its proxy', () => Promise.resolve(new Response('', { status: 502 }))],
+  ])('reports a node that %s as unreachable', async (_, fetch) => {
+    const init = { backend, directory: scratch, passphrase: GATEWAY_FIXTURE_PASSPHRASE, fetch };
+    await expect(
+      enrolGateway({ ...init, code: encodeEnrolmentCode(invitation()), nowMs: GATEWAY_NOW_MS }),
+    ).rejects.toMatchObject({ code: 'unreachable' });
+  });
+
   it('creates the file once, for the network in the code, and opens it only with its passphrase', async () => {
     const directory = join(scratch, 'home');
     const init = {
