@@ -42,7 +42,13 @@ import {
   type Vault,
 } from '#client/sdk';
 import { z } from 'zod';
-import { ENROLMENT_FILE, enrolmentDirectory, enrolmentNames, ENROLMENTS_MAX } from './folders.ts';
+import {
+  ENROLMENT_FILE,
+  enrolmentDirectory,
+  enrolmentNames,
+  ENROLMENTS_MAX,
+  removeLeftovers,
+} from './folders.ts';
 import { GatewayError } from '../gateway-error.ts';
 import { DEFAULT_ENROLMENT } from '../intake/source-secrets.ts';
 
@@ -125,6 +131,7 @@ export async function enrolGateway(
     genesis: toBase64Url(genesis),
     vault: await sealVault(backend, { keys, vault: emptyVault(), passphrase }),
   };
+  removeLeftovers(directory);
   writeEnrolmentFile(directory, contents);
   return encodeDeviceAnswer(backend, code, keys);
 }

@@ -63,9 +63,14 @@ export function markWithdrawn(own: string, how: WithdrawalMode): void {
 export function removeEnrolment(directory: string, name: string): void {
   const own = enrolmentDirectory(directory, name);
   rmSync(join(own, ENROLMENT_FILE), { force: true });
+  removeLeftovers(own);
+  if (name !== DEFAULT_ENROLMENT) rmSync(own, { recursive: true, force: true });
+}
+
+/** Removes the state of an enrolment whose keys are gone, so that the next one with its name inherits nothing. */
+export function removeLeftovers(own: string): void {
   for (const file of ['sources.json', SOURCE_INDEX_FOLDER, WITHDRAWAL_FILE])
     rmSync(join(own, file), { recursive: true, force: true });
-  if (name !== DEFAULT_ENROLMENT) rmSync(own, { recursive: true, force: true });
 }
 
 /** Tells whether the enrolment file that a lane was opened with is still on the disk. */

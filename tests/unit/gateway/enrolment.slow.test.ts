@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -95,7 +95,11 @@ describe('the enrolment file of a gateway', () => {
       code: 'not-enrolled',
     });
     const code = invitation();
+    // An earlier enrolment, whose keys were lost, has left these files.
+    mkdirSync(directory);
+    for (const name of ['sources.json', 'withdrawn']) writeFileSync(join(directory, name), '');
     const answer = await enrolGateway({ ...init, code: encodeEnrolmentCode(code) });
+    expect(readdirSync(directory)).toEqual(['gateway.json']);
     const enrolment = await openGatewayEnrolment({
       backend,
       directory,
