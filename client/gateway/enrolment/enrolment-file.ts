@@ -45,6 +45,7 @@ import { z } from 'zod';
 import {
   ENROLMENT_FILE,
   enrolmentDirectory,
+  enrolmentFileStamp,
   enrolmentNames,
   ENROLMENTS_MAX,
   removeLeftovers,
@@ -142,8 +143,7 @@ export async function openGatewayEnrolment(
 ): Promise<GatewayEnrolment> {
   const { backend, passphrase, name = DEFAULT_ENROLMENT } = init;
   const directory = enrolmentDirectory(init.directory, name);
-  if (!existsSync(join(directory, ENROLMENT_FILE)))
-    throw new GatewayError('not-enrolled', { enrolment: name });
+  if (enrolmentFileStamp(directory) === null) throw new GatewayError('not-enrolled', { enrolment: name });
   const file = readEnrolmentFile(directory);
   if (file === undefined) throw new GatewayError('disk-damaged', { enrolment: name, file: ENROLMENT_FILE });
   const { patient, nodeId, nodeUrl, genesis, vault: sealed } = file;
@@ -190,10 +190,10 @@ export function writeEnrolmentFile(directory: string, contents: z.infer<typeof e
   }
 }
 
-/** Reads an enrolment's file. Undefined if it is malformed. */
+/** Reads an enrolment's file. Undefined if it is out of reach or malformed. */
 export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFileSchema> | undefined {
   const file = join(directory, ENROLMENT_FILE);
-  if (statSync(file).size > ENROLMENT_FILE_BYTES_MAX) return undefined;
+  if (!existsSync(file) || statSync(file).size > ENROLMENT_FILE_BYTES_MAX) return undefined;
   return enrolmentFileSchema.safeParse(jsonOf(readFileSync(file, 'utf8'))).data;
 }
 

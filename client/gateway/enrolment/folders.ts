@@ -10,6 +10,7 @@ const WITHDRAWAL_FILE = 'withdrawn';
 /** The folder of an enrolment's `SourceIndex`. */
 export const SOURCE_INDEX_FOLDER = 'source-index';
 const GIVE_UP = 'give-up';
+const UNREADABLE = 'unreadable';
 const FOLDER = 'enrolments';
 /** Maximum enrolments per gateway: enough for a ward or a clinic. Use a second gateway for more. */
 export const ENROLMENTS_MAX = 256;
@@ -32,15 +33,20 @@ export function enrolmentDirectory(directory: string, name: string): string {
 export function enrolmentNames(directory: string): string[] {
   const folder = join(directory, FOLDER);
   const others = existsSync(folder) ? readdirSync(folder).filter(isSourceName).toSorted() : [];
-  return [DEFAULT_ENROLMENT, ...others].filter((name) =>
-    existsSync(join(enrolmentDirectory(directory, name), ENROLMENT_FILE)),
+  return [DEFAULT_ENROLMENT, ...others].filter(
+    (name) => enrolmentFileStamp(enrolmentDirectory(directory, name)) !== null,
   );
 }
 
-/** A stamp that changes whenever the enrolment file does; null when there is none. */
+/** A stamp that changes whenever the enrolment file or its permissions do; null when there is certainly none. */
 export function enrolmentFileStamp(own: string): string | null {
-  const stat = statSync(join(own, ENROLMENT_FILE), { bigint: true, throwIfNoEntry: false });
-  return stat === undefined ? null : `${stat.ino}/${stat.mtimeNs}/${stat.size}`;
+  try {
+    const { ino, mtimeNs, size, mode, uid, gid } = statSync(join(own, ENROLMENT_FILE), { bigint: true });
+    return [ino, mtimeNs, size, mode, uid, gid].join('/');
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    return code === 'ENOENT' || code === 'ENOTDIR' ? null : UNREADABLE;
+  }
 }
 
 /** Whether, and how, the enrolment in this directory was withdrawn. */
@@ -92,7 +98,9 @@ export class EnrolmentFingerprint {
     if (stamp === null || this.#digest === null) return false;
     if (stamp === this.#stamp) return true;
     const digest = this.#read();
-    if (digest === null || !equalBytes(digest, this.#digest)) return false;
+    // An unreadable file has not been shown to be replaced.
+    if (digest === null) return true;
+    if (!equalBytes(digest, this.#digest)) return false;
     this.#stamp = stamp;
     return true;
   }

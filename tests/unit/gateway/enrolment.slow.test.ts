@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +20,7 @@ import {
   readEnrolmentCode,
 } from '#client/sdk';
 import { ENROLMENT_TIMEOUT_MS } from '../../../client/sdk/people/care/device-enrolment.ts';
-import { enrolGateway, openGatewayEnrolment } from '#client/gateway';
+import { enrolGateway, listEnrolments, openGatewayEnrolment } from '#client/gateway';
 import { FakeNetwork } from '../sdk/support/fake-network.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GATEWAY_NOW_MS } from './gateway-fixture.ts';
 
@@ -72,6 +80,15 @@ describe('the enrolment file of a gateway', () => {
     await expect(
       enrolGateway({ ...init, code: encodeEnrolmentCode(invitation()), nowMs: GATEWAY_NOW_MS }),
     ).rejects.toMatchObject({ code: 'unreachable' });
+  });
+
+  it('does not take an unreadable enrolment for a removed one', () => {
+    const directory = join(scratch, 'unreadable');
+    mkdirSync(join(directory, 'enrolments'), { recursive: true });
+    writeFileSync(join(directory, 'enrolments', 'notes'), '');
+    // Permissions do not stop root, but a loop does.
+    symlinkSync('bed-1', join(directory, 'enrolments', 'bed-1'));
+    expect(listEnrolments(directory)).toMatchObject([{ name: 'bed-1', patient: null }]);
   });
 
   it('creates the file once, for the network in the code, and opens it only with its passphrase', async () => {
