@@ -270,6 +270,7 @@ export class Gateway {
   add(enrolment: GatewayEnrolment, afterMs = 0): void {
     const lane = this.#laneOf(enrolment);
     this.#lanes.set(enrolment.name, lane);
+    if (!lane.isEmpty) this.#each(() => lane.segment(this.#clock.now()), [lane]);
     void lane.pollViewers(this.#ended.signal, afterMs);
     this.#onEnrolment({ kind: 'taken-up', enrolment: enrolment.name });
   }

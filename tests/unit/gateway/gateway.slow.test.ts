@@ -50,6 +50,18 @@ describe('from a wearable to the doctor', () => {
     expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
+  it('sends the queue of an enrolment that was left out at first', async () => {
+    fixture = await GatewayFixture.open();
+    const before = await fixture.gateway();
+    await fixture.post(before.url, 'watch-1', pulseReadings(5));
+    await fixture.stop(before.gateway);
+    const institution = { directory: fixture.directory, admits: async () => true, root: new Uint8Array(32) };
+    const { gateway } = await fixture.gateway({ enrolments: [], leftOut: ['default'], institution });
+    gateway.add(fixture.enrolment);
+    expect(gateway.status().messages).toBe(0);
+    await sent(gateway);
+  });
+
   it('after a key renewal, the gateway holds readings until the patient provides a new kit, and then continues', async () => {
     fixture = await GatewayFixture.open(['2026-11']);
     const { gateway, url } = await fixture.gateway();
