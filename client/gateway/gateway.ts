@@ -9,6 +9,7 @@ import { IntakeRouter } from './intake/router.ts';
 import { GatewayClock, type ClockSources } from './gateway-clock.ts';
 import {
   enrolmentDirectory,
+  enrolmentNames,
   ENROLMENTS_MAX,
   readWithdrawalMode,
   removeEnrolment,
@@ -388,7 +389,7 @@ export class Gateway {
 
   /** The enrolments that exist on disk but are not served. */
   get leftOut(): readonly string[] {
-    return this.#watch?.leftOut ?? [];
+    return this.#watch?.leftOut ?? enrolmentNames(this.#directory).filter((name) => !this.#lanes.has(name));
   }
 
   /** Ends a withdrawn lane once its queue is sent, or at once with `give-up`. */

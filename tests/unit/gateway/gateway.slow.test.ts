@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { SHORT_TAG_BYTES, utf8 } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { decodeTransaction, type DecodedTransaction } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { createGatewayClient, type Gateway } from '#client/gateway';
+import { createGatewayClient, withdrawEnrolment, type Gateway } from '#client/gateway';
 import { failureCode, registerAndApprove } from '../sdk/support/clinic.ts';
 import { frontRunAnchors } from '../sdk/support/front-runner.ts';
 import { DEVICE_RECORDS_MAX } from '../../../client/sdk/network/ledger/long-lane.ts';
@@ -50,13 +50,19 @@ describe('from a wearable to the doctor', () => {
     expect((await readBack(fixture.alice, patient, 'loinc:8867-4 form:segment')).readings).toHaveLength(50);
   });
 
-  it('sends the queue of an enrolment that was left out at first', async () => {
+  it('sends the queue of an enrolment that was left out at first, and ends a withdrawn one', async () => {
     fixture = await GatewayFixture.open();
     const before = await fixture.gateway();
     await fixture.post(before.url, 'watch-1', pulseReadings(5));
     await fixture.stop(before.gateway);
     const institution = { directory: fixture.directory, admits: async () => true, root: new Uint8Array(32) };
-    const { gateway } = await fixture.gateway({ enrolments: [], leftOut: ['default'], institution });
+    const { gateway } = await fixture.gateway({ enrolments: [], leftOut: ['default', 'app-1'], institution });
+    const damaged = join(fixture.directory, 'enrolments', 'app-1');
+    mkdirSync(damaged, { recursive: true });
+    writeFileSync(join(damaged, 'gateway.json'), '{}');
+    withdrawEnrolment(fixture.directory, 'app-1');
+    await gateway.scanEnrolments();
+    expect.soft(fixture.events).toEqual([{ kind: 'ended', enrolment: 'app-1', givenUp: 0 }]);
     gateway.add(fixture.enrolment);
     expect(gateway.status().messages).toBe(0);
     await sent(gateway);
