@@ -60,16 +60,16 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'already-running': ['Another process is using this gateway’s directory.', 'Stop it first.'],
   'not-enrolled': [
-    'The directory holds no enrolled gateway.',
-    'Run "phr gateway enrol" with a patient’s code.',
+    'The directory holds no enrolment, or none with this name.',
+    'Check --data and --enrolment with "phr gateway list", or run "phr gateway enrol" with a patient’s code.',
   ],
   'already-enrolled': [
     'An enrolment with this name already exists, and its keys are never overwritten.',
     'Use it, or choose another name (--enrolment) or directory. A withdrawn enrolment remains until all its readings are sent.',
   ],
   'other-network': [
-    'The node’s genesis differs from the one in the patient’s code.',
-    'Make sure that the code is for this network. Do not use this node.',
+    'The node’s genesis differs from the one in the patient’s code, or from that of the gateway’s other enrolments.',
+    'Give each network its own gateway directory. If that fails too, do not use this node.',
   ],
   'disk-damaged': [
     'The gateway’s files cannot be decrypted: the key is wrong, or a file is damaged or missing.',
