@@ -1,12 +1,23 @@
 /** Extracts the fields needed to route a message, even if the message as a whole cannot be parsed. */
 import { createHash } from 'node:crypto';
 import type { JsonObject } from '#client/clinical';
-import { decodeSegments, parseMessage, peekHeader, type Hl7Settings } from '#client/clinical/hl7';
+import {
+  decodeSegments,
+  habitsOf,
+  hasCriticalFlag,
+  parseMessage,
+  peekHeader,
+  senderOf,
+  type Hl7Settings,
+} from '#client/clinical/hl7';
 
 const LABEL_LENGTH_MAX = 64;
 const PATIENTS_MAX = 100;
-const RESULT_TYPES = new Set(['ORU', 'OUL', 'MDM']);
-const CRITICAL_FLAG = /\b(?:HH|LL|AA)\b/i;
+/** The types of a report. A message without a valid type may be one too. */
+const RESULT_TYPE = /^(?:ORU|OUL|MDM|(?![A-Z]{3}))/i;
+const PROCESSING_IDS = ['P', 'T', 'D'];
+/** Maximum number of different flags that are parsed in one message. */
+const FLAGS_MAX = 100;
 
 export interface Origin {
   /** MSH-3 and MSH-4. */
@@ -63,11 +74,30 @@ export function rawDigest(bytes: Uint8Array): string {
  * Whether an unparsed message may be urgent. Results cannot be checked, so they always count as urgent. Other
  * messages count only if they have a flag.
  */
-export function mayBeUrgent(bytes: Uint8Array, { processingId = 'P' }: Hl7Settings): boolean {
+export function mayBeUrgent(bytes: Uint8Array, settings: Hl7Settings): boolean {
   const header = peekHeader(bytes);
   const results = rawLines(bytes).filter((line) => line.startsWith('OBX'));
-  const isReport = header === undefined || (RESULT_TYPES.has(header.at(9)) && header.at(11) === processingId);
-  return results.some((line) => isReport || CRITICAL_FLAG.test(line.split(line.charAt(3), 9)[8] ?? ''));
+  if (header === undefined || results.length === 0) return results.length > 0;
+  const processing = header.at(11).toUpperCase();
+  const isForOthers = PROCESSING_IDS.includes(processing) && processing !== (settings.processingId ?? 'P');
+  if (RESULT_TYPE.test(header.at(9)) && !isForOthers) return true;
+  const flags = [...new Set(results.map((line) => line.split(line.charAt(3), 9)[8] ?? ''))];
+  return flags.length > FLAGS_MAX || flags.some((flag) => mayBeCritical(flag, bytes, settings));
+}
+
+function mayBeCritical(flag: string, bytes: Uint8Array, settings: Hl7Settings): boolean {
+  const { charset, localCodes, zone } = settings;
+  const line = `OBX${peekHeader(bytes)?.raw(1).repeat(8) ?? ''}${flag}`;
+  try {
+    const [msh, ...body] = decodeSegments(withPlainHeader(bytes, line, settings), charset);
+    const sender = senderOf(msh);
+    const habits = habitsOf(localCodes, sender.application, sender.facility);
+    return body.some((obx) =>
+      hasCriticalFlag(obx, { ...sender, zone, localCodes, habits, problems: new Set() }),
+    );
+  } catch {
+    return true;
+  }
 }
 
 /** The numbers, names, date of birth and sex in each PID. Empty unless all of them can be read. */

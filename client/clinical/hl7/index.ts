@@ -9,6 +9,7 @@ export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';
 export { parseMessage, type Hl7Settings, type PatientMessage } from './message.ts';
 export { findRestricted, labelRestricted, mayRestrict } from './restrictions.ts';
 export { originalBytes } from '../codes/hl7-names.ts';
-export { senderOf } from './sender.ts';
+export { hasCriticalFlag } from './observation-value.ts';
+export { habitsOf, senderOf } from './sender.ts';
 export { observedTimeOf } from './stored-report.ts';
 export { decodeSegments, MESSAGE_BYTES_MAX, peekHeader, type Segment } from './segments.ts';

@@ -211,6 +211,17 @@ it('applies transfers, merges and discharges to the arrivals list, in any order'
   expect([await alertsOf(patient), init.inbox.counts().parked]).toEqual([1, 2]);
 });
 
+it.each<[Fields, string, string]>([
+  [{ 9: 'ORU_R01' }, '', 'unreadable!'],
+  [{ 11: '' }, '', 'unreadable!'],
+  [{ 9: '' }, '', 'unreadable!'],
+  [{ 9: 'ADT^A08' }, 'CH', 'unreadable!'],
+  [{ 9: 'ADT^A08' }, 'H', 'unreadable'],
+  [{ 11: 'T' }, '', 'unreadable'],
+])('judges the urgency of an unreadable message with %j and the flag "%s"', async (fields, flag, reason) => {
+  expect(await deliver(message(header(fields), obr(), obx({ 5: '7.8', 8: flag })))).toEqual([reason]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
