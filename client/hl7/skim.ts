@@ -32,7 +32,8 @@ export interface Place {
   /** The ward, room and bed. */
   readonly text: string;
   readonly visit: string;
-  readonly isInpatient: boolean;
+  /** Undefined if PV1-2 is empty or unknown. */
+  readonly isInpatient: boolean | undefined;
 }
 
 const label = (text: string): string =>
@@ -135,10 +136,10 @@ export function placeOf(bytes: Uint8Array, settings: Hl7Settings): Place {
       ward: parts[0] ?? '',
       text: parts.filter(Boolean).join(', '),
       visit: (pv1?.at(19) ?? '').slice(0, LABEL_LENGTH_MAX),
-      isInpatient: pv1?.at(2) === 'I',
+      isInpatient: ['', 'U'].includes(pv1?.at(2) ?? '') ? undefined : pv1?.at(2) === 'I',
     };
   } catch {
-    return { ward: '', text: '', visit: '', isInpatient: false };
+    return { ward: '', text: '', visit: '', isInpatient: undefined };
   }
 }
 

@@ -80,8 +80,11 @@ export class Visits {
     }
     const arrives = MOVES.has(event) && isLive;
     // An inpatient can have an outpatient visit elsewhere without leaving the ward.
-    const isOtherVisit = Boolean(stored?.place.visit && place.visit && stored.place.visit !== place.visit);
-    const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient;
+    const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient === true;
+    const isOtherVisit =
+      stored?.place.visit && place.visit
+        ? stored.place.visit !== place.visit
+        : isStay && place.isInpatient === false && event !== 'A07';
     if (isOutdated || (stored === undefined && !isLive)) return false;
     if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
     const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;

@@ -222,6 +222,16 @@ it.each<[Fields, string, string]>([
   expect(await deliver(message(header(fields), obr(), obx({ 5: '7.8', 8: flag })))).toEqual([reason]);
 });
 
+it('keeps a stay through an outpatient visit that has no visit number', async () => {
+  const [bed, clinic] = [place('W4', { 19: '' }), place('CLINIC', { 2: 'O', 19: '' })];
+  const visit = () => ['A04', 'A03'].map((event) => movement(event, pid('Vic'), clinic));
+  expect(await deliver(movement('A01', pid('Vic'), bed), ...visit(), result(pid('Vic')))).toEqual([
+    'not-in-care!',
+  ]);
+  await deliver(movement('A07', pid('Vic'), clinic));
+  expect(await arrivals()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
