@@ -152,7 +152,7 @@ export class Intake {
     const { inbox, settings, wards } = this.#init;
     if (message.type !== 'ADT' || wards === undefined) return;
     const place = placeOf(message.original, settings);
-    const isLive = teamOfWard(wards, place.ward) !== undefined;
+    const isLive = (ward: string): boolean => teamOfWard(wards, ward) !== undefined;
     // An urgent result from the emergency department can precede the patient's transfer to a live ward.
     if (inbox.visits.apply(message, this.#numbers.of(message.patient), place, isLive))
       inbox.release(numberLabels(message.patient), { isUrgentOnly: true });

@@ -63,7 +63,12 @@ export class Visits {
    * @param numbers the message's numbers from declared systems
    * @returns whether the message moved the patient to a live ward
    */
-  apply(message: PatientMessage, numbers: readonly JsonObject[], place: Place, isLive: boolean): boolean {
+  apply(
+    message: PatientMessage,
+    numbers: readonly JsonObject[],
+    sentPlace: Place,
+    isLive: (ward: string) => boolean,
+  ): boolean {
     const { event, recorded, priorIdentifiers } = message;
     const [number] = numbers;
     if (number === undefined) return false;
@@ -78,14 +83,16 @@ export class Visits {
       if (stored) this.#put({ ...stored, id, patient }, stored);
       return false;
     }
-    const arrives = MOVES.has(event) && isLive;
     // An inpatient can have an outpatient visit elsewhere without leaving the ward.
     const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient === true;
     const isOtherVisit =
-      stored?.place.visit && place.visit
-        ? stored.place.visit !== place.visit
-        : isStay && place.isInpatient === false && event !== 'A07';
-    if (isOutdated || (stored === undefined && !isLive)) return false;
+      stored?.place.visit && sentPlace.visit
+        ? stored.place.visit !== sentPlace.visit
+        : isStay && sentPlace.isInpatient === false && event !== 'A07';
+    const continues = stored !== undefined && !isOtherVisit && (isRunning(stored) || event === 'A13');
+    const place = continues ? updatedPlace(stored.place, sentPlace) : sentPlace;
+    const arrives = MOVES.has(event) && isLive(place.ward);
+    if (isOutdated || (stored === undefined && !isLive(place.ward))) return false;
     if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
     const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
     const keptMs = arrives && place.isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
@@ -129,5 +136,12 @@ export class Visits {
     this.#visits.delete(id);
   }
 }
+
+/** An empty ward or class changes nothing. */
+const updatedPlace = (stored: Place, sent: Place): Place => ({
+  ...(sent.ward === '' ? stored : sent),
+  visit: sent.visit,
+  isInpatient: sent.isInpatient ?? stored.isInpatient,
+});
 
 const isRunning = ({ hasEnded, expiresMs }: WardVisit): boolean => !hasEnded && expiresMs > Date.now();

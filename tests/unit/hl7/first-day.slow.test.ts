@@ -232,6 +232,16 @@ it('keeps a stay through an outpatient visit that has no visit number', async ()
   expect(await arrivals()).toEqual([]);
 });
 
+it.each<[string, Fields]>([
+  ['A06', { 3: '' }],
+  ['A02', { 2: '' }],
+])('keeps a stay through an %s with the empty field %j', (event, fields) => {
+  receive(movement('A01', pid('Vic'), place('W4')));
+  receive(movement(event, pid('Vic'), place('W4', fields)));
+  vi.setSystemTime(Date.now() + 2 * DAY_MS);
+  expect(init.inbox.visits.running()).toMatchObject([{ place: { ward: 'W4' } }]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
