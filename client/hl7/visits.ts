@@ -73,13 +73,17 @@ export class Visits {
     const [number] = numbers;
     if (number === undefined) return false;
     const [nowMs, recordedMs] = [Date.now(), Date.parse(recorded)];
-    const id = this.#idOf(number);
-    const stored = this.#stored([...numbers, ...priorIdentifiers]);
-    const sent = { ...stored?.patient, ...message.patient, identifier: numbers };
+    const stored = this.#stored(numbers) ?? this.#stored(priorIdentifiers);
+    // A message replaces only the numbers of its own systems.
+    const unsent = objectsOf(stored?.patient['identifier']).filter(
+      ({ system }) => ![...numbers, ...priorIdentifiers].some((one) => one['system'] === system),
+    );
+    const [id, identifier] = [this.#idOf(number), [...numbers, ...unsent]];
+    const sent = { ...stored?.patient, ...message.patient, identifier };
     const isOutdated = stored !== undefined && recordedMs < stored.recordedMs;
     if (!MOVES.has(event) && !ENDS.has(event)) {
       // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
-      const patient = isOutdated ? { ...stored.patient, identifier: numbers } : sent;
+      const patient = isOutdated ? { ...stored.patient, identifier } : sent;
       if (stored) this.#put({ ...stored, id, patient }, stored);
       return false;
     }
@@ -103,7 +107,8 @@ export class Visits {
   }
 
   forget(patient: JsonObject): void {
-    for (const identifier of objectsOf(patient['identifier'])) this.#delete(this.#idOf(identifier));
+    const visit = this.#stored(objectsOf(patient['identifier']));
+    if (visit) this.#delete(visit.id);
   }
 
   expire(): void {
@@ -114,8 +119,13 @@ export class Visits {
   }
 
   #stored(identifiers: readonly JsonObject[]): WardVisit | undefined {
-    if (this.#visits.size === 0) return undefined;
-    return identifiers.flatMap((one) => this.#visits.get(this.#idOf(one)) ?? [])[0];
+    if (this.#visits.size === 0 || identifiers.length === 0) return undefined;
+    return (
+      identifiers.flatMap((one) => this.#visits.get(this.#idOf(one)) ?? [])[0] ??
+      [...this.#visits.values()].find(({ patient }) =>
+        numbersAgree(objectsOf(patient['identifier']), identifiers),
+      )
+    );
   }
 
   #idOf({ system, value }: JsonObject): string {
@@ -135,6 +145,16 @@ export class Visits {
     this.#file.erase('DELETE FROM visits WHERE id = ?', id);
     this.#visits.delete(id);
   }
+}
+
+/** Whether a number is shared and none differs. A placeholder for a national number may be shared by many. */
+function numbersAgree(stored: readonly JsonObject[], sent: readonly JsonObject[]): boolean {
+  const isSent = ({ system, value }: JsonObject): boolean =>
+    sent.some((one) => one['value'] === value && one['system'] === system);
+  return (
+    stored.some(isSent) &&
+    stored.every((one) => isSent(one) || !sent.some(({ system }) => system === one['system']))
+  );
 }
 
 /** An empty ward or class changes nothing. */

@@ -242,6 +242,18 @@ it.each<[string, Fields]>([
   expect(init.inbox.visits.running()).toMatchObject([{ place: { ward: 'W4' } }]);
 });
 
+it('finds a patient on a live ward by her second number, unless the first one differs', async () => {
+  start({ repository: { ...server.repository, numberSystems: ['urn:mrn', 'urn:oid:1.2'] } });
+  const national = '9^^^&1.2&ISO';
+  const admission = (given: string) =>
+    movement('A01', pid(given, { 3: `${given}^^^EAST~${national}` }), place('W4'));
+  expect(
+    await deliver(admission('Vic'), movement('A08', pid('Vic')), result(pid('Vic', { 3: national }))),
+  ).toEqual(['not-in-care!']);
+  await deliver(admission('Wyn'));
+  expect((await arrivals()).toSorted()).toEqual(['Vic Vic new', 'Wyn Wyn new']);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
