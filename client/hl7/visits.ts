@@ -73,7 +73,9 @@ export class Visits {
     const [number] = numbers;
     if (number === undefined) return false;
     const [nowMs, recordedMs] = [Date.now(), Date.parse(recorded)];
-    const stored = this.#stored(numbers) ?? this.#stored(priorIdentifiers);
+    const [stored, duplicate] = [numbers, priorIdentifiers]
+      .flatMap((some) => this.#stored(some) ?? [])
+      .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
     // A message replaces only the numbers of its own systems.
     const unsent = objectsOf(stored?.patient['identifier']).filter(
       ({ system }) => ![...numbers, ...priorIdentifiers].some((one) => one['system'] === system),
@@ -84,6 +86,7 @@ export class Visits {
     if (!MOVES.has(event) && !ENDS.has(event)) {
       // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
       const patient = isOutdated ? { ...stored.patient, identifier } : sent;
+      if (duplicate) this.#delete(duplicate.id);
       if (stored) this.#put({ ...stored, id, patient }, stored);
       return false;
     }

@@ -254,6 +254,17 @@ it('finds a patient on a live ward by her second number, unless the first one di
   expect((await arrivals()).toSorted()).toEqual(['Vic Vic new', 'Wyn Wyn new']);
 });
 
+it('keeps only the stay when both numbers of a merge have a visit', async () => {
+  await deliver(
+    movement('A01', pid('Unknown'), place('W4')),
+    movement('A04', pid('Vic'), place('W4', { 2: 'O', 19: 'V2' })),
+    movement('A40', pid('Vic'), 'MRG|Unknown^^^EAST'),
+  );
+  expect(await arrivals()).toEqual(['Vic Vic new']);
+  await deliver(movement('A03', pid('Vic'), place('W4')));
+  expect(await arrivals()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
