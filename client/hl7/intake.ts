@@ -105,6 +105,7 @@ export class Intake {
     const outcome = inbox.together(() => {
       const found = inbox.describe(id, parts, true);
       if (found !== 'repeated') for (const message of messages) this.#followVisit(message);
+      if (found !== 'repeated') for (const message of messages) this.#followMerge(message);
       return found;
     });
     if (outcome === 'control-id-reused') onEvent({ event: 'hl7-control-id-reused', ...origin });
@@ -146,6 +147,18 @@ export class Intake {
     if (error === undefined) return REMARKS[outcome];
     onEvent({ event: 'hl7-refused', ...origin, code: error.code, text: error.message, isSaved: true });
     return new Hl7Error(error.code, `${error.message} (saved, but not filed)`);
+  }
+
+  /** Urgent results are expected under both numbers of a merge, even while the merge itself is held or parked. */
+  #followMerge({ patient, priorIdentifiers }: PatientMessage): void {
+    const { inbox } = this.#init;
+    if (priorIdentifiers.length === 0) return;
+    const retired = numberLabels({ identifier: priorIdentifiers });
+    const labels = [...numberLabels(patient), ...retired];
+    const wasInCare = inbox.patients.wasInCare(labels);
+    if (!wasInCare && inbox.visits.find(this.#numbers.of(patient)) === undefined) return;
+    inbox.patients.noteInCare(wasInCare ? labels : retired);
+    inbox.release(labels, { isUrgentOnly: true });
   }
 
   #followVisit(message: PatientMessage): void {

@@ -265,6 +265,24 @@ it('keeps only the stay when both numbers of a merge have a visit', async () => 
   expect(await arrivals()).toEqual([]);
 });
 
+it('pages for an urgent result under the new number of a merge that is held', async () => {
+  await enrol('Trauma');
+  await deliver();
+  const named = pid('Xia', { 5: 'Ek^Xia', 7: '19510101' });
+  expect(await deliver(movement('A40', named, 'MRG|Trauma^^^EAST'), result(named))).toEqual([
+    'details-differ',
+    'not-in-care!',
+  ]);
+});
+
+it('pages for urgent results under both numbers of a merge on a live ward', async () => {
+  await deliver(movement('A01', pid('Unknown'), place('W4')), result(pid('Vic')));
+  expect(await deliver(movement('A40', pid('Vic'), 'MRG|Unknown^^^EAST'), result(pid('Unknown')))).toEqual([
+    'not-in-care!',
+    'not-in-care!',
+  ]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
