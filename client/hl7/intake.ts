@@ -104,7 +104,7 @@ export class Intake {
     }));
     const outcome = inbox.together(() => {
       const found = inbox.describe(id, parts, true);
-      if (found !== 'repeated') for (const message of messages) this.#followVisit(message);
+      for (const message of messages) this.#followVisit(message, found === 'repeated');
       if (found !== 'repeated') for (const message of messages) this.#followMerge(message);
       return found;
     });
@@ -161,13 +161,13 @@ export class Intake {
     inbox.release(labels, { isUrgentOnly: true });
   }
 
-  #followVisit(message: PatientMessage): void {
+  #followVisit(message: PatientMessage, isRepeat: boolean): void {
     const { inbox, settings, wards } = this.#init;
     if (message.type !== 'ADT' || wards === undefined) return;
     const place = placeOf(message.original, settings);
     const isLive = (ward: string): boolean => teamOfWard(wards, ward) !== undefined;
     // An urgent result from the emergency department can precede the patient's transfer to a live ward.
-    if (inbox.visits.apply(message, this.#numbers.of(message.patient), place, isLive))
+    if (inbox.visits.apply(message, this.#numbers.of(message.patient), place, { isLive, isRepeat }))
       inbox.release(numberLabels(message.patient), { isUrgentOnly: true });
   }
 }

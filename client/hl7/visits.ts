@@ -30,6 +30,8 @@ export interface WardVisit {
   /** The sender's time of the last event that moved the patient. */
   readonly recordedMs: number;
   readonly expiresMs: number;
+  /** Whether the visit is known only from repeated messages, which first came before its ward was live. */
+  readonly isReplayed?: boolean;
 }
 
 export class Visits {
@@ -67,7 +69,7 @@ export class Visits {
     message: PatientMessage,
     numbers: readonly JsonObject[],
     sentPlace: Place,
-    isLive: (ward: string) => boolean,
+    { isLive, isRepeat }: { isLive: (ward: string) => boolean; isRepeat: boolean },
   ): boolean {
     const { event, recorded, priorIdentifiers } = message;
     const [number] = numbers;
@@ -76,6 +78,7 @@ export class Visits {
     const [stored, duplicate] = [numbers, priorIdentifiers]
       .flatMap((some) => this.#stored(some) ?? [])
       .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
+    if (isRepeat && [stored, duplicate].some((one) => one && !one.isReplayed)) return false;
     // A message replaces only the numbers of its own systems.
     const unsent = objectsOf(stored?.patient['identifier']).filter(
       ({ system }) => ![...numbers, ...priorIdentifiers].some((one) => one['system'] === system),
@@ -87,7 +90,7 @@ export class Visits {
       // Apply a correction or a merge. From a late message, only the numbers of a merge are used.
       const patient = isOutdated ? { ...stored.patient, identifier } : sent;
       if (duplicate) this.#delete(duplicate.id);
-      if (stored) this.#put({ ...stored, id, patient }, stored);
+      if (stored) this.#put({ ...stored, id, patient, isReplayed: isRepeat }, stored);
       return false;
     }
     // An inpatient can have an outpatient visit elsewhere without leaving the ward.
@@ -105,7 +108,7 @@ export class Visits {
     const keptMs = arrives && place.isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
     const sinceMs = staysOnWard ? stored.sinceMs : nowMs;
     const visit = { id, patient: sent, place, sinceMs, hasEnded: !arrives, recordedMs };
-    this.#put({ ...visit, expiresMs: nowMs + keptMs }, stored);
+    this.#put({ ...visit, expiresMs: nowMs + keptMs, isReplayed: isRepeat }, stored);
     return arrives;
   }
 

@@ -283,6 +283,18 @@ it('pages for urgent results under both numbers of a merge on a live ward', asyn
   ]);
 });
 
+it('follows movements that are sent again after their ward goes live, but lets no repeat undo a discharge', async () => {
+  const admission = movement('A01', pid('Vic'), place('W4'));
+  const past = ['A01', 'A03'].map((event) => movement(event, pid('Wyn'), place('W4')));
+  start({ wards: undefined });
+  await deliver(admission, ...past);
+  start();
+  expect(await deliver(admission, ...past, result(pid('Vic')))).toEqual(['not-in-care!']);
+  expect(await arrivals()).toEqual(['Vic Vic new']);
+  await deliver(movement('A03', pid('Vic'), place('W4')), admission.replace(/\d{14}/, hl7Time(Date.now())));
+  expect(await arrivals()).toEqual([]);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
