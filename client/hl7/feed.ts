@@ -327,7 +327,14 @@ export class Hl7Feed {
     for (const { message } of faulty)
       onEvent({ event: 'hl7-partly-read', ...originOf(message.original), problems: message.problems });
     const kept = hasRoomFor('partly-read', this.#init) ? faulty : [];
-    inbox.place(kept.map(({ entry: { id } }) => ({ id, reason: 'partly-read', dueMs: DUE_NEVER })));
+    inbox.place(
+      kept.map(({ entry: { id }, people }) => ({
+        id,
+        reason: 'partly-read',
+        dueMs: DUE_NEVER,
+        labels: people.flatMap(numberLabels),
+      })),
+    );
     for (const { entry } of kept) inbox.patients.setSubject(entry.id, patient);
     inbox.finish(filed.filter((one) => !kept.includes(one)).map(({ entry }) => entry.id));
     this.counts.filed += filed.length;

@@ -157,14 +157,21 @@ export class Inbox {
    * @returns the message's id
    * @throws Hl7Error if the inbox is full
    */
-  save(bytes: Uint8Array, placement?: { readonly reason: HoldReason; readonly isUrgent: boolean }): number {
+  save(
+    bytes: Uint8Array,
+    placement?: {
+      readonly reason: HoldReason;
+      readonly isUrgent: boolean;
+      readonly labels: readonly string[];
+    },
+  ): number {
     const { queued, held, bytes: used } = this.counts();
     if (queued + held >= this.limits.messagesMax || used + bytes.length > this.limits.bytesMax)
       throw new Hl7Error('internal', 'the inbox is full: resolve held messages, then send this one again');
     return this.#file.transaction(() => {
       const id = this.#insert(bytes, randomUUID(), '', placement?.isUrgent ?? false);
       if (placement === undefined) this.#file.run('INSERT INTO unparsed VALUES (?)', id);
-      else this.place([{ id, reason: placement.reason, dueMs: DUE_NEVER }]);
+      else this.place([{ id, reason: placement.reason, dueMs: DUE_NEVER, labels: placement.labels }]);
       return id;
     });
   }

@@ -22,7 +22,7 @@ import { PatientNumbers } from '#client/fhir';
 import { acknowledgement } from './acknowledgement.ts';
 import { codeOf, teamOfWard, type Hl7FeedInit } from './feed-init.ts';
 import { numberLabels } from './identities.ts';
-import { mayBeUrgent, originOf, placeOf, rawDigest, type Origin } from './skim.ts';
+import { mayBeUrgent, originOf, placeOf, rawDigest, skimPatients, type Origin } from './skim.ts';
 
 /**
  * The number of bytes kept from the start of an oversized message, so that staff can see which patient it was
@@ -127,6 +127,7 @@ export class Intake {
     const id = isTooLarge
       ? inbox.save(bytes.subarray(0, HEAD_BYTES_MAX), {
           reason: 'too-large',
+          labels: skimPatients(bytes, settings).flatMap(numberLabels),
           isUrgent: mayBeUrgent(bytes, settings),
         })
       : inbox.save(bytes);

@@ -295,6 +295,13 @@ it('follows movements that are sent again after their ward goes live, but lets n
   expect(await arrivals()).toEqual([]);
 });
 
+it('finds oversized and partly read messages by their patient’s number', async () => {
+  await enrol('Yan');
+  const oversized = `${result(pid('Yan'))}\rNTE|1||${'x'.repeat(MESSAGE_BYTES_MAX)}`;
+  expect(await deliver(oversized, movement('A01', pid('Yan')))).toEqual(['too-large!', 'partly-read']);
+  expect(init.inbox.labelled('number Yan', 0, 9)).toHaveLength(2);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
