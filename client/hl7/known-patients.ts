@@ -4,8 +4,11 @@ import { fromHex, toHex } from '#crypto';
 import type { InboxFile } from './inbox-file.ts';
 
 const PATIENT_NAME = 'patient';
-/** How long after a discharge results are still expected. Cultures and pathology can take weeks. */
-const LATE_RESULT_MS_MAX = 31 * DAY_MS;
+/**
+ * How long after a discharge results are still expected, plus a day because care is noted daily. Cultures and
+ * pathology can take weeks.
+ */
+const LATE_RESULT_MS_MAX = (31 + 1) * DAY_MS;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS identities (identity TEXT PRIMARY KEY, slot TEXT NOT NULL, patient BLOB NOT NULL) STRICT;

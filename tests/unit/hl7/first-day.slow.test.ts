@@ -302,6 +302,12 @@ it('finds oversized and partly read messages by their patient’s number', async
   expect(init.inbox.labelled('number Yan', 0, 9)).toHaveLength(2);
 });
 
+it('expects results for 31 days after a discharge that came just before the daily note of care', () => {
+  init.inbox.patients.noteInCare(['number 1']);
+  vi.setSystemTime(Date.now() + 31.9 * DAY_MS);
+  expect(init.inbox.patients.wasInCare(['number 1'])).toBe(true);
+});
+
 it('files a late result under a merged patient number only if the demographics match', async () => {
   const { patient } = await enrol('Jon');
   const renumbered = pid('Jon', { 3: '52^^^EAST' });
