@@ -35,6 +35,8 @@ export interface MeasuredNumber {
 export interface Measurement {
   /** The Observation or the component, as it was written. */
   readonly part: JsonObject;
+  /** Set if `part` is half of a blood pressure: the part whose text has both halves. */
+  readonly whole?: JsonObject;
   /** The same part with a normalised LOINC code, quantity and flags. */
   readonly standard: JsonObject;
   readonly test: Test | undefined;
@@ -148,6 +150,7 @@ function pressuresIn(
   }));
   return halves.map((half) => ({
     ...interpretPart(half, resource, context, local),
+    whole: part,
     ...(isUnmapped && { part, isCoded: false, guess: test.code }),
   }));
 }
