@@ -116,9 +116,10 @@ export function displayResource(
   const isUsed =
     !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
   const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
-  const isNameless = isEmptyPhrase(draft.statement) || isBareCode(draft.statement, json);
+  const isStandIn = (name: Phrase): boolean => plainOf(name) === 'unnamed' || isBareCode(name, json);
+  const isNameless = isEmptyPhrase(draft.statement) || isStandIn(draft.statement);
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
-  const more = isMore(json) || isBareCode(named, json) ? narrativeText(json['text']) : '';
+  const more = isMore(json) || isStandIn(named) ? narrativeText(json['text']) : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
   // The display rules for requests render `doNotPerform` themselves; for every other type it is added here.
   const isForbidden =
