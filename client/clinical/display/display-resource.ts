@@ -14,15 +14,10 @@ import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../wording
 import type { ResourceDisplay } from './types.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
+import { needsNarrative } from './resources/rule.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { choiceText, notesPhrase } from '../datatypes/value.ts';
 import { rowKeywordOf } from '../fhir/unread-columns.ts';
-
-/**
- * A narrative with the status `additional` may contain information that no element has (FHIR R4,
- * NarrativeStatus).
- */
-const isMore = ({ text }: JsonObject): boolean => textOf(at(text, 'status')) === 'additional';
 
 /**
  * The original text of an unnamed code, which converters of older documents put in an extension of the
@@ -119,7 +114,11 @@ export function displayResource(
   const isStandIn = (name: Phrase): boolean => plainOf(name) === 'unnamed' || isBareCode(name, json);
   const isNameless = isEmptyPhrase(draft.statement) || isStandIn(draft.statement);
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
-  const more = isMore(json) || isStandIn(named) ? narrativeText(json['text']) : '';
+  const more =
+    (needsNarrative(json) && !(isEmptyPhrase(draft.statement) && isEmptyPhrase(draft.value))) ||
+    isStandIn(named)
+      ? narrativeText(json['text'])
+      : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;
   // The display rules for requests render `doNotPerform` themselves; for every other type it is added here.
   const isForbidden =

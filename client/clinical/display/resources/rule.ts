@@ -1,4 +1,4 @@
-import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptNames } from '../../datatypes/codeable-concept.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import type { DisplayKind, ResourceDisplay } from '../types.ts';
@@ -35,6 +35,19 @@ export function endIfExpired(draft: DisplayDraft, clock: Clock): DisplayDraft {
   return draft.standing === 'current' && hasPassed(draft.time?.end, clock)
     ? { ...draft, standing: 'ended', labels: [keyedPhrase('ended'), ...(draft.labels ?? [])] }
     : draft;
+}
+
+/** Whether a resource is an Observation with neither a result nor a reason for its absence. */
+export const isBlankObservation = (resource: JsonObject): boolean =>
+  resource['resourceType'] === 'Observation' &&
+  !Object.keys(resource).some((member) =>
+    /^(value|component|hasMember|interpretation|dataAbsentReason)/.test(member),
+  );
+
+/** Whether the narrative may say something that no element does (FHIR R4, NarrativeStatus). */
+export function needsNarrative(resource: JsonObject): boolean {
+  const status = at(resource, 'text', 'status');
+  return status === 'additional' || (status !== 'empty' && isBlankObservation(resource));
 }
 
 /** STU3 has no `statusReason` on medicines, so guides such as GP Connect keep the reason and its date in an extension. */
