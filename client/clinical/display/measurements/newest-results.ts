@@ -4,9 +4,10 @@
  */
 import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isSusceptibility } from '../../laboratory/microbiology.ts';
-import { at, type Resource } from '../../resource.ts';
+import { at, objectsOf, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { displayResource } from '../display-resource.ts';
+import { isBlankObservation } from '../resources/rule.ts';
 import { otherSubject } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
@@ -22,6 +23,8 @@ export interface DatedResult {
   readonly resource: Resource;
   readonly fromMs: number;
   readonly toMs: number;
+  /** Set if it is, or includes, a component that could not be measured. */
+  readonly hasFailedPart?: true;
 }
 
 export function datedResult(resource: Resource, written: string | null | undefined): DatedResult {
@@ -33,8 +36,13 @@ export function datedResult(resource: Resource, written: string | null | undefin
 }
 
 /** Whether a result is final and usable, so that it replaces the earlier ones. */
-export const isSettledResult = ({ resource, fromMs }: DatedResult, context: RecordContext): boolean =>
+export const isSettledResult = (
+  { resource, fromMs, hasFailedPart }: DatedResult,
+  context: RecordContext,
+): boolean =>
   fromMs <= context.nowMs + AHEAD_MS &&
+  !hasFailedPart &&
+  !isBlankObservation(resource) &&
   !hasRejectedSpecimen(resource, context) &&
   !mayBeOtherPatient(resource) &&
   !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
@@ -93,6 +101,9 @@ export function newestResults(
     .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
     .map(({ resource, display }) => ({
       ...datedResult(resource, display.time?.start ?? display.time?.end),
+      ...(objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part) && {
+        hasFailedPart: true as const,
+      }),
       display,
     }));
   const tests = Map.groupBy(
