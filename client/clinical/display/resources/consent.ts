@@ -47,7 +47,13 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   );
   const decided = isEmptyPhrase(named('code', 'class'))
     ? joinPhrases([named('action'), things, purpose])
-    : joinPhrases([things, isEmptyPhrase(purpose) ? '' : keyedPhrase('because', { reason: purpose })], ' ');
+    : joinPhrases(
+        [
+          joinPhrases([named('action'), things], ': '),
+          isEmptyPhrase(purpose) ? '' : keyedPhrase('because', { reason: purpose }),
+        ],
+        ' ',
+      );
   const what = joinPhrases([joinPhrases(uniquePhrases(who)), decided], ': ');
   const type = firstConceptCode(provision['type']);
   const own = isEmptyPhrase(what)
